@@ -5,7 +5,7 @@
 import { Command, CommanderError, Option } from "commander";
 import { EXIT, hasColour, isReported } from "./terminal.ts";
 import type { Terminal } from "./terminal.ts";
-import { LEAST_COLUMNS, wrapLines } from "./wrapping.ts";
+import { MIN_COLUMNS, wrapLines } from "./wrapping.ts";
 
 export { Command, Option };
 
@@ -19,7 +19,7 @@ export class ValuedOption extends Option {
   }
 }
 
-/** Where the output is no terminal. */
+/** Where the output is no terminal. The traditional width. */
 const USUAL_COLUMNS = 80;
 
 /** Sets the exit status of a command that has done its work. */
@@ -59,7 +59,7 @@ function createProgram(terminal: Terminal): Command {
   return new Command("hearsay")
     .exitOverride()
     .enablePositionalOptions()
-    .configureHelp({ minWidthToWrap: LEAST_COLUMNS })
+    .configureHelp({ minWidthToWrap: MIN_COLUMNS })
     .configureOutput({
       getOutHelpWidth: () => width,
       getErrHelpWidth: () => width,

@@ -3,8 +3,8 @@
  * @module
  */
 
-/** A column of text that is narrower than this begins at the left again. */
-export const LEAST_COLUMNS = 24;
+/** A column of text that is narrower than this begins at the left again. Chosen by eye. */
+export const MIN_COLUMNS = 24;
 
 /** Breaks long lines at spaces. What follows stands below the last column of its line: behind the last gap of two spaces. */
 export function wrapLines(text: string, width: number): string {
@@ -17,7 +17,7 @@ export function wrapLines(text: string, width: number): string {
 function wrapLine(line: string, width: number): string {
   if (line.length <= width) return line;
   const [before = ""] = /^.*\s{2,}(?=\S)|^\s*/u.exec(line) ?? [];
-  const indent = width - before.length >= LEAST_COLUMNS ? before.length : 0;
+  const indent = width - before.length >= MIN_COLUMNS ? before.length : 0;
   const lines: string[] = [];
   let current = line.slice(0, indent);
   let isStart = true;

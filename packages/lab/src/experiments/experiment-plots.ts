@@ -19,7 +19,10 @@ import type { Picture, Plot, Series } from "../figures/plot.ts";
 import { figure, finiteOrNone, summary } from "../figures/statistics.ts";
 import { treePicture } from "./tree-picture.ts";
 
-/** Whole numbers up to this many get a column each. Other values are grouped. */
+/**
+ * Whole numbers up to this many get a column each. Other values are grouped. This and the next
+ * three are chosen by eye.
+ */
 const MAX_COLUMNS = 64;
 const COLUMNS = 32;
 /** A histogram needs at least this many values. */

@@ -26,7 +26,7 @@ export interface MeasuredCell extends Cell {
   readonly values: Sample;
 }
 
-/** Sets of parameters, side by side. */
+/** Sets of parameters, side by side. This and the next two are chosen to fit a terminal. */
 const SETS_ABREAST = 6;
 /** Points of a curve in a terminal. */
 const POINTS = 30;

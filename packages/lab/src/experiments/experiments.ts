@@ -5,7 +5,7 @@
  */
 import { HearsayError } from "hearsay/kernel";
 import { CommandError } from "@hearsay/terminal";
-import { tellPart, tellPassages } from "../workers/parts.ts";
+import { reportProgress, withSimulationProgress } from "../workers/parts.ts";
 import type { PartListener } from "../workers/parts.ts";
 import { moduleBeside, runJobs } from "../workers/pool.ts";
 import type { Work } from "../workers/pool.ts";
@@ -106,14 +106,14 @@ export default function doRun({ protocol, experiment: name, parameters, seed }: 
   if (experiment === undefined) throw new Error(`BUG: no experiment ${protocol} ${name}`);
   try {
     const all = { ...experiment.defaults, ...parameters };
-    return { sample: tellPassages(() => experiment.run(all, seed)) };
+    return { sample: withSimulationProgress(() => experiment.run(all, seed)) };
   } catch (error) {
     if (error instanceof CommandError || error instanceof HearsayError) {
       return { failure: error.message };
     }
     throw error;
   } finally {
-    tellPart(0);
+    reportProgress(0);
   }
 }
 

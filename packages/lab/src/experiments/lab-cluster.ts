@@ -12,9 +12,9 @@ import { Cluster } from "hearsay/sim";
 import type { World, WorldEvent } from "hearsay/sim";
 import { CommandError } from "@hearsay/terminal";
 import type { Meter } from "./meter.ts";
-import type { Told, WatchedCluster } from "./watched-cluster.ts";
+import type { ObservedEvent, WatchedCluster } from "./watched-cluster.ts";
 
-export type { Told } from "./watched-cluster.ts";
+export type { ObservedEvent } from "./watched-cluster.ts";
 
 /** Options of every experiment with a cluster. */
 export interface ClusterParameters {
@@ -42,9 +42,12 @@ export const CLUSTER_DOCS = {
   latencyMs: "latency between two hosts, random in this range, ms",
 } satisfies Partial<Record<keyof ClusterParameters, string>>;
 
-/** Longest time for a cluster to form on a good network. */
+/**
+ * Longest time for a cluster to form on a good network. Our choice: only a bound, so that a broken
+ * run ends.
+ */
 const MAX_FORMING_MS = 300_000;
-/** Time until the news of the joins is no longer sent. */
+/** Time until the news of the joins is no longer sent. Our choice: many times what gossip needs. */
 const SETTLING_MS = 30_000;
 
 export interface LabOptions extends ClusterParameters {
@@ -66,7 +69,7 @@ export class LabCluster implements WatchedCluster {
   /** The members that each node knows, without itself. */
   readonly #views = new Map<string, Set<string>>();
   #seen = 0;
-  #listener: ((told: Told) => void) | undefined;
+  #listener: ((observed: ObservedEvent) => void) | undefined;
 
   constructor(options: LabOptions) {
     const { seed, latencyMs, membership, packets, streams } = options;
@@ -135,7 +138,7 @@ export class LabCluster implements WatchedCluster {
   }
 
   /** Calls `listener` for every event about a member. There is only one listener at a time. */
-  listen(listener: ((told: Told) => void) | undefined): void {
+  listen(listener: ((observed: ObservedEvent) => void) | undefined): void {
     this.#listener = listener;
   }
 

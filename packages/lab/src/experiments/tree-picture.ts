@@ -5,6 +5,7 @@
 import type { Picture } from "../figures/plot.ts";
 import { treeLayout } from "../figures/tree-layout.ts";
 
+/** Sizes in the SVG, chosen by eye. */
 const SIZE = 800;
 const RADIUS = 380;
 /** More show nothing and weigh much: of a larger tree, the picture has only the inner rings. */

@@ -14,14 +14,14 @@ export interface DetectorVerdict {
 }
 
 /** An event of a node about a member. */
-export interface Told<E = MembershipEvent> {
+export interface ObservedEvent<E = MembershipEvent> {
   readonly at: number;
   readonly node: string;
   readonly about: string;
   readonly event: E;
 }
 
-export type ClusterVerdict = Told<MembershipEvent | DetectorVerdict>;
+export type ClusterVerdict = ObservedEvent<MembershipEvent | DetectorVerdict>;
 
 export interface WatchedCluster {
   readonly world: World;
@@ -34,7 +34,7 @@ export interface WatchedCluster {
   /** How many of these nodes see `about` as a member. */
   knowing(about: string, nodes: readonly string[]): number;
   /** Calls `listener` for every event about a member. There is only one listener at a time. */
-  listen(listener: ((told: ClusterVerdict) => void) | undefined): void;
+  listen(listener: ((observed: ClusterVerdict) => void) | undefined): void;
   /** Lets all members begin their probe rounds at the same moments, if they have rounds. */
   alignProbes?(intervalMs: number): void;
   /** Restarts a crashed node, and lets it join through another. */

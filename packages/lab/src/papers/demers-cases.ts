@@ -8,6 +8,7 @@
 import { DEMERS_TABLES } from "./demers-tables.ts";
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
+/** As in tables 1 to 3 of Demers et al. */
 const N = 1000;
 const PULL = { n: N, direction: "pull" };
 

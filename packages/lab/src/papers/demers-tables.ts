@@ -8,6 +8,7 @@
  */
 import type { Estimate, PaperCase, PaperValue, Results } from "./paper-case.ts";
 
+/** As in tables 1 to 3 of Demers et al. */
 const N = 1000;
 const FEEDBACK = { n: N };
 const BLIND = { n: N, response: "blind", interest: "coin" };

@@ -66,7 +66,8 @@ export interface Estimate {
 }
 
 /**
- * The standard error of a median, relative to that of the mean, for normally distributed values.
+ * The standard error of a median, relative to that of the mean, for normally distributed values. It
+ * is √(π/2).
  */
 const MEDIAN_ERROR = 1.2533;
 

@@ -87,20 +87,20 @@ function table(outcomes: readonly CaseOutcome[]): string {
   const head = ["", "paper", "hearsay", "accepted", ""]
     .map((name) => `<th scope="col">${name}</th>`)
     .join("");
-  const told = new Map<string, string>();
-  const bodies = outcomes.map((outcome) => rows(outcome, told));
+  const shown = new Map<string, string>();
+  const bodies = outcomes.map((outcome) => rows(outcome, shown));
   return `<div class="wide"><table class="cases"><thead><tr>${head}</tr></thead>${bodies.join("")}</table></div>`;
 }
 
-/** @param told reasons that stand above, with the case that has them */
-function rows({ paperCase, runs, verdicts }: CaseOutcome, told: Map<string, string>): string {
+/** @param shown reasons that stand above, with the case that has them */
+function rows({ paperCase, runs, verdicts }: CaseOutcome, shown: Map<string, string>): string {
   const { id, claim, source } = paperCase;
   const count = runs === 1 ? "1 run" : `${runs} runs`;
   const head = `<tr class="claim"><th scope="rowgroup" colspan="5"><b>${escaped(id)}</b> ${escaped(claim)} <small>${escaped(source)}; ${count}</small></th></tr>`;
   const reasons = new Set(verdicts.flatMap(({ value }) => value.why ?? []));
   const notes = Array.from(reasons, (why) => {
-    const first = told.get(why);
-    if (first === undefined) told.set(why, id);
+    const first = shown.get(why);
+    if (first === undefined) shown.set(why, id);
     const text = first === undefined ? `${why}.` : `as in ${first}.`;
     return `<tr class="why"><td colspan="5">* ${escaped(text)}</td></tr>`;
   });

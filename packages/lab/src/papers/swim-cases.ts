@@ -9,7 +9,7 @@ import type { Estimate, PaperCase, Results } from "./paper-case.ts";
 
 const SWIM = CONFIGURATIONS.swim.membership;
 /** Options under which only packet loss decides, with no messages but SWIM's. */
-const PATIENT = { ...SWIM, suspicionMult: 64 };
+const LONG_SUSPICION = { ...SWIM, suspicionMult: 64 };
 /**
  * News only travels on pings and acks, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n.
  */
@@ -160,7 +160,7 @@ export const SWIM_CASES: readonly PaperCase[] = [
     variants: Object.fromEntries(
       verdictSettings().map(({ loss, k }) => [
         verdictName(loss, k),
-        { n: 32, loss, membership: { ...PATIENT, indirectChecks: k }, rounds: 200 },
+        { n: 32, loss, membership: { ...LONG_SUSPICION, indirectChecks: k }, rounds: 200 },
       ]),
     ),
     runs: 4,

@@ -1,6 +1,6 @@
 /**
- * `hearsay replay FILE`: runs a recorded node again. A trace, or a recording of an older version,
- * is only printed.
+ * `hearsay replay FILE`: runs a recorded node again. A trace, or a recording with another
+ * `RECORDING_VERSION`, is only printed.
  *
  *     go ──▶ step ──▶ step ┄┄▶ a stop: --step, a --break ──▶ questions ──▶ go ┄┄▶ the end
  *
@@ -20,8 +20,8 @@ import { ProgressLine } from "../workers/progress-line.ts";
 import { breakCondition } from "./break-condition.ts";
 import type { BreakCondition } from "./break-condition.ts";
 import { answer, namesAt } from "./replay-prompt.ts";
-import { eventWords, inputWords, outputWords, timeWords } from "./replay-words.ts";
-import type { NameOf } from "./replay-words.ts";
+import { describeEvent, describeInput, describeOutput, formatTime } from "./descriptions.ts";
+import type { NameOf } from "./descriptions.ts";
 
 export interface ReplayFlags {
   /** Stop at every input. */
@@ -34,7 +34,7 @@ export interface ReplayFlags {
   readonly node?: string;
 }
 
-/** A line of an answer at a stop. */
+/** A line of an answer at a stop. Our choice: more than a person types. */
 const MAX_ANSWER_CHARS = 1000;
 
 /**
@@ -157,13 +157,13 @@ class Replay {
     if (this.#flags.json === true) {
       return this.#say(writePlain({ number, at, input, outputs, difference }));
     }
-    const time = timeWords(at - begin);
+    const time = formatTime(at - begin);
     const { name } = this.#node.blueprint;
     const isWhole = stops || difference !== undefined || this.#flags.verbose === true;
     const lines = isWhole ? wholeLines(time, step) : [];
     for (const event of events) {
-      const words = eventWords(name, event, this.#nameOf);
-      if (words !== undefined) lines.push(`${time}  ${printable(name)}  ${words}`);
+      const description = describeEvent(name, event, this.#nameOf);
+      if (description !== undefined) lines.push(`${time}  ${printable(name)}  ${description}`);
     }
     if (difference !== undefined) lines.push(...differenceLines(step));
     return lines.length === 0 ? Promise.resolve(true) : this.#say(lines.join("\n"));
@@ -210,10 +210,10 @@ class Replay {
 
 function wholeLines(time: string, { number, input, outputs }: ReplayStep): string[] {
   const indent = " ".repeat(time.length + 2);
-  const lines = [`${time}  #${number}  ${inputWords(input)}`];
+  const lines = [`${time}  #${number}  ${describeInput(input)}`];
   for (const output of outputs) {
-    const words = outputWords(output);
-    if (words !== undefined) lines.push(`${indent}${words}`);
+    const description = describeOutput(output);
+    if (description !== undefined) lines.push(`${indent}${description}`);
   }
   return lines;
 }
@@ -242,12 +242,12 @@ async function printTrace(
     const record = { ...input, name: input.name ?? recorded, at: (input.at - begin) as Instant };
     const { name, at, out } = record;
     if (node !== undefined && name !== node) continue;
-    const time = timeWords(at);
+    const time = formatTime(at);
     const lines = json === true ? [writePlain(input)] : verbose === true ? traced(record) : [];
     for (const one of json === true ? [] : out) {
       if (one.type !== "notify") continue;
-      const words = eventWords(name, one.event as NodeEvent, (address) => address);
-      if (words !== undefined) lines.push(`${time}  ${printable(name)}  ${words}`);
+      const description = describeEvent(name, one.event as NodeEvent, (address) => address);
+      if (description !== undefined) lines.push(`${time}  ${printable(name)}  ${description}`);
     }
     if (lines.length > 0 && !(await written(stdout, `${lines.join("\n")}\n`))) break;
   }
@@ -255,7 +255,7 @@ async function printTrace(
 }
 
 function traced({ name = "", at, input, out }: InputRecord): string[] {
-  const outputs = out.flatMap((one) => outputWords(one) ?? []);
-  const head = `${timeWords(at)}  ${printable(name)}  ${inputWords(input)}`;
-  return [head, ...outputs.map((words) => `${" ".repeat(12)}${words}`)];
+  const outputs = out.flatMap((one) => describeOutput(one) ?? []);
+  const head = `${formatTime(at)}  ${printable(name)}  ${describeInput(input)}`;
+  return [head, ...outputs.map((description) => `${" ".repeat(12)}${description}`)];
 }

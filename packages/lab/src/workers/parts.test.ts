@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import { Crowd } from "hearsay/sim";
-import { hearParts, tellPassages } from "./parts.ts";
+import { hearParts, withSimulationProgress } from "./parts.ts";
 import type { Simulated } from "./parts.ts";
 
 afterEach(() => hearParts(undefined));
@@ -8,7 +8,7 @@ afterEach(() => hearParts(undefined));
 it("tells the rounds of a simulation that knows nothing of it", () => {
   const told: Simulated[] = [];
   hearParts((_, simulated) => void (simulated !== undefined && told.push(simulated)));
-  const rounds = tellPassages(() => {
+  const rounds = withSimulationProgress(() => {
     const crowd = new Crowd({ seed: 1, size: 2, tenants: () => [] });
     let count = 0;
     for (; told.length < 2; count++) crowd.round(1);

@@ -1,10 +1,11 @@
 /**
  * How far a running job is, so that the time left is known before the first long job ends.
  *
- *     job       for (…) { …; tellPart((i + 1) / count); }      ends with tellPart(0)
+ *     job       for (…) { …; reportProgress((i + 1) / count); }      ends with reportProgress(0)
  *     thread    ─ message ─▶ pool ─▶ onPart(change)            the sum of all changes: the parts of jobs that run
  *
- * A simulation also tells the virtual time that has passed, without code of its own: `tellPassages`.
+ * A simulation also reports the virtual time that has passed, without code of its own:
+ * `withSimulationProgress`.
  * @module
  */
 import { hearPassage } from "hearsay/sim";
@@ -29,30 +30,30 @@ export interface PartMessage {
   readonly simulated?: Simulated | undefined;
 }
 
-/** Time between two messages of a job, ms. */
+/** Time between two messages of a job, ms. As often as the progress line changes. */
 const EVERY_MS = 200;
 
-let told = 0;
-let toldAt = 0;
+let reported = 0;
+let reportedAt = 0;
 let listener: PartListener | undefined;
 
-/** Hears jobs of this thread; `undefined` ends that. */
+/** Listens to the jobs of this thread; `undefined` ends that. */
 export function hearParts(next: PartListener | undefined): void {
   listener = next;
 }
 
 /** @param share of the running job that is done, in `0..1`; 0 when it has ended */
-export function tellPart(share: number): void {
+export function reportProgress(share: number): void {
   const now = performance.now();
-  const change = share - told;
-  if (change === 0 || (share !== 0 && now - toldAt < EVERY_MS)) return;
-  told = share;
-  toldAt = now;
+  const change = share - reported;
+  if (change === 0 || (share !== 0 && now - reportedAt < EVERY_MS)) return;
+  reported = share;
+  reportedAt = now;
   send(change);
 }
 
-/** Runs a job, and tells how far its simulations are. */
-export function tellPassages<T>(job: () => T): T {
+/** Runs a job, and reports how far its simulations are. */
+export function withSimulationProgress<T>(job: () => T): T {
   const stretch = new Stretch();
   let [ms, rounds] = [0, 0];
   let sentAt = performance.now();
@@ -72,7 +73,7 @@ export function tellPassages<T>(job: () => T): T {
   }
 }
 
-/** Real ms of a stretch before which there is no estimate. */
+/** Real ms of a stretch before which there is no estimate. Our choice: earlier estimates jump. */
 const FEW_MS = 2000;
 
 /** One call of `World.run`, whose end is known. */

@@ -1,6 +1,6 @@
 import { threadId } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { tellPart } from "./parts.ts";
+import { reportProgress } from "./parts.ts";
 import { orderOf, runJobs } from "./pool.ts";
 import type { Work } from "./pool.ts";
 import square from "./test/square.mjs";
@@ -44,8 +44,8 @@ test("long jobs say how far they are, and take that back at their end", async ()
   const halfway: Work<number, number> = {
     module: work.module,
     run: (job) => {
-      tellPart(0.5);
-      tellPart(0);
+      reportProgress(0.5);
+      reportProgress(0);
       return job;
     },
   };

@@ -133,7 +133,7 @@ async function runOnThreads<Job, Result>(
   const isAborted = (): boolean => signal?.aborted === true;
   // One loop for each thread, so that no more jobs are sent than run. An abort then has little to
   // take back.
-  const lane = async (): Promise<void> => {
+  const feedThread = async (): Promise<void> => {
     while (next < jobs.length && !isAborted()) {
       const index = order[next++] as number;
       try {
@@ -150,7 +150,7 @@ async function runOnThreads<Job, Result>(
     const start = (): Promise<Result> => pool.run(undefined as Job, NO_WORK);
     await Promise.all(Array.from({ length: threads }, start));
     signal?.addEventListener("abort", abort);
-    await Promise.all(Array.from({ length: threads }, lane));
+    await Promise.all(Array.from({ length: threads }, feedThread));
   } finally {
     signal?.removeEventListener("abort", abort);
     await (destroyed ?? pool.destroy());

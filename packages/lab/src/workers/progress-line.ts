@@ -5,7 +5,7 @@
 import type { Terminal } from "@hearsay/terminal";
 import { bar, timeLeft } from "./progress.ts";
 
-/** Time between two changes of the line, ms. */
+/** Time between two changes of the line, ms. Chosen by eye. */
 const EVERY_MS = 200;
 
 export class ProgressLine {

@@ -85,7 +85,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Ms before which there is no estimate. */
+/** Ms before which there is no estimate. Our choice: earlier estimates jump. */
 const FEW_MS = 2000;
 
 /**
@@ -118,6 +118,7 @@ function timeText(ms: number): string {
   return minutes < 100 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
 }
 
+/** Columns of the bar, chosen by eye. */
 const BAR = 24;
 
 /** The share that is done, as a bar of signs. */

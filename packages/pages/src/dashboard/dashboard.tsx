@@ -100,11 +100,11 @@ interface ViewLineProps {
 }
 
 function ViewLine({ view: { name, alive, seenAt, failure }, observer, onBack }: ViewLineProps) {
-  const words =
+  const label =
     alive === undefined ? `Asking ${name} …` : `As seen by ${name} at ${clockTime(seenAt, seenAt)}`;
   return (
     <p class={failure === undefined ? "feed" : "feed stale"}>
-      {failure === undefined ? words : `${name} does not answer: ${failure}`}
+      {failure === undefined ? label : `${name} does not answer: ${failure}`}
       {" · "}
       <button type="button" class="link" onClick={onBack}>
         back to {observer}

@@ -8,8 +8,11 @@ import { duration } from "../parts/duration.ts";
 import { Plot } from "../parts/plot.tsx";
 
 const DAY_MS = 24 * 3_600_000;
-/** The shortest time that the strip shows, for an agent that has just started. */
-const LEAST_MS = 5000;
+/**
+ * The shortest time that the strip shows, for an agent that has just started. This and the next two
+ * are chosen by eye.
+ */
+const MIN_SPAN_MS = 5000;
 /** With more members than this, the axis does not begin at 0, so that one member more or less is seen. */
 const FEW = 20;
 
@@ -28,7 +31,7 @@ export interface DayStripProps {
 export function DayStrip({ history, members, now }: DayStripProps) {
   const { changes } = history;
   const known = now - Date.parse(history.since);
-  const span = Math.min(DAY_MS, Math.max(LEAST_MS, known));
+  const span = Math.min(DAY_MS, Math.max(MIN_SPAN_MS, known));
   const from = now - span;
   const inSpan = changes.filter(({ at }) => Date.parse(at) >= from);
   const counts = (["joined", "left", "died"] as const)

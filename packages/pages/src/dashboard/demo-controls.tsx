@@ -9,6 +9,7 @@ import { askJson } from "./api.ts";
 /** Whether this page comes from the demo. */
 export const isDemo: boolean = document.querySelector('meta[name="hearsay-demo"]') !== null;
 
+/** Our choice: fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 1000;
 
 export interface Demo {
@@ -63,7 +64,7 @@ export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarP
   );
 }
 
-const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, words: string])[]>> = {
+const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, label: string])[]>> = {
   running: [
     ["kill", "Kill"],
     ["pause", "Pause"],
@@ -84,13 +85,13 @@ export function NodeButtons({ demo: { state, act }, name }: { demo: Demo; name: 
   const actions = ACTIONS[node.process] ?? [];
   return (
     <p class="demo">
-      {actions.map(([action, words]) => (
+      {actions.map(([action, label]) => (
         <button
           type="button"
           key={action}
           onClick={() => act(`nodes/${encodeURIComponent(name)}/${action}`)}
         >
-          {words}
+          {label}
         </button>
       ))}
       <span class="soft">Its process is {node.process}.</span>

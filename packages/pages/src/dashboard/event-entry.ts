@@ -6,7 +6,7 @@ import type { EventJson } from "../../../agent/src/http/event-json.ts";
 import type { ExplanationJson } from "../../../agent/src/http/explain-json.ts";
 import type { TimeLineEntry, Tone } from "../parts/time-line.tsx";
 
-type Told =
+type ShownType =
   | "join"
   | "suspect"
   | "alive"
@@ -18,7 +18,7 @@ type Told =
   | "udpRestored";
 
 /** What happened to a member, and how serious that is. */
-const WORDS: Readonly<Record<Told, readonly [words: string, tone: Tone]>> = {
+const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> = {
   join: ["joined", "well"],
   suspect: ["is under suspicion", "suspect"],
   alive: ["is alive after all", "well"],
@@ -32,7 +32,7 @@ const WORDS: Readonly<Record<Told, readonly [words: string, tone: Tone]>> = {
 
 /** Whether the event is shown among the latest. */
 export function isTold(event: EventJson): boolean {
-  return event.type === "trouble" || (event.type !== "update" && event.type in WORDS);
+  return event.type === "trouble" || (event.type !== "update" && event.type in LABELS);
 }
 
 /** A line for the latest events. The page of a member shows how the agent learned of it. */
@@ -42,16 +42,16 @@ export function eventEntry(event: EventJson): TimeLineEntry {
   if (!("member" in event) || event.type === "probed")
     return { at, tone: "calm", text: event.type };
   const reason = "reason" in event ? event.reason : undefined;
-  const [words, tone] = wordsOf(event.type, reason?.type);
+  const [label, tone] = labelOf(event.type, reason?.type);
   const detail = reason === undefined || event.type === "join" ? {} : { detail: reason.text };
-  return { at, tone, text: `${event.member.name} ${words}`, ...detail };
+  return { at, tone, text: `${event.member.name} ${label}`, ...detail };
 }
 
 /** Lines for the changes of one member, without its name, and for the probes and confirmations before them. */
 export function changeEntries(history: ExplanationJson["history"]): TimeLineEntry[] {
   return history.flatMap(({ type, at, reason, steps }, i): TimeLineEntry[] => {
-    const [words, tone] = wordsOf(type, reason.type);
-    const own = type === "join" && i > 0 ? "came back" : words.replace(/^is /u, "");
+    const [label, tone] = labelOf(type, reason.type);
+    const own = type === "join" && i > 0 ? "came back" : label.replace(/^is /u, "");
     const text = own.charAt(0).toUpperCase() + own.slice(1);
     const change = { at: Date.parse(at), tone, text };
     // The steps have all that the reason says.
@@ -69,8 +69,8 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
   });
 }
 
-function wordsOf(type: string, reason: string | undefined): readonly [words: string, tone: Tone] {
+function labelOf(type: string, reason: string | undefined): readonly [label: string, tone: Tone] {
   // The agent corrects news about itself. This is no problem: others may only have had old news.
   if (reason === "refuting") return ["corrected news about itself", "calm"];
-  return WORDS[type as Told] ?? [type, "calm"];
+  return LABELS[type as ShownType] ?? [type, "calm"];
 }

@@ -20,8 +20,9 @@ export interface FeedNeeds {
 
 /** The agent sends a comment every 15 s. */
 const SILENCE_MS = 20_000;
+/** The back-off between reconnections. Our choice: a restarted agent shows within seconds. */
 const FIRST_WAIT_MS = 500;
-const LONGEST_WAIT_MS = 5000;
+const MAX_WAIT_MS = 5000;
 
 export class EventFeed {
   readonly #needs: FeedNeeds;
@@ -85,7 +86,7 @@ export class EventFeed {
     if (isLocked) return this.#needs.onState("locked");
     this.#needs.onState("stale");
     this.#timer = setTimeout(() => this.open(), this.#wait);
-    this.#wait = Math.min(2 * this.#wait, LONGEST_WAIT_MS);
+    this.#wait = Math.min(2 * this.#wait, MAX_WAIT_MS);
   }
 
   #take(frame: string): void {

@@ -15,7 +15,9 @@ import { Cluster } from "./cluster.ts";
 import { EventFeed } from "./event-feed.ts";
 import type { FeedState } from "./event-feed.ts";
 
+/** Our choice: only a fallback, since events bring the changes. */
 const REFRESH_MS = 60_000;
+/** The page shows times in seconds. */
 const TICK_MS = 1000;
 /** Wait before the history is read, because many members often join or leave at once. */
 const SOON_MS = 500;

@@ -8,10 +8,13 @@ import { counted, figure } from "../parts/amounts.ts";
 import { PagedTable, Pager, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
+/** Our choice: fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 5000;
-/** The page asks when typing has paused for this time. */
+/**
+ * The page asks when typing has paused for this time. Our choice: about the time between two keys.
+ */
 const TYPING_MS = 200;
-/** A longer value is folded. */
+/** A longer value is folded. Chosen by eye. */
 const VALUE_CHARACTERS = 100;
 
 export function MapBrowser({ map, onBack }: { map: HeldMapJson; onBack(): void }) {
@@ -71,7 +74,7 @@ export function MapBrowser({ map, onBack }: { map: HeldMapJson; onBack(): void }
         {(afters.length > 0 || typeof next === "string") && (
           <Pager
             what={`${what}s`}
-            words={`Page ${figure(afters.length + 1)}`}
+            label={`Page ${figure(afters.length + 1)}`}
             onPrevious={
               afters.length > 0 ? () => go({ prefix, afters: afters.slice(0, -1) }) : undefined
             }

@@ -81,8 +81,8 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
 function facts({ state, since, address, tags }: MemberJson, now: number): string {
   const time = duration(Math.max(0, now - Date.parse(since)));
   const of = state === "suspect" ? "under suspicion" : state;
-  const told = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
-  return [`${of} for ${time}`, address, ...told].join(" · ");
+  const pairs = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
+  return [`${of} for ${time}`, address, ...pairs].join(" · ");
 }
 
 function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {

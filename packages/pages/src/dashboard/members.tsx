@@ -11,7 +11,7 @@ import { findMembers, groupBy, groupingTags, tagsOf } from "./grouping.ts";
 import type { Group } from "./grouping.ts";
 import { PagedTable } from "./paged-table.tsx";
 
-/** Characters of tags in a row. The story of a member has all. */
+/** Characters of tags in a row. The story of a member has all. Chosen by eye. */
 const TAG_CHARACTERS = 26;
 
 export interface MembersProps {
@@ -70,7 +70,7 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
         <div class="groups" role="group" aria-label="Show only one group">
           {groups.map((group) => {
             const { value } = group;
-            const [state, words] = groupWords(group, isOtherView);
+            const [state, label] = groupLabel(group, isOtherView);
             return (
               <button
                 type="button"
@@ -80,7 +80,7 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
                 onClick={() => pick(group === only ? undefined : { tag, value })}
               >
                 <b>{value === undefined ? `without ${tag}` : value || `empty ${tag}`}</b>{" "}
-                <small>{words}</small>
+                <small>{label}</small>
               </button>
             );
           })}
@@ -93,25 +93,25 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
         rows={found}
         row={(member) => {
           const { name, state, address } = member;
-          const words = isOtherView ? otherWords(member) : stateWords(member, now);
+          const label = isOtherView ? otherLabel(member) : stateLabel(member, now);
           return (
             <tr key={name} class={name === open ? "open" : ""}>
               <th scope="row">
                 <button
                   type="button"
                   class="name"
-                  title={`${name}: ${words}`}
+                  title={`${name}: ${label}`}
                   aria-pressed={name === open}
                   onClick={() => onOpen(name)}
                 >
                   {name}
                 </button>
               </th>
-              <td class={`state ${state}`}>{words}</td>
+              <td class={`state ${state}`}>{label}</td>
               <td class="address">{address}</td>
               {hasTags && (
                 <td class="tags" title={tagsOf(member).join(" ")}>
-                  {tagWords(member, tag)}
+                  {tagLabel(member, tag)}
                 </td>
               )}
             </tr>
@@ -123,18 +123,18 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
   );
 }
 
-function stateWords({ state, since }: MemberJson, now: number): string {
+function stateLabel({ state, since }: MemberJson, now: number): string {
   const time = duration(Math.max(0, now - Date.parse(since)));
   return state === "left" ? `left ${time} ago` : `${state} for ${time}`;
 }
 
 /** The list of another member has only those that are alive. */
-function otherWords({ state }: MemberJson): string {
+function otherLabel({ state }: MemberJson): string {
   return state === "alive" ? "alive" : "not alive";
 }
 
 /** Whole tags that fit, the one of the groups first, and the number of the others. */
-function tagWords(member: MemberJson, first: string | undefined): string {
+function tagLabel(member: MemberJson, first: string | undefined): string {
   const isFirst = (text: string): number => Number(text.startsWith(`${first}=`));
   const all = tagsOf(member).toSorted((a, b) => isFirst(b) - isFirst(a));
   let length = 0;
@@ -145,13 +145,13 @@ function tagWords(member: MemberJson, first: string | undefined): string {
 }
 
 /** The worst state in the group, and words such as `1 of 3 dead, 1 suspect`. */
-function groupWords({ members }: Group, isOtherView: boolean): [state: string, words: string] {
+function groupLabel({ members }: Group, isOtherView: boolean): [state: string, label: string] {
   const all = figure(members.length);
   const parts = (["dead", "suspect"] as const)
     .map((state) => [state, members.filter((member) => member.state === state).length] as const)
     .filter(([, count]) => count > 0);
-  const words = parts.map(([state, count], i) => {
+  const counts = parts.map(([state, count], i) => {
     return `${figure(count)}${i === 0 ? ` of ${all}` : ""} ${isOtherView ? "not alive" : state}`;
   });
-  return [parts[0]?.[0] ?? "alive", words.join(", ") || `${all} alive`];
+  return [parts[0]?.[0] ?? "alive", counts.join(", ") || `${all} alive`];
 }

@@ -36,9 +36,9 @@ export function PartLinks({ shown }: { shown: PagePart }) {
   }, []);
   return (
     <nav aria-label="Parts of the dashboard">
-      {PARTS.filter(([part]) => part !== "serf" || hasSerf).map(([part, words]) => (
+      {PARTS.filter(([part]) => part !== "serf" || hasSerf).map(([part, label]) => (
         <a key={part} href={`#${part}`} aria-current={part === shown ? "page" : undefined}>
-          {words}
+          {label}
         </a>
       ))}
     </nav>

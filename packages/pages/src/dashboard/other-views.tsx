@@ -12,13 +12,20 @@ import { nameList } from "../parts/amounts.ts";
 import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";
 
-/** Number of members that the page asks. In larger clusters, these are spread evenly over the list. */
+/**
+ * Number of members that the page asks. In larger clusters, these are spread evenly over the list.
+ * Our choice: the cost must not grow with the cluster.
+ */
 const MAX_ASKED = 12;
 /** Two long lists at once would hold up the agent. So a second request begins only if the first takes this long. */
 const SLOW_MS = 500;
+/** Further ones are folded. Chosen by eye. */
 const MAX_SENTENCES = 2;
-/** The page waits this long before it compares, because news needs a moment to reach all nodes. */
-const PATIENCE_MS = 5000;
+/**
+ * The page waits this long before it compares, because news needs a moment to reach all nodes. Our
+ * choice: many rounds of gossip.
+ */
+const SETTLE_MS = 5000;
 
 interface Comparison {
   readonly asked: number;
@@ -68,38 +75,40 @@ export function OtherViews({ observer, members, trouble }: OtherViewsProps) {
     if (trouble === "") return undefined;
     const timer = setTimeout(() => {
       if (document.visibilityState === "visible") void compare();
-    }, PATIENCE_MS);
+    }, SETTLE_MS);
     return () => clearTimeout(timer);
   }, [trouble]);
   if (others.length === 0) return null;
   const isAsking = result === "asking";
-  const told = result === undefined || isAsking ? undefined : result;
+  const shown = result === undefined || isAsking ? undefined : result;
   return (
     <section aria-busy={isAsking}>
       <h2>What others see</h2>
-      {told?.sentences.slice(0, MAX_SENTENCES).map((sentence) => (
+      {shown?.sentences.slice(0, MAX_SENTENCES).map((sentence) => (
         <p key={sentence}>{sentence}</p>
       ))}
-      {told && told.sentences.length > MAX_SENTENCES && (
+      {shown && shown.sentences.length > MAX_SENTENCES && (
         <details>
-          <summary>{told.sentences.length - MAX_SENTENCES} more</summary>
-          {told.sentences.slice(MAX_SENTENCES).map((sentence) => (
+          <summary>{shown.sentences.length - MAX_SENTENCES} more</summary>
+          {shown.sentences.slice(MAX_SENTENCES).map((sentence) => (
             <p key={sentence}>{sentence}</p>
           ))}
         </details>
       )}
-      {told && told.silent.length > 0 && <p>No answer from {nameList(told.silent)}.</p>}
+      {shown && shown.silent.length > 0 && <p>No answer from {nameList(shown.silent)}.</p>}
       <p class="soft">
         {isAsking && "Asking other members …"}
-        {told && told.asked > 0 && told.sentences.length === 0 && (
+        {shown && shown.asked > 0 && shown.sentences.length === 0 && (
           <>
-            {told.asked === 1 ? "The other member that was asked sees" : `${told.asked} others see`}{" "}
+            {shown.asked === 1
+              ? "The other member that was asked sees"
+              : `${shown.asked} others see`}{" "}
             the same.{" "}
           </>
         )}
         {!isAsking && (
           <button type="button" class="link" onClick={() => void compare()}>
-            {told ? "Compare again" : "Compare with other members"}
+            {shown ? "Compare again" : "Compare with other members"}
           </button>
         )}
       </p>

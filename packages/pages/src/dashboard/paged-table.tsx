@@ -7,6 +7,7 @@ import { useState } from "preact/hooks";
 import { figure } from "../parts/amounts.ts";
 import type { Answer } from "./use-answer.ts";
 
+/** Our choice: they fit on one screen. */
 export const PAGE_ROWS = 12;
 
 export interface PagedTableProps<Row> {
@@ -42,7 +43,7 @@ export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>
       {last > 0 && (
         <Pager
           what={what}
-          words={`${figure(from + 1)} to ${figure(from + shown.length)} of ${figure(rows.length)}`}
+          label={`${figure(from + 1)} to ${figure(from + shown.length)} of ${figure(rows.length)}`}
           onPrevious={page > 0 ? () => turnTo(page - 1) : undefined}
           onNext={page < last ? () => turnTo(page + 1) : undefined}
         />
@@ -53,12 +54,12 @@ export function PagedTable<Row>({ what, heads, rows, row }: PagedTableProps<Row>
 
 export interface PagerProps {
   readonly what: string;
-  readonly words: string;
+  readonly label: string;
   readonly onPrevious: (() => void) | undefined;
   readonly onNext: (() => void) | undefined;
 }
 
-export function Pager({ what, words, onPrevious, onNext }: PagerProps) {
+export function Pager({ what, label, onPrevious, onNext }: PagerProps) {
   // A button that is `disabled` would lose the focus on the last page.
   const button = (text: string, act: (() => void) | undefined) => (
     <button type="button" aria-label={`${text} ${what}`} aria-disabled={!act} onClick={act}>
@@ -67,7 +68,7 @@ export function Pager({ what, words, onPrevious, onNext }: PagerProps) {
   );
   return (
     <p class="pager">
-      <span>{words}</span>
+      <span>{label}</span>
       {button("Previous", onPrevious)}
       {button("Next", onNext)}
     </p>

@@ -10,6 +10,7 @@ import { MapBrowser } from "./map-browser.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
+/** Our choice: fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 5000;
 
 export function SharedData() {
@@ -37,7 +38,7 @@ export function SharedData() {
                 </button>
               </th>
               <td>{map.kind}</td>
-              <td>{sizeWords(map)}</td>
+              <td>{sizeLabel(map)}</td>
               <td>{counted(map.copies, "copy", "copies")}</td>
             </tr>
           )}
@@ -66,7 +67,7 @@ export function SharedData() {
   );
 }
 
-function sizeWords({ kind, keys, bytes }: HeldMapJson): string {
+function sizeLabel({ kind, keys, bytes }: HeldMapJson): string {
   if (kind === "counter") return byteSize(bytes);
   return `${counted(keys, kind === "set" ? "element" : "key")}, ${byteSize(bytes)}`;
 }

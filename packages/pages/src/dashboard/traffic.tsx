@@ -10,7 +10,9 @@ import { Plot } from "../parts/plot.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
+/** Our choice: fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 1000;
+/** Five minutes of samples. */
 const MAX_SAMPLES = 300;
 /** The table has the mean of so many samples, because gossip comes in bursts. */
 const MEAN_OF = 10;
@@ -54,9 +56,9 @@ export function Traffic() {
           what="traffic"
           heads={["Counter", "Now", "Since the start"]}
           rows={stats ? COUNTERS : []}
-          row={([words, counter, text]) => (
+          row={([label, counter, text]) => (
             <tr key={counter}>
-              <th scope="row">{words}</th>
+              <th scope="row">{label}</th>
               <td>
                 {first && last && first !== last ? `${text(rate(first, last, counter))}/s` : "…"}
               </td>

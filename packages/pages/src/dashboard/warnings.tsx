@@ -14,9 +14,13 @@ import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
 import { shortSentence } from "./short-finding.ts";
 
+/** Least time between two checks. Our choice: a check costs the cluster requests. */
 const PAUSE_MS = 20_000;
-/** The page waits this long, because a suspect member may still refute the suspicion. */
-const PATIENCE_MS = 3000;
+/**
+ * The page waits this long, because a suspect member may still refute the suspicion. Our choice:
+ * three probe intervals in a LAN.
+ */
+const SETTLE_MS = 3000;
 
 type Result =
   | "asking"
@@ -38,7 +42,7 @@ export function Warnings({ trouble }: { trouble: string }) {
   useEffect(() => {
     // Advice about members that are back would mislead.
     if (trouble === "") return setResult(undefined);
-    const wait = Math.max(PATIENCE_MS, askedAt.current + PAUSE_MS - performance.now());
+    const wait = Math.max(SETTLE_MS, askedAt.current + PAUSE_MS - performance.now());
     const timer = setTimeout(() => {
       if (document.visibilityState === "visible") examine();
     }, wait);
@@ -57,7 +61,7 @@ export function Warnings({ trouble }: { trouble: string }) {
         </details>
       )}
       <p class="soft" role="status">
-        {resultWords(result)}{" "}
+        {resultLabel(result)}{" "}
         {!isAsking && (
           <button type="button" class="link" onClick={examine}>
             {result === undefined ? "Examine the network" : "Examine again"}
@@ -86,7 +90,7 @@ function cureOf(finding: Finding) {
   );
 }
 
-function resultWords(result: Result | undefined): string {
+function resultLabel(result: Result | undefined): string {
   if (result === undefined) return "";
   if (result === "asking") return "The agent tries its way to each member …";
   if (result.failure !== undefined) return `The agent could not examine: ${result.failure}.`;

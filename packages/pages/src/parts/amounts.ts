@@ -20,7 +20,10 @@ export function byteSize(bytes: number): string {
   return `${value.toFixed(unit > 0 && value < 9.95 ? 1 : 0)} ${units[unit]}`;
 }
 
-/** Characters that the names of a list may take. The first name is always whole. */
+/**
+ * Characters that the names of a list may take. The first name is always whole. Both limits are
+ * chosen to fit one line.
+ */
 const LIST_CHARACTERS = 60;
 const LIST_NAMES = 5;
 

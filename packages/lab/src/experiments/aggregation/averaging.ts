@@ -20,7 +20,7 @@ import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { flag, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
@@ -61,7 +61,7 @@ const THEORY = {
 
 /**
  * Rounds over which the random pairs of a cycle are spread. Must be less than the bits of an
- * integer.
+ * integer. Our choice: a node rarely has more pairs.
  */
 const PAIR_ROUNDS = 16;
 
@@ -119,7 +119,7 @@ class AveragingLab {
       this.#cycle();
       [meanNow, last] = this.#moments();
       variances.push(last);
-      tellPart((cycle + 1) / cycles);
+      reportProgress((cycle + 1) / cycles);
     }
     return {
       factor: [(last / first) ** (1 / cycles)],

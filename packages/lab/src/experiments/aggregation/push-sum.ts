@@ -12,7 +12,7 @@ import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
@@ -79,7 +79,7 @@ function run(parameters: Parameters, seed: number): Sample {
     if (hosting === "rounds") crowd.round(cycleMs);
     else crowd.run(cycleMs);
     look();
-    tellPart((cycle + 1) / cycles);
+    reportProgress((cycle + 1) / cycles);
   }
   const measured = Math.min(cycles, MEASURED);
   const [sumNow, weightNow] = massOf();

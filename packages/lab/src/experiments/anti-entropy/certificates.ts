@@ -39,7 +39,10 @@ const OPTIONS = {
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const KEY = "k";
-/** Cycles until all nodes have the value. */
+/**
+ * Cycles until all nodes have the value. Our choice: about twice what push-pull needs for 1,000
+ * nodes.
+ */
 const FIRST_CYCLES = 20;
 const AWAY = 0 as PeerId;
 

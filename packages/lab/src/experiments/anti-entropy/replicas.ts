@@ -20,7 +20,7 @@ import type { CrowdNetworkOptions } from "hearsay/sim";
 import type { Places } from "../crowd/places.ts";
 
 export const STORE = "db";
-/** Bytes of the largest message. A crowd has no streams. */
+/** Bytes of the largest message. A crowd has no streams. Just below the limit of a UDP datagram. */
 const MAX_BYTES = 65_000;
 
 export interface ReplicasOptions {

@@ -19,7 +19,7 @@ import type { OptionSpec, OptionTable, ParametersOf } from "../option-table.ts";
 import { anyOf, FAILURE_OPTIONS, killSome, NETWORK_OPTIONS, networkOf } from "./crowd-options.ts";
 import { OVERLAY_OPTIONS, overlayOf } from "./overlays.ts";
 import type { Overlay } from "./overlays.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 const COMMON_OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
@@ -117,7 +117,7 @@ export function broadcastExperiment<const T extends OptionTable>(
   return made as unknown as Experiment<ParametersOf<T> & BroadcastParameters>;
 }
 
-/** Nodes of a small crowd that checks the parameters. */
+/** Nodes of a small crowd that checks the parameters. Our choice: it is made at once. */
 const FEW = 100;
 
 /** The present broadcast. */
@@ -203,7 +203,7 @@ class BroadcastLab<T extends OptionTable> {
       this.#watch = new Watch();
       crowd.run(Math.max(0, restCycles * shuffleIntervalMs - spreadMs - pauseMs));
       if (i >= unmeasured) this.#note(spread, i - unmeasured, began);
-      tellPart((i + 1) / (unmeasured + broadcasts));
+      reportProgress((i + 1) / (unmeasured + broadcasts));
     }
     if (this.#eager !== undefined) this.#values.parent = this.#parents(this.#eager);
     return this.#values;

@@ -25,14 +25,16 @@ export interface DetectorClusterOptions {
   readonly detection: DetectionOptions;
 }
 
-const WORDS: Readonly<Record<JudgementEvent["state"], DetectorVerdict["type"]>> = {
+const VERDICT_TYPES: Readonly<Record<JudgementEvent["state"], DetectorVerdict["type"]>> = {
   suspected: "suspect",
   failed: "fail",
   alive: "alive",
 };
+/** Our choice: only a bound, so that a broken run ends. */
 const MAX_FORMING_MS = 300_000;
-/** Ms for a detector to learn the usual intervals. */
+/** Ms for a detector to learn the usual intervals. Our choice: many heartbeats. */
 const SETTLING_MS = 30_000;
+/** How often the forming cluster is checked. Our choice: no measure depends on it closely. */
 const STEP_MS = 100;
 
 export class DetectorCluster implements WatchedCluster {
@@ -45,7 +47,7 @@ export class DetectorCluster implements WatchedCluster {
   readonly #machines = new Map<string, HeartbeatDetection>();
   /** The members that each node considers dead. */
   readonly #failed = new Map<string, Set<string>>();
-  #listener: ((told: ClusterVerdict) => void) | undefined;
+  #listener: ((observed: ClusterVerdict) => void) | undefined;
 
   constructor(options: DetectorClusterOptions) {
     const { seed, n, latencyMs } = options;
@@ -98,7 +100,7 @@ export class DetectorCluster implements WatchedCluster {
       .length;
   }
 
-  listen(listener: ((told: ClusterVerdict) => void) | undefined): void {
+  listen(listener: ((observed: ClusterVerdict) => void) | undefined): void {
     this.#listener = listener;
   }
 
@@ -134,7 +136,7 @@ export class DetectorCluster implements WatchedCluster {
     const failed = this.#failed.get(node);
     if (state === "failed") failed?.add(name);
     if (state === "alive") failed?.delete(name);
-    this.#listener?.({ at, node, about: name, event: { type: WORDS[state], reason } });
+    this.#listener?.({ at, node, about: name, event: { type: VERDICT_TYPES[state], reason } });
   }
 }
 

@@ -61,8 +61,8 @@ const ARRIVAL_OPTIONS = {
 type ArrivalParameters = ParametersOf<typeof ARRIVAL_OPTIONS>;
 
 const NAME = "x";
-/** Longest search for the end of a silence. */
-const LONGEST_MS = 1e9;
+/** Longest search for the end of a silence. Our choice: above any useful timeout. */
+const MAX_SEARCH_MS = 1e9;
 
 /** Leaves out options of the experiment, because the detector would refuse them. */
 function detectorOf(parameters: PhiConfig): PhiDetector {
@@ -121,7 +121,7 @@ function normal(rng: Sfc32): number {
 
 /** The time at which a growing level reaches a limit, by bisection. */
 function crossing(level: (at: number) => number, limit: number, from: number): number {
-  let [low, high] = [from, from + LONGEST_MS];
+  let [low, high] = [from, from + MAX_SEARCH_MS];
   for (let i = 0; i < 80; i++) {
     const middle = (low + high) / 2;
     if (level(middle) < limit) low = middle;

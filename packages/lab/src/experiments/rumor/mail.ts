@@ -20,8 +20,8 @@ import { experiment } from "../experiment.ts";
 import type { Experiment } from "../experiment.ts";
 import { whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { Course, COURSE_MEASURES, COURSE_OPTIONS } from "./course.ts";
-import type { CourseOf } from "./course.ts";
+import { Epidemic, EPIDEMIC_MEASURES, EPIDEMIC_OPTIONS } from "./epidemic.ts";
+import type { EpidemicProtocol } from "./epidemic.ts";
 
 const MAIL_OPTIONS = {
   burst: whole(0, "packets sent at once; 0 for all"),
@@ -44,9 +44,9 @@ const TREE_OPTIONS = {
   maxOrigins: whole(TREE_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof TreeConfig, OptionSpec>;
 
-const MAIL = { ...COURSE_OPTIONS, ...MAIL_OPTIONS };
+const MAIL = { ...EPIDEMIC_OPTIONS, ...MAIL_OPTIONS };
 const TREE = {
-  ...COURSE_OPTIONS,
+  ...EPIDEMIC_OPTIONS,
   ...TREE_OPTIONS,
   branching: whole(2, "children of a node in the tree", { least: 1 }),
 };
@@ -54,10 +54,10 @@ const TREE = {
 const COPIES: ReadonlySet<string> = new Set(["mail", "post", "copy", "leaf"]);
 
 /** Runs a machine that is idle while it waits for nothing, with a repair around it. */
-function courseOf(
+function protocolOf(
   make: (name: string, self: PeerId, sampler: PeerSampler) => Broadcaster<never>,
   repairMs: number,
-): CourseOf {
+): EpidemicProtocol {
   return {
     make: ({ name, self }, sampler) => {
       const inner = make(name, self, sampler) as never as Broadcaster<Message>;
@@ -83,34 +83,34 @@ function mailConfig({
   });
 }
 
-function mailCourse(parameters: ParametersOf<typeof MAIL>, seed: number): Course {
+function mailEpidemic(parameters: ParametersOf<typeof MAIL>, seed: number): Epidemic {
   const config = mailConfig(parameters);
-  const of = courseOf((name, _self, sampler) => {
+  const of = protocolOf((name, _self, sampler) => {
     return new DirectMail({ name, epoch: 1, sampler, config }) as never;
   }, parameters.repairMs);
-  return new Course(of, parameters, seed);
+  return new Epidemic(of, parameters, seed);
 }
 
-function coordinatedCourse(parameters: ParametersOf<typeof MAIL>, seed: number): Course {
+function coordinatedEpidemic(parameters: ParametersOf<typeof MAIL>, seed: number): Epidemic {
   const config = mailConfig(parameters);
-  const of = courseOf((name, self, sampler) => {
+  const of = protocolOf((name, self, sampler) => {
     const coordinator = self === 0 ? NO_PEER : (0 as PeerId);
     return new Coordinated({ name, epoch: 1, coordinator, sampler, config }) as never;
   }, parameters.repairMs);
-  return new Course(of, parameters, seed);
+  return new Epidemic(of, parameters, seed);
 }
 
-function treeCourse(parameters: ParametersOf<typeof TREE>, seed: number): Course {
+function treeEpidemic(parameters: ParametersOf<typeof TREE>, seed: number): Epidemic {
   const { n, branching, repairMs } = parameters;
   const names = Object.keys(TREE_OPTIONS) as (keyof TreeConfig)[];
   const config = resolveTreeConfig(
     Object.fromEntries(names.map((name) => [name, parameters[name]])),
   );
-  const of = courseOf((name, self) => {
+  const of = protocolOf((name, self) => {
     const branches = branchesOf(self, n, branching) as PeerId[];
     return new SpanningTree({ name, epoch: 1, branches, config }) as never;
   }, repairMs);
-  return new Course(of, parameters, seed);
+  return new Epidemic(of, parameters, seed);
 }
 
 const SPREAD = experiment(MAIL, {
@@ -118,18 +118,18 @@ const SPREAD = experiment(MAIL, {
   story: "one publication is sent to all nodes by its origin",
   lesson:
     "Direct mail is the fastest way, but one node does all the work, and nobody repairs what is lost. Compare --loss 0,0.1 and --repair-ms 0,1000.",
-  measures: COURSE_MEASURES,
-  check: (parameters) => mailCourse(parameters, 1),
-  run: (parameters, seed) => mailCourse(parameters, seed).run(),
+  measures: EPIDEMIC_MEASURES,
+  check: (parameters) => mailEpidemic(parameters, 1),
+  run: (parameters, seed) => mailEpidemic(parameters, seed).run(),
 });
 
 const COORDINATED = experiment(MAIL, {
   name: "coordinated",
   story: "one publication goes to a coordinator, which sends it to all nodes",
   lesson: "A coordinator takes the work from all senders, and everything ends when it crashes.",
-  measures: COURSE_MEASURES,
-  check: (parameters) => coordinatedCourse(parameters, 1),
-  run: (parameters, seed) => coordinatedCourse(parameters, seed).run(),
+  measures: EPIDEMIC_MEASURES,
+  check: (parameters) => coordinatedEpidemic(parameters, 1),
+  run: (parameters, seed) => coordinatedEpidemic(parameters, seed).run(),
 });
 
 const TREE_SPREAD = experiment(TREE, {
@@ -137,9 +137,9 @@ const TREE_SPREAD = experiment(TREE, {
   story: "one publication goes down a spanning tree, which repairs packet loss by ack or nak",
   lesson:
     "A tree needs one copy for each node and shares the work, but all below a crashed node are cut off.",
-  measures: COURSE_MEASURES,
-  check: (parameters) => treeCourse(parameters, 1),
-  run: (parameters, seed) => treeCourse(parameters, seed).run(),
+  measures: EPIDEMIC_MEASURES,
+  check: (parameters) => treeEpidemic(parameters, 1),
+  run: (parameters, seed) => treeEpidemic(parameters, seed).run(),
 });
 
 export const MAIL_EXPERIMENTS: readonly Experiment[] = [SPREAD, COORDINATED, TREE_SPREAD] as never;

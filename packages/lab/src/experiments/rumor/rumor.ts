@@ -9,8 +9,8 @@ import { experiment } from "../experiment.ts";
 import type { Experiment, PlotSpec } from "../experiment.ts";
 import { flag, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { Course, COURSE_MEASURES, COURSE_OPTIONS, COURSE_STATES } from "./course.ts";
-import type { CourseOf } from "./course.ts";
+import { Epidemic, EPIDEMIC_MEASURES, EPIDEMIC_OPTIONS, EPIDEMIC_STATES } from "./epidemic.ts";
+import type { EpidemicProtocol } from "./epidemic.ts";
 
 const D = RUMOR_DEFAULTS;
 
@@ -52,7 +52,7 @@ const RUMOR_OPTIONS = {
 } satisfies Record<keyof Omit<RumorConfig, "intervalMs">, OptionSpec>;
 
 const OPTIONS = {
-  ...COURSE_OPTIONS,
+  ...EPIDEMIC_OPTIONS,
   ...RUMOR_OPTIONS,
   expiryLimit: whole(10, "ms, pushes or rounds until the expiry", { least: 1 }),
 };
@@ -78,7 +78,7 @@ const INFECTION: PlotSpec<Parameters> = {
   theory: { name: "mean field, no node stops", at: meanField },
 };
 
-function courseOf(parameters: Parameters): CourseOf {
+function protocolOf(parameters: Parameters): EpidemicProtocol {
   const { k, connectionLimit, expiry, expiryLimit, cycleMs, repairMs, ...rest } = parameters;
   const names = Object.keys(RUMOR_OPTIONS) as (keyof typeof rest)[];
   const given = Object.fromEntries(
@@ -113,10 +113,10 @@ const SPREAD = experiment(OPTIONS, {
   story: "one rumor spreads until no node sends it any more",
   lesson:
     "A rumor spreads fast, and ends before all nodes have it. Soon most nodes contact others that know it already, and stop. With a greater k they stop later: fewer nodes are missed, and more messages are sent.",
-  measures: { ...COURSE_MEASURES, ...COURSE_STATES },
+  measures: { ...EPIDEMIC_MEASURES, ...EPIDEMIC_STATES },
   plots: [STATES, INFECTION],
-  check: (parameters) => new Course(courseOf(parameters), parameters, 1),
-  run: (parameters, seed) => new Course(courseOf(parameters), parameters, seed).run(),
+  check: (parameters) => new Epidemic(protocolOf(parameters), parameters, 1),
+  run: (parameters, seed) => new Epidemic(protocolOf(parameters), parameters, seed).run(),
 });
 
 /**

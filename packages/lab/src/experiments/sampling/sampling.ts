@@ -32,7 +32,7 @@ import type { Experiment, Sample } from "../experiment.ts";
 import { share, whole, word } from "../option-table.ts";
 import type { ParametersOf } from "../option-table.ts";
 import { SAMPLING_OPTIONS, samplingConfig } from "./sampling-options.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 1_000_000 }),
@@ -107,7 +107,7 @@ class SamplingLab {
     this.#start();
     for (let i = 0; i < settleCycles; i++) {
       this.#cycle();
-      tellPart((i + 1) / (settleCycles + healCycles));
+      reportProgress((i + 1) / (settleCycles + healCycles));
     }
     const before = this.#crowd.counts.sent;
     const settled = this.#graph();
@@ -192,7 +192,7 @@ class SamplingLab {
     for (let i = 0; i < healCycles; i++) {
       this.#cycle();
       dead.push(deadLinks(this.#graph()));
-      tellPart((settleCycles + i + 1) / (settleCycles + healCycles));
+      reportProgress((settleCycles + i + 1) / (settleCycles + healCycles));
     }
     const first = (limit: number): number => {
       const found = dead.findIndex((count) => count <= limit);

@@ -29,7 +29,7 @@ import { experiment } from "../experiment.ts";
 import type { Sample } from "../experiment.ts";
 import { number, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(128, "nodes", { least: 2, most: 10_000 }),
@@ -181,7 +181,7 @@ class ScuttlebuttLab {
       stale.push(pairs / n);
       oldest.push(age);
       violations += this.#violations();
-      tellPart(second / (seconds + drain));
+      reportProgress(second / (seconds + drain));
       if (second >= seconds && pairs === 0) {
         drained = second - seconds;
         break;
@@ -248,10 +248,10 @@ class ScuttlebuttLab {
       const node = this.#rng.below(n);
       const owner = this.#crowd.peers.nameOf(node as PeerId);
       const other = this.#machines[this.#rng.below(n)] as ThreeWayExchange;
-      const told = other.standing(owner)?.version ?? 0;
+      const claimed = other.standing(owner)?.version ?? 0;
       const held = new Map(other.of(owner, this.#crowd.now).map((row) => [row.key, row.version]));
       for (const { key, version } of this.#machines[node]?.of(owner, this.#crowd.now) ?? []) {
-        if (version <= told && held.get(key) !== version) violations++;
+        if (version <= claimed && held.get(key) !== version) violations++;
       }
     }
     return violations;

@@ -13,7 +13,7 @@ import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 import type { ClusterVerdict, WatchedCluster } from "../watched-cluster.ts";
 import { CrashViews } from "./crash-views.ts";
-import { tellPart } from "../../workers/parts.ts";
+import { reportProgress } from "../../workers/parts.ts";
 
 export interface CrashParameters extends ClusterParameters {
   /** Crashes in one run. Those of a batch happen at random times within one probe interval. */
@@ -41,7 +41,10 @@ interface Notice {
   last: number;
 }
 
-/** Longest wait until all members know the restarted nodes again. */
+/**
+ * Longest wait until all members know the restarted nodes again. Our choice: only a bound, so that
+ * a broken run ends.
+ */
 const MAX_RETURN_MS = 60_000;
 /** Rounds until all members probe in step. */
 const SETTLED_ROUNDS = 3;
@@ -94,7 +97,7 @@ export const CRASH: Experiment<CrashParameters> = {
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });
     lab.form();
-    return crashMembers(lab, parameters, tellPart);
+    return crashMembers(lab, parameters, reportProgress);
   },
 };
 
@@ -174,7 +177,7 @@ function crashBatch(lab: WatchedCluster, parameters: CrashParameters, size: numb
   const spanMs = parameters.inStep === true ? 0 : probeIntervalMs;
   const times = victims.map(() => rng.unit() * spanMs).toSorted((a, b) => a - b);
   const notices = new Map<string, Notice>();
-  lab.listen((told) => note(notices.get(told.about), told));
+  lab.listen((observed) => note(notices.get(observed.about), observed));
   const began = world.now;
   for (const [index, victim] of victims.entries()) {
     world.run(Math.max(0, began + (times[index] as number) - world.now));

@@ -55,13 +55,13 @@ export function spreadNews(
   for (let i = 0; i < news; i++) {
     world.run(rng.unit() * probeIntervalMs);
     const { live } = cluster;
-    const teller = live[rng.below(live.length)] as string;
+    const origin = live[rng.below(live.length)] as string;
     const began = world.now;
     const heard: number[] = [];
     lab.listen(({ at, node, about, event }) => {
-      if (about === teller && node !== teller && event.type === "update") heard.push(at - began);
+      if (about === origin && node !== origin && event.type === "update") heard.push(at - began);
     });
-    cluster.setTags(teller, new Map([["news", String(i)]]));
+    cluster.setTags(origin, new Map([["news", String(i)]]));
     const others = live.length - 1;
     const all = world.runUntil(() => heard.length >= others, maxMs);
     lab.listen(undefined);

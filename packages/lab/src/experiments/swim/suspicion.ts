@@ -27,7 +27,9 @@ export interface SuspicionParameters {
   readonly membership: MembershipOptions;
 }
 
-/** Longest wait for the end of the suspicion. */
+/**
+ * Longest wait for the end of the suspicion. Our choice: only a bound, so that a broken run ends.
+ */
 const MAX_MS = 3_600_000;
 
 const SUSPECT = "m1";
@@ -74,6 +76,7 @@ export const SUSPICION: Experiment<SuspicionParameters> = {
 };
 
 const ONE = 1 as Incarnation;
+/** memberlist's port. */
 const PORT = 7946;
 
 function addressOf(index: number): Address {

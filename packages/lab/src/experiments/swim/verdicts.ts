@@ -34,7 +34,7 @@ interface Round {
  * Suspicions last longer than every refutation needs, and news is rare, so that most rounds begin
  * with a target that is alive.
  */
-const PATIENT: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
+const LONG_SUSPICION: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
 
 export const VERDICTS: Experiment<VerdictParameters> = {
   name: "verdicts",
@@ -48,7 +48,7 @@ export const VERDICTS: Experiment<VerdictParameters> = {
     loss: 0.1,
     latencyMs: [1, 1],
     rounds: 400,
-    membership: PATIENT,
+    membership: LONG_SUSPICION,
   },
   docs: {
     ...CLUSTER_DOCS,

@@ -14,23 +14,25 @@ import type { RecordedInput, RecordedOutput } from "hearsay/recording";
 import { sentence } from "hearsay/sim";
 import { printable } from "@hearsay/terminal/printable";
 
+/** Room for a day in ms, with the unit. */
 const TIME_CHARS = 10;
 
 export type NameOf = (address: Address) => string;
 
 /** Ms since the recording began, padded to one width. */
-export function timeWords(ms: number): string {
+export function formatTime(ms: number): string {
   return `${Math.round(ms)}ms`.padStart(TIME_CHARS);
 }
 
 /** `undefined` for an event that is no news. */
-export function eventWords(node: string, event: NodeEvent, nameOf: NameOf): string | undefined {
-  const words = ownWords(event) ?? sentence({ node, event, at: 0 as Instant }, nameOf);
-  return words === undefined ? undefined : printable(words);
+export function describeEvent(node: string, event: NodeEvent, nameOf: NameOf): string | undefined {
+  const description =
+    describeOwnEvent(event) ?? sentence({ node, event, at: 0 as Instant }, nameOf);
+  return description === undefined ? undefined : printable(description);
 }
 
 /** Events for which the transcript of a simulated cluster has no sentence. */
-function ownWords(event: NodeEvent): string | undefined {
+function describeOwnEvent(event: NodeEvent): string | undefined {
   const known = event as unknown as Readonly<Record<string, unknown>>;
   switch (event.type) {
     case "message": {
@@ -52,7 +54,7 @@ function ownWords(event: NodeEvent): string | undefined {
   }
 }
 
-export function inputWords(input: RecordedInput): string {
+export function describeInput(input: RecordedInput): string {
   switch (input.type) {
     case "datagram":
       return `← ${input.from}  ${messagesIn(input.bytes)}  ${input.bytes.length} bytes`;
@@ -74,7 +76,7 @@ export function inputWords(input: RecordedInput): string {
 }
 
 /** `undefined` for events that have a sentence. */
-export function outputWords(output: RecordedOutput): string | undefined {
+export function describeOutput(output: RecordedOutput): string | undefined {
   switch (output.type) {
     case "datagram":
       return `→ ${output.to}  ${output.messages.join(" ")}  ${output.content.size} bytes`;

@@ -20,7 +20,7 @@ import type { Sample } from "../experiment.ts";
 import { flag, share, whole, word } from "../option-table.ts";
 import type { OptionSpec, ParametersOf } from "../option-table.ts";
 
-export const COURSE_OPTIONS = {
+export const EPIDEMIC_OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
   hosting: word(
     "rounds",
@@ -38,9 +38,9 @@ export const COURSE_OPTIONS = {
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
-export type CourseParameters = ParametersOf<typeof COURSE_OPTIONS>;
+export type EpidemicParameters = ParametersOf<typeof EPIDEMIC_OPTIONS>;
 
-export const COURSE_MEASURES = {
+export const EPIDEMIC_MEASURES = {
   residue: "share of the living nodes that never get it",
   missing: "number of these nodes",
   complete: "1 if all nodes get it, else 0",
@@ -57,13 +57,13 @@ export const COURSE_MEASURES = {
 } as const;
 
 /** The states of an epidemic, by cycle. */
-export const COURSE_STATES = {
+export const EPIDEMIC_STATES = {
   susceptible: "susceptible: share of nodes without it",
   infective: "infective: share that spreads it",
   removed: "removed: share that has it and has stopped",
 } as const;
 
-export interface CourseOf {
+export interface EpidemicProtocol {
   /** Makes the machines of all nodes, which share what never changes. */
   make(context: CrowdContext, sampler: PeerSampler): Broadcaster<Message>;
   /** Number of copies of publications in a message. */
@@ -75,23 +75,23 @@ export interface CourseOf {
   staying?(lacking: number): number;
   /** Whether a node has finished with the publication. */
   isQuiet(tenant: Tenant): boolean;
-  /** Whether `COURSE_STATES` are measured. @default false */
+  /** Whether `EPIDEMIC_STATES` are measured. @default false */
   readonly hasStates?: boolean;
 }
 
-export class Course {
+export class Epidemic {
   readonly #crowd: Crowd;
-  readonly #parameters: CourseParameters;
+  readonly #parameters: EpidemicParameters;
   readonly #rng: Sfc32;
   readonly #places: Places | undefined;
-  readonly #of: CourseOf;
+  readonly #of: EpidemicProtocol;
   /** The cycles in which nodes got it. */
   readonly #at: number[] = [];
   readonly #got = new Set<PeerId>();
   #copies = 0;
   #control = 0;
 
-  constructor(of: CourseOf, parameters: CourseParameters, seed: number) {
+  constructor(of: EpidemicProtocol, parameters: EpidemicParameters, seed: number) {
     const rng = new Sfc32(seed, 2);
     this.#places = placesOf(parameters, rng);
     this.#parameters = parameters;
