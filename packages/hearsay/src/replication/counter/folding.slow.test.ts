@@ -266,11 +266,11 @@ describe("sums of earlier versions", () => {
     const stale = bob.store.map.context();
     scene.churn(100, ann);
     const [counter, { folding }] = [counterOf(ann), ann.store];
-    folding?.heardContext(stale, scene.turn);
+    folding?.handle({ type: "peerHasSeen", context: stale }, scene.turn);
     const emptied = counter.delta(stale).rows.filter(({ value }) => value === 0);
     expect(emptied.map(({ key }) => key).toSorted()).toEqual(stale.map(([name]) => name));
     counter.forget(Infinity);
-    folding?.heardContext([], scene.turn);
+    folding?.handle({ type: "peerHasSeen", context: [] }, scene.turn);
     const { rows, context } = counter.delta([]);
     expect(context.map(([name]) => name)).toEqual(rows.map(({ key }) => key).toSorted());
   });
