@@ -210,17 +210,17 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "PeerSampling",
-    from: [["overlay/sampling/config.ts", "PeerSamplingConfig"]],
+    from: [["overlay/research/sampling/config.ts", "PeerSamplingConfig"]],
     defaults: resolvePeerSamplingConfig(),
   },
   {
     title: "PushSum",
-    from: [["aggregation/config.ts", "PushSumConfig"]],
+    from: [["aggregation/research/push-sum-config.ts", "PushSumConfig"]],
     defaults: resolvePushSumConfig(),
   },
   {
     title: "SpanningTree",
-    from: [["broadcast/baselines/tree-config.ts", "TreeConfig"]],
+    from: [["broadcast/research/tree-config.ts", "TreeConfig"]],
     defaults: resolveTreeConfig(),
   },
   {
