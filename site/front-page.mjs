@@ -58,7 +58,7 @@ ${JSON.stringify(head)}
 
 ## A whole program
 
-Run it in two terminals, and the two processes find each other. The same code runs [in production](./docs/discovery.md).
+Its instances find each other by themselves, on one machine and [in production](./docs/discovery.md).
 
 \`\`\`js
 ${program}\`\`\`

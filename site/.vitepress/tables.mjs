@@ -18,7 +18,7 @@ const BREAKS = [
 ];
 
 export const TABLE_STYLE = `
-  .vp-doc th, .vp-doc td { padding: 8px 10px; vertical-align: top; }
+  .vp-doc th, .vp-doc td { padding: 8px; vertical-align: top; }
   .VPDoc:not(.has-aside) .content-container { max-width: 1000px; }
 `;
 
