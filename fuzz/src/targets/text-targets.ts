@@ -12,8 +12,8 @@ import { decodeTags } from "hearsay/membership";
 import { parseEdgeList } from "hearsay/overlay";
 import { lineOf, readPlain, readRecording } from "hearsay/recording";
 import type { RecordingSink } from "hearsay/recording";
-import { MemoryNetwork, replayNode } from "hearsay/runtime";
-import { parseCommand } from "hearsay/sim";
+import { replayNode } from "hearsay/runtime";
+import { parseCommand, VirtualCluster } from "hearsay/sim";
 import { promise, reasonOf } from "../target.ts";
 import type { Target } from "../target.ts";
 
@@ -40,14 +40,14 @@ const recording: Target = {
   shape: "text",
   maxBytes: 64 << 20,
   async seeds() {
-    const network = new MemoryNetwork({ defer: queueMicrotask });
+    const cluster = new VirtualCluster();
     const tape = new Tape();
-    const one = { name: "ann", transport: network.transport("10.0.0.1:7946") };
-    const two = { name: "bob", transport: network.transport("10.0.0.2:7946") };
-    const nodes = [createNode({ ...one, recording: { sink: tape } }), createNode(two)];
-    for (const node of nodes) await node.start();
-    await nodes[1]?.join("10.0.0.1:7946");
-    for (const node of nodes) await node.stop();
+    await cluster.run(async () => {
+      const ann = await cluster.launch({ name: "ann", recording: { sink: tape } });
+      const bob = await cluster.launch({ name: "bob" });
+      await bob.join(ann.address);
+      for (const node of [ann, bob]) await node.stop();
+    });
     return [encode(tape.text), encode(tape.text.split("\n").slice(0, 3).join("\n")), encode("")];
   },
   run(input) {

@@ -5,7 +5,8 @@ import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
 import { addressPort } from "../kernel/index.ts";
-import { HearsayNode as Node, MemoryNetwork, resolveNodeOptions } from "../runtime/index.ts";
+import { HearsayNode as Node, resolveNodeOptions } from "../runtime/index.ts";
+import { VirtualCluster } from "../sim/index.ts";
 import { nodeAead } from "./aead.ts";
 import { nodePorts } from "./index.ts";
 
@@ -144,19 +145,24 @@ test("a stranger's bytes are answered with a sealed error or nothing, and the no
 
 describe("an allow-list", () => {
   test("keeps strangers out, by where they come from", async () => {
-    const network = new MemoryNetwork({ defer: setImmediate });
-    const at = (address: string) => ({ transport: network.transport(address), bind: address });
-    const a = await start("a", { ...at("10.0.0.1:7946"), allow: ["10.0.0.0/24", "fd00::/8"] });
-    const b = await start("b", at("10.0.0.2:7946"));
-    const x = await start("x", at("10.0.1.1:7946"));
-    await b.join(a.address);
-    await expect(x.join(a.address)).rejects.toMatchObject({ code: "ERR_JOIN" });
-    // x learns of the cluster from b, and a learns of x from b.
-    await x.join(b.address);
-    expect(names(b)).toEqual(["a", "b", "x"]);
-    await expect.poll(() => a.stats().drops["notAllowed"]).toBeGreaterThan(0);
-    expect(names(a)).toEqual(["a", "b"]);
-    expect(a.stats().envelopeDrops["notAllowed"]).toBeGreaterThan(0);
+    const cluster = new VirtualCluster();
+    await cluster.run(async () => {
+      const a = await cluster.launch({
+        name: "a",
+        bind: "10.0.0.1:7946",
+        allow: ["10.0.0.0/24", "fd00::/8"],
+      });
+      const b = await cluster.launch({ name: "b", bind: "10.0.0.2:7946" });
+      const x = await cluster.launch({ name: "x", bind: "10.0.1.1:7946" });
+      await b.join(a.address);
+      await expect(x.join(a.address)).rejects.toMatchObject({ code: "ERR_JOIN" });
+      // x learns of the cluster from b, and a learns of x from b.
+      await x.join(b.address);
+      expect(names(b)).toEqual(["a", "b", "x"]);
+      await cluster.until(() => (a.stats().drops["notAllowed"] ?? 0) > 0);
+      expect(names(a)).toEqual(["a", "b"]);
+      expect(a.stats().envelopeDrops["notAllowed"]).toBeGreaterThan(0);
+    });
   });
 });
 
