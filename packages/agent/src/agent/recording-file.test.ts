@@ -30,7 +30,7 @@ describe("a recording's file", () => {
     file.begin();
     file.write("head\nstate\n");
     expect(text(path)).toBe("head\nstate\n");
-    expect(statSync(path).mode & 0o777).toBe(0o600);
+    if (process.platform !== "win32") expect(statSync(path).mode & 0o777).toBe(0o600);
     file.write("one\n");
     file.write("two\n");
     expect(text(path)).toBe("head\nstate\n");

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { Command } from "@hearsay/terminal/test/processes";
 
@@ -21,7 +22,7 @@ it("a command asks an agent behind a proxy with TLS, under a path", async () => 
   const command = new Command(["members", "--json"], {
     HEARSAY_HTTP: `https://localhost:${port}/agents/a/`,
     HEARSAY_HTTP_TOKEN: "0123456789abcdef",
-    NODE_EXTRA_CA_CERTS: CERTIFICATE.pathname,
+    NODE_EXTRA_CA_CERTS: fileURLToPath(CERTIFICATE),
   });
   const { status } = await command.ended;
   server.close();

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { FakeNode } from "../test/fake-node.ts";
 import { createApi } from "./api.ts";
@@ -21,7 +22,7 @@ describe("the OpenAPI document", () => {
   // `npx vitest run openapi -u` writes it anew.
   it("is the one in docs, so that a change of the API is seen", async () => {
     const text = `${JSON.stringify(document, undefined, 2)}\n`;
-    await expect(text).toMatchFileSnapshot(new URL("openapi.json", DOCS).pathname);
+    await expect(text).toMatchFileSnapshot(fileURLToPath(new URL("openapi.json", DOCS)));
   });
 
   it("is served", async () => {

@@ -57,7 +57,7 @@ describe("keys at the start", () => {
   it("go into a keyring that is not there yet, for its owner alone", () => {
     expect(readKeys({ ...NOTHING, encrypt: [ONE, TWO], keyring }).keys).toEqual([ONE, TWO]);
     expect(kept()).toEqual([ONE, TWO]);
-    expect(statSync(keyring).mode & 0o777).toBe(0o600);
+    if (process.platform !== "win32") expect(statSync(keyring).mode & 0o777).toBe(0o600);
     expect(readdirSync(folder)).toEqual(["keyring.json", "keyring.json.untried"]);
   });
 
@@ -90,7 +90,7 @@ describe("keys at the start", () => {
     expect(readKeys({ ...NOTHING, encryptFile: gone, keyring }).keys).toEqual([TWO, ONE]);
   });
 
-  it("bring a warning when others may read their file", () => {
+  it.skipIf(process.platform === "win32")("bring a warning when others may read their file", () => {
     file("keyring.json", JSON.stringify([ONE]), 0o644);
     expect(readKeys({ ...NOTHING, keyring }).warnings).toEqual([
       expect.stringContaining("chmod 600"),

@@ -7,6 +7,9 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DirectoryLock } from "./directory-lock.ts";
 import { PipeLock } from "./pipe-lock.ts";
 
+/** Windows has no sockets in directories. */
+const isWindows = process.platform === "win32";
+
 let directory: string;
 let locks: (DirectoryLock | PipeLock)[] = [];
 beforeEach(() => {
@@ -24,7 +27,7 @@ function lockOf(path = directory): DirectoryLock {
   return lock;
 }
 
-test("of many that compete at once, one gets the lock", async () => {
+test.skipIf(isWindows)("of many that compete at once, one gets the lock", async () => {
   const all = Array.from({ length: 8 }, () => lockOf());
   for (let round = 0; round < 5; round++) {
     const outcomes = await Promise.all(all.map((lock) => lock.acquire()));
@@ -35,18 +38,21 @@ test("of many that compete at once, one gets the lock", async () => {
   }
 });
 
-test("a competitor that gives up while it is asked does not hold the lock", async () => {
-  const competitor = createServer((socket) => {
-    socket.destroy();
-    competitor.close();
-  });
-  await new Promise<void>((resolve) => {
-    competitor.listen(join(directory, ".lock-000000000000"), resolve);
-  });
-  expect(await lockOf().acquire()).toBe("held");
-});
+test.skipIf(isWindows)(
+  "a competitor that gives up while it is asked does not hold the lock",
+  async () => {
+    const competitor = createServer((socket) => {
+      socket.destroy();
+      competitor.close();
+    });
+    await new Promise<void>((resolve) => {
+      competitor.listen(join(directory, ".lock-000000000000"), resolve);
+    });
+    expect(await lockOf().acquire()).toBe("held");
+  },
+);
 
-test("a process that was killed leaves a socket, but no lock", async () => {
+test.skipIf(isWindows)("a process that was killed leaves a socket, but no lock", async () => {
   const socket = join(directory, ".lock-000000000000");
   const program = `require("node:net").createServer().listen(${JSON.stringify(socket)}, () => process.kill(process.pid, "SIGKILL"))`;
   spawnSync(process.execPath, ["-e", program]);

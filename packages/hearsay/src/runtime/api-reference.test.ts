@@ -3,6 +3,7 @@
  * `npx vitest run reference -u` writes it anew.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { eventOf, methodsOf, wordsOf } from "./test/class-docs.ts";
 import type { DocumentedMethod, DocumentedType } from "./test/class-docs.ts";
@@ -199,6 +200,6 @@ Errors are a \`HearsayError\` with a stable \`code\`. If an option or argument i
 ${table(["code", "cause and cure"], errorRows())}
 `;
   await expect(page).toMatchFileSnapshot(
-    new URL("../../../../docs/api.md", import.meta.url).pathname,
+    fileURLToPath(new URL("../../../../docs/api.md", import.meta.url)),
   );
 });

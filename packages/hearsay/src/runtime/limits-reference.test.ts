@@ -4,6 +4,7 @@
  * @module
  */
 import { readdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { cell, readSource, shown, textOf } from "./test/source-docs.ts";
 
@@ -71,5 +72,7 @@ ${tableOf(library)}
 
 ${tableOf(agent)}
 `;
-  await expect(page).toMatchFileSnapshot(new URL("../docs/fixed-limits.md", packages).pathname);
+  await expect(page).toMatchFileSnapshot(
+    fileURLToPath(new URL("../docs/fixed-limits.md", packages)),
+  );
 });

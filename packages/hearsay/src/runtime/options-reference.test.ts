@@ -3,6 +3,7 @@
  * `npx vitest run reference -u` writes it anew.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { resolveAveragingConfig, resolvePushSumConfig } from "../aggregation/index.ts";
 import { resolveAntiEntropyConfig, resolveKeyedStoreLimits } from "../anti-entropy/index.ts";
@@ -273,6 +274,6 @@ All options of \`createNode({ name, membership: { … }, … })\`, each group wi
 
 ${GROUPS.map(section).join("\n\n")}
 `;
-  const file = new URL("../../../../docs/options.md", import.meta.url).pathname;
+  const file = fileURLToPath(new URL("../../../../docs/options.md", import.meta.url));
   await expect(page).toMatchFileSnapshot(file);
 });

@@ -2,6 +2,7 @@
  * Makes `docs/scenarios.md` of the usage of the commands. `npx vitest run reference -u` writes it anew.
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { parseCommand } from "hearsay/sim";
 import { CLUSTER_USAGE, CROWD_USAGE } from "./scenario-usage.ts";
@@ -26,7 +27,7 @@ ${table(CLUSTER_USAGE)}
 
 ${table(CROWD_USAGE)}
 `;
-  const file = new URL("../../../../docs/scenarios.md", import.meta.url).pathname;
+  const file = fileURLToPath(new URL("../../../../docs/scenarios.md", import.meta.url));
   await expect(page).toMatchFileSnapshot(file);
 });
 
