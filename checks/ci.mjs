@@ -62,6 +62,7 @@ const sources = [
   },
   check("typed examples", "checks/typed-examples.mjs"),
   check("documentation", "checks/documented.mjs"),
+  check("api", "checks/api.mjs"),
   check("layers", "checks/layers.mjs"),
   check("names", "checks/names.mjs"),
   check("banned tokens", "checks/banned.mjs"),

@@ -148,6 +148,7 @@ class Test {
     const { ids } = this.#network;
     const rng = this.#rng;
     const began = performance.now();
+    /** @type {Promise<Operation>[]} */
     const operations = [];
     let phase = 0;
     for (let at = 0; at < 1000 * seconds; at += (2000 / rate) * rng.unit()) {
