@@ -132,7 +132,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     paths: [...report.paths],
     seeds: [...(report.seeds ?? [])],
     conflicts: [...report.conflicts],
-    refusals: report.refusals.map(({ ports = [], ...others }) => ({
+    refusals: Array.from(report.refusals, ({ ports = [], ...others }) => ({
       ...others,
       ports: [...ports],
     })),

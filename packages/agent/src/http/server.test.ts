@@ -118,12 +118,20 @@ it.each([
 });
 
 it("a connection beyond the limit gets a status and a sentence", async () => {
-  const { server } = await serve();
+  const api = createApi(new FakeNode());
+  let waiters = 0;
+  const handle: Api["handle"] = (request) =>
+    request.url === "/wait" ? new Promise(() => waiters++) : api.handle(request);
+  const server = await serveHttp({ handle }, { host: "127.0.0.1", port: 0 });
+  servers.push(server);
   const open = Array.from({ length: MAX_CONNECTIONS }, () => socketTo(server));
-  await Promise.all(open.map((socket) => socket.write(`${GET}\r\n`) && once(socket, "data")));
+  // A connection without a request would end after 5 s, which a busy machine can need for all of them.
+  const waiting = "GET /wait HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  for (const socket of open) socket.write(waiting);
+  await until(() => expect(waiters).toBe(MAX_CONNECTIONS));
   const text = await textOf(socketTo(server).end(`${GET}\r\n`));
   expect(text).toMatch(/^HTTP\/1.1 503 [^]*ERR_TOO_MANY_CONNECTIONS/u);
-  for (const socket of open) socket.destroy();
+  for (const socket of open) socket.resetAndDestroy();
   await until(async () =>
     expect(await textOf(socketTo(server).end(`${GET}\r\n`))).toContain("200 OK"),
   );

@@ -112,7 +112,7 @@ describe("a node's own troubles", () => {
   });
 
   test("a member that has restarted with another cluster name is one finding", () => {
-    const members = report("a").members.map((one) => ({
+    const members = Array.from(report("a").members, (one) => ({
       ...one,
       isInOtherCluster: one.name === "b",
     }));

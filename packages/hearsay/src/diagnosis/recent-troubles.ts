@@ -64,7 +64,10 @@ export class RecentTroubles {
   }
 
   refusals(now: Instant): readonly ReportedRefusal[] {
-    return [...this.#refusals.values()].map(({ at, ...facts }) => ({ ...facts, agoMs: now - at }));
+    return Array.from(this.#refusals.values(), ({ at, ...facts }) => ({
+      ...facts,
+      agoMs: now - at,
+    }));
   }
 
   pauses(now: Instant): readonly ReportedPause[] {
