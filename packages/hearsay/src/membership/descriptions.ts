@@ -33,6 +33,8 @@ export function reasonWords(reason: Reason): string {
       return `${reason.by} suspects it (${source(reason.from)})`;
     case "toldByState":
       return `reported ${reason.state} (${source(reason.from)})`;
+    case "otherCluster":
+      return "it has another cluster name now";
     case "suspicionExpired":
       return `suspected by ${reason.by}${confirmed(reason.confirmedBy)}, not refuted within ${seconds(reason.timeoutMs)}`;
     case "declaredDead":

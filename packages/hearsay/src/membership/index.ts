@@ -2,6 +2,7 @@
  * SWIM membership on memberlist's wire format.
  * @module
  */
+export { namesTwoClusters } from "./exchange/state-check.ts";
 export { MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
 export type {
   ClusterOptions,

@@ -72,6 +72,8 @@ export type Reason =
       readonly state: "suspect" | "dead";
       readonly from: Informant;
     }
+  /** It has refused a state exchange, because it has another cluster name now. */
+  | { readonly type: "otherCluster" }
   /** No refutation came in time. */
   | {
       readonly type: "suspicionExpired";

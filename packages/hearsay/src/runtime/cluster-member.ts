@@ -379,7 +379,7 @@ export class ClusterMember<Metadata> {
    * @advanced
    */
   examine(options: AbortOptions = {}): Promise<NodeReport> {
-    return abortable(() => this.#members.examine(), options);
+    return abortable(() => this.#members.examine(this.#options.membership), options);
   }
 
   /**

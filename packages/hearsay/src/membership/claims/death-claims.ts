@@ -114,6 +114,13 @@ export class DeathClaims {
     this.#transitions.suspect(member, own, reason, now, effects);
   }
 
+  /** The member has restarted with another cluster name. It still answers pings, which carry none, but it cannot refute. */
+  handleOtherCluster(member: Member, now: Instant, effects: TransitionsEffects): void {
+    const claim = this.#local.suspicionOf(member.name, member.incarnation);
+    if (this.#memberToSuspect(claim, now, effects) !== member) return;
+    this.#transitions.suspect(member, claim, { type: "otherCluster" }, now, effects);
+  }
+
   /** The member has not refuted in time: it is dead. */
   handleExpired(
     member: Member,

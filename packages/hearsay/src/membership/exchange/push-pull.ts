@@ -63,7 +63,7 @@ export interface PushPullEffects extends Pick<
   merge(rows: readonly PushNodeState[], from: Address): void;
   merged(state: RemoteState, from: Address, joining: boolean): void;
   /** An exchange that we opened is over. */
-  exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined): void;
+  exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, address: Address): void;
 }
 
 export interface SavedPushPull {
@@ -295,7 +295,7 @@ export class PushPull {
     if (session.role === "accepted") {
       this.#inbound--;
       this.#inboundBytes -= session.receivedBytes;
-    } else effects.exchanged(session.id, failure);
+    } else effects.exchanged(session.id, failure, session.address);
   }
 }
 

@@ -17,6 +17,7 @@ import type { PushNodeState } from "../wire.ts";
 import type { Healer, HealerEffects } from "./healer.ts";
 import type { Joins, JoinsEffects } from "./joins.ts";
 import type { PushPull, PushPullEffects } from "./push-pull.ts";
+import { namesTwoClusters } from "./state-check.ts";
 import type { ExchangeFailure } from "./state-check.ts";
 import { mergeRows, refuteEarlierRun } from "./state-merge.ts";
 import type { StateMergeNeeds } from "./state-merge.ts";
@@ -45,11 +46,13 @@ export class StateExchanges implements PushPullEffects, JoinsEffects, HealerEffe
     return this.#needs.pushPull.open(address, true, this.#call.now, this);
   }
 
-  exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined): void {
-    const { joins, healer, prober, news } = this.#needs;
+  exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, address: Address): void {
+    const { joins, healer, prober, news, table, deathClaims } = this.#needs;
     const { now, rng } = this.#call;
     joins.handleExchanged(exchange, failure, now, rng, this);
     healer.handleExchanged(exchange, failure !== undefined, now);
+    const member = namesTwoClusters(failure?.detail) ? table.at(address) : undefined;
+    if (member !== undefined) deathClaims.handleOtherCluster(member, now, news);
     if (failure !== undefined) return;
     prober.handleJoined(now);
     news.greet();

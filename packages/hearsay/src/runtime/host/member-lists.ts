@@ -5,7 +5,7 @@
  *               ◀─ its whole state ──                                           never reaches the machine
  *
  * A real exchange would merge both lists, and each side would refute what the other has about it.
- * The row makes another node at that address refuse. memberlist and Serf answer as well.
+ * The row makes another node at that address refuse, and a member with a new cluster name too. memberlist and Serf answer as well.
  * @module
  */
 import { StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../codec/index.ts";
@@ -33,7 +33,10 @@ export class MemberLists {
   }
 
   /** The names that `member` has as alive, sorted. */
-  async read({ name, address, versions }: MemberView, config: MembershipConfig): Promise<string[]> {
+  async read(
+    { name, address, meta, versions }: MemberView,
+    config: MembershipConfig,
+  ): Promise<string[]> {
     if (this.#open.size >= MAX_MEMBER_LISTS) {
       const message = `${MAX_MEMBER_LISTS} members are being asked for their lists; try again later`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
@@ -93,7 +96,7 @@ export class MemberLists {
       this.#open.add(fail);
       const { ip: addr, port } = addressParts(address);
       const incarnation = 0 as Incarnation;
-      const said = { incarnation, node: name, addr, port, meta: undefined, versions };
+      const said = { incarnation, node: name, addr, port, meta, versions };
       const row = { said: { type: "alive", ...said }, incarnation, state: "alive" } as const;
       stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
     });

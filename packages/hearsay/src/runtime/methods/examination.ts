@@ -11,6 +11,7 @@
 import { reportOf, SAFE_PACKET_BYTES } from "../../diagnosis/index.ts";
 import type { NodeReport, TriedPort } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
+import { clusterIn, namesTwoClusters } from "../../membership/index.ts";
 import type { Membership, MemberView, PathTried } from "../../membership/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
@@ -37,6 +38,7 @@ export interface Examined {
   readonly clock: Clock;
   /** Of the largest datagram that the node sends. */
   readonly packetBytes: number;
+  readList(member: MemberView, timeoutMs: number): Promise<unknown>;
   /** Rejects with `ERR_UNKNOWN_MEMBER` for one that is forgotten meanwhile. */
   tryPath(name: string, lessBytes: number): Promise<PathTried>;
 }
@@ -61,11 +63,17 @@ export async function examine(examined: Examined): Promise<NodeReport> {
   const chosen = [...notAlive, ...sample(alive, MAX_TRIED - notAlive.length)];
   // Only a large cluster needs a pause here.
   if (others.length > MAX_TRIED) await nextTurn(clock);
-  await paced(chosen, clock, async ({ name, address }) => {
+  const foreign = new Set<string>();
+  await paced(chosen, clock, async (member) => {
+    const { name, address, state } = member;
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);
     // If another member has the address now, its port shows nothing about this one.
     else if (!taken.has(address)) ports.set(name, await driver.knock(address, CONNECT_TIMEOUT_MS));
+    const isRunning = trial?.stream === "answered" || ports.get(name) === "open";
+    // The lists of a large cluster are long. There, state exchanges must have found the member first.
+    const isCheap = state !== "alive" || others.length <= MAX_TRIED;
+    if (isRunning && isCheap && (await isInOtherCluster(examined, member))) foreign.add(name);
   });
   const sizes = await fittingSizes(examined, trials);
   const report = reportOf(membership, driver.troubles, trials, members, clock.now());
@@ -73,6 +81,7 @@ export async function examine(examined: Examined): Promise<NodeReport> {
     ...report,
     examinedMs: clock.now() - began,
     members: report.members.map((member) => {
+      if (foreign.has(member.name)) Object.assign(member, { isInOtherCluster: true });
       const port = ports.get(member.name);
       return port === undefined ? member : Object.assign(member, { port });
     }),
@@ -81,6 +90,15 @@ export async function examine(examined: Examined): Promise<NodeReport> {
       return fittingBytes === undefined ? path : Object.assign(path, { fittingBytes });
     }),
   };
+}
+
+/** Pings carry no cluster name. A request for the member's list has the name that it last had. */
+async function isInOtherCluster({ readList }: Examined, member: MemberView): Promise<boolean> {
+  if (clusterIn(member.meta) === undefined) return false;
+  return readList(member, CONNECT_TIMEOUT_MS).then(
+    () => false,
+    (error: Error) => namesTwoClusters(error.message),
+  );
 }
 
 function sample(all: readonly MemberView[], count: number): MemberView[] {

@@ -164,12 +164,12 @@ export class NodeMembers<Metadata> {
   }
 
   /** Callers share a running examination: many at once would take the streams that probes need. */
-  examine(): Promise<NodeReport> {
-    this.#examining ??= this.#examine().finally(() => (this.#examining = undefined));
+  examine(options: MembershipOptions): Promise<NodeReport> {
+    this.#examining ??= this.#examine(options).finally(() => (this.#examining = undefined));
     return this.#examining;
   }
 
-  async #examine(): Promise<NodeReport> {
+  async #examine(options: MembershipOptions): Promise<NodeReport> {
     const life = this.#life;
     const { clock } = this.#ports;
     const { membership, driver, machine, seeds, packetBytes } = life.need();
@@ -178,6 +178,12 @@ export class NodeMembers<Metadata> {
       driver,
       packetBytes,
       clock,
+      readList: (member, streamTimeoutMs) => {
+        return driver.memberLists.read(member, {
+          ...resolveMembershipConfig(options),
+          streamTimeoutMs,
+        });
+      },
       tryPath: (name, lessBytes) => {
         return life.request("membership", (id) => ({ type: "tryPath", id, name, lessBytes }));
       },

@@ -85,6 +85,15 @@ test("explain names the wrong key of a dead member, and not of one that was kill
   expect(words("e")).not.toMatch(/key/u);
 });
 
+test("a member that restarts with another cluster name dies for its old cluster", async () => {
+  const cluster = await struck(FAULTS["another cluster name"] as Fault);
+  await cluster.sleep("5m");
+  const states = views(cluster).filter((view) => /^[a-e]: f /u.test(view));
+  expect(states.map((view) => view.split(" ")[2])).toEqual(Array(5).fill("dead"));
+  const reports = await cluster.run(() => Promise.all(cluster.nodes.map((node) => node.examine())));
+  expect(findingsOf(...reports)).toMatchObject([{ code: "cluster-differs", about: ["f"] }]);
+});
+
 test("looking at a node that is slow but keeps up changes no view", async () => {
   const cluster = await struck({ act: (own) => own.slow("f", 20) });
   const before = views(cluster);

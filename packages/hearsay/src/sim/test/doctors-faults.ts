@@ -164,8 +164,12 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   // It answers the pings of the others as before.
   "another cluster name": {
     ...restarted("cluster", { cluster: "blue" }, { cluster: "green" }),
-    blind: but("f"),
-    says: { f: /the clusters are "blue" and "green"/u },
+    isRestless: true,
+    never: /network is cut between/u,
+    says: {
+      f: /the clusters are "blue" and "green"/u,
+      all: /f has restarted with another cluster name/u,
+    },
   },
   "silent seeds": {
     cause: "cut",
