@@ -15,7 +15,9 @@ import { root } from "./sources.mjs";
 const pages = [
   "README.md",
   "docs/arbiters.md",
+  "docs/channels.md",
   "docs/presence.md",
+  "docs/run-it-once.md",
   "docs/testing.md",
   "packages/hearsay/README.md",
   "packages/agent/README.md",

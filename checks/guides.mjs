@@ -263,11 +263,15 @@ async function freePorts(page) {
 if (runsAs(import.meta.url)) {
   const folder = join(root, "docs", "guides");
   const named = process.argv.slice(2).map((path) => basename(path));
-  const pages = readdirSync(folder).filter((file) => file.endsWith(".md"));
+  const guides = readdirSync(folder).filter((file) => file.endsWith(".md"));
+  const pages = [...guides.map((file) => `docs/guides/${file}`), "docs/ownership.md"];
+  const unknown = named.filter((name) => !pages.some((page) => basename(page) === name));
+  if (unknown.length > 0) throw new Error(`no such guide: ${unknown.join(", ")}`);
   const assertions = new Assertions();
-  for (const page of named.length === 0 ? pages : named) {
-    const markdown = readFileSync(join(folder, page), "utf8");
-    await checkGuide(`docs/guides/${page}`, markdown, join(root, "node_modules"), assertions);
+  for (const page of pages) {
+    if (named.length > 0 && !named.includes(basename(page))) continue;
+    const markdown = readFileSync(join(root, page), "utf8");
+    await checkGuide(page, markdown, join(root, "node_modules"), assertions);
   }
   assertions.conclude("guides");
 }

@@ -82,6 +82,7 @@ export async function checkTypedExamples(pages, assertions) {
 if (runsAs(import.meta.url)) {
   const paths = [
     "README.md",
+    "docs/ownership.md",
     ...["hearsay", "adapters", "agent"].map((name) => `packages/${name}/README.md`),
     ...readdirSync(join(root, "docs", "guides")).map((file) => `docs/guides/${file}`),
   ].filter((path) => path.endsWith(".md"));

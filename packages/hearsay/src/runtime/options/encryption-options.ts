@@ -23,7 +23,7 @@ export interface EncryptionOptions {
   readonly keys: readonly KeyInput[];
   /**
    * Whether packets without encryption are refused. Switch it off only while you introduce
-   * encryption, see docs/encryption.md. @default true
+   * encryption, see docs/guides/security.md. @default true
    */
   readonly verifyIncoming?: boolean;
   /** Whether packets are encrypted. @default true */
