@@ -9,7 +9,7 @@
 import { runTest } from "../interop/maelstrom/driver.mjs";
 import { printMachine, quantile, spread, table } from "./measure.mjs";
 
-const batches = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0, 50, 200];
+const batches = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0, 200];
 const SEEDS = [1, 2, 3];
 const TEST = { workload: "broadcast", nodes: 25, seconds: 20, rate: 100, latencyMs: 100 };
 

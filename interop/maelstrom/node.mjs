@@ -18,8 +18,9 @@ import { WORKLOADS } from "./workloads.mjs";
 /** @typedef {import("./protocol.mjs").Body} Body */
 /** @typedef {import("./protocol.mjs").Message} Message */
 
-/** Maelstrom reads for the last time 10 s after a partition. By default, a node may wait that long before it looks for lost members. */
+/** Maelstrom reads for the last time 10 s after a partition. By default, a node may wait longer before it tries dead members or its seed again. */
 const RECONNECT_MS = 1000;
+const SEED_RETRY_MS = 100;
 
 const [name = "", batch = "0"] = process.argv.slice(2);
 const workload = WORKLOADS.get(name) ?? refuse();
@@ -83,7 +84,11 @@ async function start({ id, ids }) {
   const options = resolveNodeOptions({
     name: id,
     bind: transport.addressOf(id),
-    seeds: ids.filter((other) => other !== id).map((other) => transport.addressOf(other)),
+    seeds: ids
+      .slice(0, 1)
+      .filter((first) => first !== id)
+      .map((first) => transport.addressOf(first)),
+    seedRetryMs: SEED_RETRY_MS,
     membership: { reconnectIntervalMs: RECONNECT_MS },
   });
   const node = new HearsayNode(options, { ...nodePorts(), transport: () => transport });
