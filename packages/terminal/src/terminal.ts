@@ -35,7 +35,7 @@ Exit status:
   1  the operation failed: no member answered, an address is in use, no agent runs, a packet does not decode,
      or a scenario, campaign or replay found a difference
   2  the command line, the environment or a file that was given is wrong
-  3  hearsay doctor has found something
+  3  hearsay doctor has found something, or hearsay ring once was not the first
   130  Ctrl-C stopped a campaign
 
 A flag wins over its environment variable; lists in variables are separated by commas.
