@@ -107,7 +107,7 @@ const LEAVE = "POST /v1/leave";
 const rpcLines = (): readonly (readonly [line: string, output: string])[] => [
   ["members", "ghost-77 "],
   ["members -name=(?:a*a*){50}[bc]|ghost-77", "ghost-77 "],
-  ["members -name=(abcdefghi){98}|full", "full "],
+  ["members -name=(abcdefghi){88}|full", "full "],
   [String.raw`members -name=\pL\pN\pS\pP\pM\pC\pZ\PL(?i)[b-\x{800}]|full`, "full "],
   ["members -tag=note=n+", "ghost-77 "],
   ["info", "health_score"],

@@ -65,7 +65,7 @@ type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | 
 // Our choice: as many as one write has. A longer list is merged in steps, since each new member costs events and lines of log.
 const WHOLE_MERGE_ROWS = 128;
 // Open rings read all members after each step with news, so the number of such steps must not grow with the list.
-const STEPS_WITH_NEWS = 128;
+const STEPS_WITH_NEWS = 256;
 // Our choice: a row without news costs a lookup, so a regular exchange needs few steps.
 const STEP_ROWS = 256;
 

@@ -128,7 +128,7 @@ describe("whoever dials", () => {
     first.open(0, "b:1");
     expect(first.chunks(1, stateOf("b", 1000))).toEqual(["finish 1"]);
     expect(first.timeout(0)).toEqual([]);
-    expect(first.merges).toEqual([8]);
+    expect(first.merges).toEqual([4]);
     expect(first.tell({ type: "failed", exchange: exchange(1), reason: "reset" })).toEqual([]);
     first.pushPull.excuse(5000, at(0));
 
@@ -136,7 +136,7 @@ describe("whoever dials", () => {
     pushPull.restore(first.pushPull.save());
     let lines: string[] = [];
     while (pushPull.deadline === 0) lines = timeout(0);
-    expect(merges).toEqual(Array(124).fill(8));
+    expect(merges).toEqual(Array(249).fill(4));
     expect(lines).toEqual([expect.stringMatching(/^merge b0 .* b999 of/u), "exchanged 1: fine"]);
   });
 
