@@ -78,7 +78,7 @@ export const library = {
  *     campaign                               random faults, and the fewest that make a cluster or a program fail
  *     programs                               ordinary programs in virtual time
  *     scenario                               stories written as text or code
- *     carried                                topics, maps, state, aggregates and detectors of simulated nodes
+ *     hosted                                 topics, maps, state, aggregates and detectors of simulated nodes
  *     checkers                               what must hold while a cluster runs
  *     cluster                                nodes that are members of one cluster
  *     secrets                                keys and labels, and a cipher for virtual time
@@ -96,7 +96,7 @@ export const simulator = {
     ["secrets"],
     ["cluster"],
     ["checkers"],
-    ["carried"],
+    ["hosted"],
     ["scenario"],
     ["programs"],
     ["campaign"],

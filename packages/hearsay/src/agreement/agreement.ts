@@ -29,8 +29,8 @@ import {
 } from "./ring-inputs.ts";
 import { newRingState } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
-import { ClusterRoster } from "./roster.ts";
-import type { SavedCluster } from "./roster.ts";
+import { ClusterState } from "./cluster-state.ts";
+import type { SavedCluster } from "./cluster-state.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
 import { closedStatus } from "./status-messages.ts";
@@ -71,7 +71,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     messages: AGREEMENT_MESSAGES,
     sessions: { fullBytes: FULL_BYTES, isReadByOldPeers: false },
   };
-  readonly roster: ClusterRoster;
+  readonly cluster: ClusterState;
   readonly #self: string;
   readonly #peers: Peers;
   readonly #timing: AgreementTiming;
@@ -83,8 +83,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.roster = new ClusterRoster(peers);
-    this.#forceLeaves = new ForceLeaves(this.roster);
+    this.cluster = new ClusterState(peers);
+    this.#forceLeaves = new ForceLeaves(this.cluster);
   }
 
   get deadline(): Instant {
@@ -104,7 +104,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   /** Why this node may not act, or has no coordinator. */
   haltOf(ring: Readonly<RingState>): Halt {
-    return haltOf(ring, this.roster, this.#self);
+    return haltOf(ring, this.cluster, this.#self);
   }
 
   handle(
@@ -125,7 +125,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       case "signal":
         return this.#onSignal(input.signal, context);
       case "start":
-        this.roster.startedAt = now;
+        this.cluster.startedAt = now;
         return;
       default:
     }
@@ -136,8 +136,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const { peer, reason } = input;
     const name = this.#nameOf(peer);
     if (name === undefined) return;
-    if (reason === "refused") this.roster.refused(name);
-    if (reason === "incapable") this.roster.of9fb040c.add([name]);
+    if (reason === "refused") this.cluster.refused(name);
+    if (reason === "incapable") this.cluster.of9fb040c.add([name]);
     this.#forceLeaves.lose(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
       const wasAsked = step.ring.election?.pending.has(name) === true;
@@ -153,7 +153,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return {
       rings: deepCopy(this.#rings),
       deadlines: this.#deadlines.entries(),
-      cluster: this.roster.save(),
+      cluster: this.cluster.save(),
       forceLeaves: this.#forceLeaves.save(),
     };
   }
@@ -162,7 +162,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const saved = given as SavedAgreement;
     for (const [name, ring] of deepCopy(saved.rings)) this.#rings.set(name, ring);
     for (const [name, at] of saved.deadlines) this.#deadlines.set(name, at);
-    this.roster.restore(saved.cluster);
+    this.cluster.restore(saved.cluster);
     this.#forceLeaves.restore(saved.forceLeaves);
   }
 
@@ -170,7 +170,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const { now, effects } = context;
     const from = this.#peers.nameOf(peer);
     if (from === this.#self) return effects.drop("stranger");
-    this.roster.onMessageFrom(from, peer);
+    this.cluster.onMessageFrom(from, peer);
     if (message.type === "dismissed")
       return this.#forceLeaves.onAnswer(from, message.id, message.isKnown, effects);
     if (message.type === "dismiss") {
@@ -186,13 +186,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
-    effects.post(peer, closedStatus(message.ring, attempt, this.roster, this.#timing, now));
+    effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
   }
 
   #noteHint(coordinator: string, message: RingMessage): void {
     if (message.type !== "announce") return;
     const { ring, rule, witnesses, isOver } = message;
-    this.roster.setHint(ring, isOver ? undefined : { coordinator, rule, witnesses });
+    this.cluster.setHint(ring, isOver ? undefined : { coordinator, rule, witnesses });
   }
 
   #onCommand(command: AgreementCommand, context: Context): void {
@@ -212,7 +212,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#rings.set(ring.name, ring);
     this.#step(ring, context, (step) => {
       if (command.saved !== undefined) restoreVoter(step, command.saved);
-      const isInUse = this.roster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
+      const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
       if (isInUse) onRingCommand(step, { ...command, isDormant: false });
     });
   }
@@ -221,7 +221,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (signal.type !== "peerUp" && signal.type !== "peerDown" && signal.type !== "channelsLearnt")
       return;
     const name = this.#nameOf(signal.peer);
-    if (name === undefined || name === this.#self || !this.roster.handle(signal, name, context.now))
+    if (
+      name === undefined ||
+      name === this.#self ||
+      !this.cluster.handle(signal, name, context.now)
+    )
       return;
     if (signal.type === "peerDown") this.#forceLeaves.lose(name, context.effects);
     this.#eachRing(context, (step) => {
@@ -244,17 +248,17 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       const members = ledger === undefined ? [] : viewsOf(ledger).flat();
       return members.some((member) => member.name === name) || awaited?.includes(name) === true;
     });
-    this.roster.dismiss(name, context.now);
+    this.cluster.dismiss(name, context.now);
     this.#eachRing(context, (step) => {
       const awaited = step.ring.awaited?.filter((other) => other !== name);
       step.ring.awaited = awaited?.length === 0 ? undefined : awaited;
       reconsider(step);
     });
-    return isInView || this.roster.isWitness(name);
+    return isInView || this.cluster.isWitness(name);
   }
 
   #nameOf(peer: PeerId): string | undefined {
-    return this.#peers.has(peer) ? this.#peers.nameOf(peer) : this.roster.nameOf(peer);
+    return this.#peers.has(peer) ? this.#peers.nameOf(peer) : this.cluster.nameOf(peer);
   }
 
   #eachRing(context: Context, act: (step: RingStep) => void): void {
@@ -269,7 +273,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const step: RingStep = {
       self: this.#self,
       ring,
-      cluster: this.roster,
+      cluster: this.cluster,
       timing: this.#timing,
       now,
       rng,
@@ -306,7 +310,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
         onRingMessage(step, to, message);
         hasReceived = true;
       } else {
-        const peer = this.roster.peerOf(to);
+        const peer = this.cluster.peerOf(to);
         if (peer !== NO_PEER) effects.post(peer, message);
       }
     }
@@ -315,7 +319,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   /** A coordinator and its followers keep their link, so that each notices at once when the other's process ends. */
   #relink(name: string, effects: Context["effects"]): void {
-    const peer = this.roster.peerOf(name);
+    const peer = this.cluster.peerOf(name);
     if (peer === NO_PEER) return;
     const rings = [...this.#rings.values()];
     const isNeeded = rings.some(

@@ -5,7 +5,7 @@
  */
 import type { SessionEffects } from "../kernel/index.ts";
 import type { AgreementEvent } from "./events.ts";
-import type { ClusterRoster } from "./roster.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementMessage } from "./wire.ts";
 
 type Effects = SessionEffects<AgreementMessage>;
@@ -13,13 +13,13 @@ type Effects = SessionEffects<AgreementMessage>;
 export type SavedForceLeaves = readonly (readonly [id: number, pending: readonly string[]])[];
 
 export class ForceLeaves {
-  readonly #cluster: ClusterRoster;
+  readonly #cluster: ClusterState;
   /**
    * For each command, the members that have not answered. It ends early when one knows the name.
    */
   readonly #pending = new Map<number, Set<string>>();
 
-  constructor(cluster: ClusterRoster) {
+  constructor(cluster: ClusterState) {
     this.#cluster = cluster;
   }
 

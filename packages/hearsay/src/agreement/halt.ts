@@ -9,7 +9,7 @@ import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { RingState } from "./ring-state.ts";
-import type { ClusterRoster } from "./roster.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { votersOf } from "./tally.ts";
 
 /** Why a node does not act. */
@@ -38,7 +38,7 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
 }
 
 /** For a node that may not act, or that has no coordinator. */
-export function haltOf(ring: Readonly<RingState>, cluster: ClusterRoster, self: string): Halt {
+export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: string): Halt {
   const { rule, ledger, awaited } = ring;
   if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);

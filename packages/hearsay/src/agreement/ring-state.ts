@@ -20,7 +20,7 @@ import type {
   ViewMember,
 } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
-import type { ClusterRoster } from "./roster.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
@@ -233,7 +233,7 @@ interface Disk {
 export interface RingStep {
   readonly self: string;
   readonly ring: RingState;
-  readonly cluster: ClusterRoster;
+  readonly cluster: ClusterState;
   readonly timing: AgreementTiming;
   readonly now: Instant;
   readonly rng: Rng;

@@ -7,7 +7,7 @@ import type { Instant } from "../kernel/index.ts";
 import { NO_POSITION } from "./ledger.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import type { ClusterRoster } from "./roster.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { RingStatus } from "./wire.ts";
 
@@ -54,7 +54,7 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
 export function closedStatus(
   ring: string,
   attempt: number,
-  cluster: ClusterRoster,
+  cluster: ClusterState,
   timing: AgreementTiming,
   now: Instant,
 ): RingStatus {
@@ -87,6 +87,6 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
     sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver, lastToken });
 }
 
-function witnessesOf(cluster: ClusterRoster, ring: string): string[] {
+function witnessesOf(cluster: ClusterState, ring: string): string[] {
   return cluster.hintOf(ring)?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
 }

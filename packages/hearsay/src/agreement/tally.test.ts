@@ -3,7 +3,7 @@ import { Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { newRingState } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import { ClusterRoster } from "./roster.ts";
+import { ClusterState } from "./cluster-state.ts";
 import { sendStatus } from "./status-messages.ts";
 import { tally } from "./tally.ts";
 import { timingOf } from "./timing.ts";
@@ -11,7 +11,7 @@ import type { RingStatus } from "./wire.ts";
 
 test("a living member that has not answered does not count at a founding", () => {
   const [now, rng] = [0 as Instant, new Sfc32(1)];
-  const cluster = new ClusterRoster({ understands: () => true } as unknown as Peers);
+  const cluster = new ClusterState({ understands: () => true } as unknown as Peers);
   for (const [i, name] of ["b", "c"].entries()) {
     cluster.handle({ type: "peerUp", peer: i as PeerId } as NodeSignal, name, now);
   }

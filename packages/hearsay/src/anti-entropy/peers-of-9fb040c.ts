@@ -37,10 +37,10 @@ const SEARCH = { tries: 6, most: 64 } as const;
 export function unlistedAmong(directory: DirectoryView, peers: Peers): PeerSampler {
   return {
     get size() {
-      return directory.oldMembers.size;
+      return directory.membersOf9fb040c.size;
     },
     sample(count, except, rng) {
-      const all = [...directory.oldMembers].filter((peer) => {
+      const all = [...directory.membersOf9fb040c].filter((peer) => {
         return peer !== except && peers.understands(peer, ANTI_ENTROPY_CHANNEL);
       });
       const chosen: PeerId[] = [];

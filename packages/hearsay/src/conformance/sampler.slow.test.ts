@@ -12,7 +12,7 @@ import type {
   Rng,
 } from "../kernel/index.ts";
 import { MemberTable } from "../membership/members/member-table.ts";
-import { saidAt } from "../membership/members/said.ts";
+import { aliveClaimAt } from "../membership/members/alive-claim.ts";
 import {
   HyParView,
   NeighbourSampler,
@@ -104,7 +104,7 @@ function memberTable(size: number): SamplerStage {
     peers,
   );
   const reason = { type: "started" } as const;
-  const wordsOf = (name: string, address: Address) => saidAt(name, address, 1 as Incarnation);
+  const wordsOf = (name: string, address: Address) => aliveClaimAt(name, address, 1 as Incarnation);
   sampler.addSelf(wordsOf(SELF.name, SELF.address), SELF.address, reason, NOW);
   const members = Array.from({ length: size }, (_, i) => {
     const address = addressOf(i);

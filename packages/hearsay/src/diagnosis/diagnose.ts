@@ -15,7 +15,7 @@ import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
-import { RECENT_MS, refusalFindings, refusalWords } from "./refusal.ts";
+import { RECENT_MS, refusalFindings, describeRefusal } from "./refusal.ts";
 import type { NodeReport, Observations, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./format.ts";
 
@@ -179,7 +179,7 @@ function failedJoins(
     const isRefused =
       refused.has(name) ||
       refusals.some(({ from, reason, agoMs }) => {
-        return from === hostOf(seed) && agoMs <= RECENT_MS && refusalWords(reason);
+        return from === hostOf(seed) && agoMs <= RECENT_MS && describeRefusal(reason);
       });
     const isMember = members.some((one) => one.address === seed.address && one.state !== "left");
     return !isMember && !(isRefused && REJECTIONS.test(seed.reason));

@@ -12,7 +12,7 @@ import { namesOf, time } from "./format.ts";
 /** Older observations do not count. Our choice: time for an operator to react to an alert. */
 export const RECENT_MS = 600_000;
 
-export interface RefusalWords {
+export interface RefusalDescription {
   readonly code: Extract<FindingCode, "label-differs" | "key-differs">;
   /** The second half of a sentence: `it has no label`. */
   readonly why: string;
@@ -36,7 +36,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 /** `undefined` for damaged or invalid packets. */
-export function refusalWords(reason: string): RefusalWords | undefined {
+export function describeRefusal(reason: string): RefusalDescription | undefined {
   const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;
   if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
@@ -46,9 +46,9 @@ export function refusalWords(reason: string): RefusalWords | undefined {
 /** Recent refusals that keys or labels explain, the latest first. */
 function relevantRefusals(
   refusals: readonly ReportedRefusal[],
-): (ReportedRefusal & RefusalWords)[] {
+): (ReportedRefusal & RefusalDescription)[] {
   const recent = refusals.flatMap((refusal) => {
-    const words = refusal.agoMs <= RECENT_MS && refusalWords(refusal.reason);
+    const words = refusal.agoMs <= RECENT_MS && describeRefusal(refusal.reason);
     return words ? [{ ...refusal, ...words }] : [];
   });
   return recent
@@ -102,8 +102,8 @@ function isFrom({ ports }: ReportedRefusal, address: string): boolean {
  * rejected a trial. Otherwise the sender is the host.
  */
 function sendersOf(
-  refusal: ReportedRefusal & RefusalWords,
-  all: readonly (ReportedRefusal & RefusalWords)[],
+  refusal: ReportedRefusal & RefusalDescription,
+  all: readonly (ReportedRefusal & RefusalDescription)[],
   { name: own, members, paths }: NodeReport,
   reports: readonly NodeReport[],
 ): readonly { readonly name: string; readonly isGuess?: true }[] {

@@ -142,7 +142,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     return this.#ring.zone;
   }
 
-  get oldMembers(): ReadonlySet<PeerId> {
+  get membersOf9fb040c(): ReadonlySet<PeerId> {
     return this.#ring.of9fb040c.peers;
   }
 

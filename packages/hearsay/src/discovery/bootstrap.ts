@@ -14,7 +14,7 @@
 import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
 import type { Address, Instant, Rng } from "../kernel/index.ts";
 import { Candidates } from "./candidates.ts";
-import type { Acquaintance } from "./candidates.ts";
+import type { KnownMember } from "./candidates.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
@@ -46,7 +46,7 @@ export interface BootstrapOptions {
   readonly self: Address;
   readonly isRegistry: boolean;
   readonly aloneAfterMs: number;
-  readonly members: () => readonly Acquaintance[];
+  readonly members: () => readonly KnownMember[];
 }
 
 /** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
@@ -126,7 +126,7 @@ export class Bootstrap {
     }
   }
 
-  #onTimeout(members: readonly Acquaintance[], now: Instant, effects: BootstrapEffects): void {
+  #onTimeout(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     if (now >= this.#aloneAt) {
       this.#aloneAt = NEVER;
       if (members.length > 0) this.#form("joined", effects);
@@ -138,7 +138,7 @@ export class Bootstrap {
     this.#onUnlisted(members, now, effects);
   }
 
-  #ask(members: readonly Acquaintance[], now: Instant, effects: BootstrapEffects): void {
+  #ask(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#isAsking = true;
     this.#askedAt = now;
     this.#dueAt = later(now, ANSWER_MS);
@@ -148,7 +148,7 @@ export class Bootstrap {
   #onListed(
     addresses: readonly Address[],
     isWhole: boolean,
-    members: readonly Acquaintance[],
+    members: readonly KnownMember[],
     now: Instant,
     effects: BootstrapEffects,
   ): void {
@@ -170,7 +170,7 @@ export class Bootstrap {
     this.#awaitNext(members, now, effects);
   }
 
-  #onUnlisted(members: readonly Acquaintance[], now: Instant, effects: BootstrapEffects): void {
+  #onUnlisted(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#firstAt = NEVER;
     effects.tried();
     // Others may have found this node.
@@ -178,7 +178,7 @@ export class Bootstrap {
     this.#awaitNext(members, now, effects);
   }
 
-  #awaitNext(members: readonly Acquaintance[], now: Instant, effects: BootstrapEffects): void {
+  #awaitNext(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#isAsking = false;
     this.#dueAt = later(now, this.#pauseMs(members, now));
     if (this.#phase === "formed") return;
@@ -191,7 +191,7 @@ export class Bootstrap {
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
 
-  #pauseMs(members: readonly Acquaintance[], now: Instant): number {
+  #pauseMs(members: readonly KnownMember[], now: Instant): number {
     const isStarting = this.#phase === "forming" && now < this.#startedAt + STARTING_MS;
     return isStarting ? ASK_MS.starting : steadyMs(members);
   }
@@ -199,7 +199,7 @@ export class Bootstrap {
   #onJoinEnded(
     address: Address,
     hasAnswered: boolean,
-    members: readonly Acquaintance[],
+    members: readonly KnownMember[],
     now: Instant,
     effects: BootstrapEffects,
   ): void {
@@ -218,7 +218,7 @@ export class Bootstrap {
     }
   }
 
-  #advance(members: readonly Acquaintance[], rng: Rng, effects: BootstrapEffects): void {
+  #advance(members: readonly KnownMember[], rng: Rng, effects: BootstrapEffects): void {
     const candidates = this.#candidates;
     const isFormed = this.#phase === "formed";
     candidates.removeMembers(members);
@@ -240,6 +240,6 @@ export class Bootstrap {
   }
 }
 
-function steadyMs({ length }: readonly Acquaintance[]): number {
+function steadyMs({ length }: readonly KnownMember[]): number {
   return Math.max(ASK_MS.min, ASK_MS.perMember * length);
 }

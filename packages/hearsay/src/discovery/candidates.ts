@@ -5,7 +5,7 @@
 import type { Address, Rng } from "../kernel/index.ts";
 
 /** Another living member. */
-export interface Acquaintance {
+export interface KnownMember {
   readonly address: Address;
   /** It does not know its cluster yet. */
   readonly isForming: boolean;
@@ -35,7 +35,7 @@ export class Candidates {
   }
 
   /** Follows a new list. */
-  renew(listed: readonly Address[], members: readonly Acquaintance[]): void {
+  renew(listed: readonly Address[], members: readonly KnownMember[]): void {
     const outcomeOf = (address: Address): Outcome => {
       const known = this.#outcomes.get(address) ?? "untried";
       return known === "alias" && members.length === 0 ? "untried" : known;
@@ -47,7 +47,7 @@ export class Candidates {
   }
 
   /** Forgets the addresses of members. */
-  removeMembers(members: readonly Acquaintance[]): void {
+  removeMembers(members: readonly KnownMember[]): void {
     for (const { address } of members) this.#outcomes.delete(address);
     this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
   }

@@ -4,4 +4,4 @@
  */
 export { Bootstrap, ANSWER_MS } from "./bootstrap.ts";
 export type { BootstrapEffects, BootstrapInput } from "./bootstrap.ts";
-export type { Acquaintance } from "./candidates.ts";
+export type { KnownMember } from "./candidates.ts";

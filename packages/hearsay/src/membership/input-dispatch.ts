@@ -119,7 +119,7 @@ function fetchNews(
 ): void {
   const member = parts.table.byPeer(peer);
   if (member === undefined) return;
-  if (isStale === true) parts.pushPull.hasten(member.address, now, parts.exchanges);
+  if (isStale === true) parts.pushPull.exchangeEarly(member.address, now, parts.exchanges);
   else parts.pingSender.fetchNews(member);
 }
 

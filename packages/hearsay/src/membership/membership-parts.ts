@@ -37,9 +37,9 @@ import { GoneMembers } from "./members/gone-members.ts";
 import { History } from "./members/history.ts";
 import { checkIncarnation, checkName, LocalMember } from "./members/local-member.ts";
 import { LostMembers } from "./members/lost-members.ts";
-import type { Member, TellableMember } from "./members/member.ts";
+import type { Member, StateMember } from "./members/member.ts";
 import { MemberTable } from "./members/member-table.ts";
-import { saidAt } from "./members/said.ts";
+import { aliveClaimAt } from "./members/alive-claim.ts";
 import type { MembershipInit } from "./membership-init.ts";
 import { LocalHealth } from "./probing/local-health.ts";
 import { PathTrials } from "./probing/path-trials.ts";
@@ -130,7 +130,7 @@ export function makeParts(
     pingSender,
     aliveClaims,
     deathClaims,
-    hastenExchange: (address) => pushPull.hasten(address, call.now, exchanges),
+    hastenExchange: (address) => pushPull.exchangeEarly(address, call.now, exchanges),
   });
   const exchanges: StateExchanges = new StateExchanges({
     call,
@@ -209,8 +209,8 @@ function makeMembers(init: MembershipInit, config: MembershipConfig): Members {
   const incarnation = checkIncarnation(init.firstIncarnation);
   const versions = ownVersions(init.applicationVersions, init.protocol);
   const table = new MemberTable(config, peers);
-  const said = saidAt(name, address, incarnation, versions);
-  const local = new LocalMember(table.addSelf(said, address, { type: "started" }, now));
+  const aliveClaim = aliveClaimAt(name, address, incarnation, versions);
+  const local = new LocalMember(table.addSelf(aliveClaim, address, { type: "started" }, now));
   const forgotten = new Forgotten(config);
   const gone = new GoneMembers(config);
   const [lost, history] = [new LostMembers(config), new History(config)];
@@ -288,7 +288,7 @@ function makeExchanging(
     name,
     limits: config,
     living: () => table.living,
-    isOnlyWay: () =>
+    isStreamsOnly: () =>
       reachability.streamsOnly && table.all().some((one) => !reachability.getsPackets(one)),
     exchangeTarget: (rng) => table.exchangeTarget(rng)?.address,
     openState: (join) => {
@@ -323,9 +323,9 @@ function makeExchanging(
 function withLost(
   members: readonly Member[],
   table: MemberTable,
-  lost: readonly TellableMember[],
+  lost: readonly StateMember[],
   maxRows: number,
-): TellableMember[] {
-  const others = lost.filter(({ said }) => table.get(said.node) === undefined);
+): StateMember[] {
+  const others = lost.filter(({ aliveClaim }) => table.get(aliveClaim.node) === undefined);
   return [...members, ...others.slice(0, Math.max(0, maxRows - members.length))];
 }

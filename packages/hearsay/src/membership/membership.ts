@@ -195,7 +195,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   }
 
   /** The other living members, for discovery. @internal */
-  acquaintances(): { readonly address: Address; readonly isForming: boolean }[] {
+  livingPeers(): { readonly address: Address; readonly isForming: boolean }[] {
     const self = this.#parts.local.member;
     return this.#table
       .all()

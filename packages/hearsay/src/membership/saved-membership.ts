@@ -62,7 +62,7 @@ export interface MembershipParts {
 export interface SavedParts {
   readonly table: SavedMemberTable;
   readonly isLeaving: boolean;
-  readonly hasAsked: boolean;
+  readonly hasFirstState: boolean;
   readonly suspicions: SavedSuspicions;
   readonly forgotten: ReadonlyMap<string, Tombstone>;
   readonly gone: ReturnType<GoneMembers["save"]>;
@@ -90,7 +90,7 @@ export function saveParts(parts: MembershipParts): SavedParts {
   return {
     table: parts.table.save(),
     isLeaving: parts.local.isLeaving,
-    hasAsked: parts.local.hasAsked,
+    hasFirstState: parts.local.hasFirstState,
     suspicions: parts.suspicions.save(),
     forgotten: parts.forgotten.save(),
     gone: parts.gone.save(),
@@ -124,7 +124,7 @@ export function restoreParts(parts: MembershipParts, saved: SavedParts): void {
   };
   table.restore(saved.table);
   parts.local.isLeaving = saved.isLeaving;
-  parts.local.hasAsked = saved.hasAsked;
+  parts.local.hasFirstState = saved.hasFirstState;
   parts.suspicions.restore(saved.suspicions, find);
   parts.forgotten.restore(saved.forgotten);
   parts.gone.restore(saved.gone);

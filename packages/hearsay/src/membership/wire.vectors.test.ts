@@ -286,10 +286,12 @@ function checkSealedStream(vector: SealedVector, chunkBytes: number): void {
   const inside = layer.inner as Decoded;
   checkStream({ name: "inside", transport: "tcp", hex: layer.plaintextHex, decoded: inside }, 7);
   const again = sealing([encryptKeyBase64], { nonces: givenNonces(layer.nonce) });
-  const said = new StreamEnvelope(rule, again).begin(isReply ? "acceptor" : "dialer");
-  const written = [...chunked(plain, [chunkBytes])].map((chunk) => said.seal(chunk) as Uint8Array);
+  const aliveClaim = new StreamEnvelope(rule, again).begin(isReply ? "acceptor" : "dialer");
+  const written = [...chunked(plain, [chunkBytes])].map(
+    (chunk) => aliveClaim.seal(chunk) as Uint8Array,
+  );
   expect(toHex(Buffer.concat(written))).toBe(hex);
-  expect(said.finish()).toHaveLength(0);
+  expect(aliveClaim.finish()).toHaveLength(0);
 }
 
 describe("labelled and encrypted traffic opens, and is sealed to the same bytes", () => {

@@ -14,7 +14,7 @@ import { NO_VIEW } from "./owner-view.ts";
 import type { NoOwnerReason, OwnerView, Refused } from "./owner-view.ts";
 
 /** The owners that a node uses at one moment. This object never changes. */
-export interface Succeeded {
+export interface CurrentOwners {
   readonly view: OwnerView;
   /** Views that other nodes may still have. */
   readonly earlier: readonly OwnerView[];
@@ -40,7 +40,7 @@ export class Succession {
   readonly #settleMs: number;
   #earlier: readonly Earlier[] = [];
   #cameAt: Instant | undefined;
-  #current: Succeeded | undefined;
+  #current: CurrentOwners | undefined;
 
   constructor(settleMs: number) {
     this.#settleMs = settleMs;
@@ -57,7 +57,7 @@ export class Succession {
    * @param cameAt when the node joined the cluster, or came back to it: until then others owned its
    * keys
    */
-  take(view: OwnerView, now: Instant, cameAt: Instant): Succeeded {
+  take(view: OwnerView, now: Instant, cameAt: Instant): CurrentOwners {
     const before = this.#current;
     const isSame = before?.view === view && cameAt === this.#cameAt;
     if (isSame && this.#earlier.length === 0) return before;
@@ -80,7 +80,7 @@ export class Succession {
 
 /** The owner of a key, or why the node `self` names none: it acts only for keys that it owns in all views. */
 export function ownerIn(
-  { view, earlier: others }: Succeeded,
+  { view, earlier: others }: CurrentOwners,
   self: string,
   key: string,
 ): string | Refused<NoOwnerReason> {

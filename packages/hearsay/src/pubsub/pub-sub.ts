@@ -97,7 +97,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   /** Whether messages must be broadcast on the overlay, as 9fb040c does. */
-  get hasOldMembers(): boolean {
+  get hasMembersOf9fb040c(): boolean {
     return this.#of9fb040c.mayExist;
   }
 

@@ -55,7 +55,7 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
   }
 
   /** Whether a member of 9fb040c or c5a98ea lives. These do not say what they have open. */
-  get hasOldMembers(): boolean {
+  get hasMembersOf9fb040c(): boolean {
     return (this.#node.machine()?.unlistedMembers.length ?? 0) > 0;
   }
 

@@ -4,7 +4,7 @@
  * This class is the interface and its documentation. The work is done in
  *
  *     Lifecycle        start; commands to the machine and events from it
- *     WayOut           close, leave, stop
+ *     Shutdown         close, leave, stop
  *     NodeMembers      join, tags, pings, explanations
  *     NodeMessages     send, broadcast
  *
@@ -107,7 +107,7 @@ export class ClusterMember<Metadata> {
     }
     const { timeoutMs = this.#options.closeTimeoutMs } = options;
     checkCloseTimeout("timeoutMs", timeoutMs);
-    await abortable(() => this.#life.wayOut.close(timeoutMs), options);
+    await abortable(() => this.#life.shutdown.close(timeoutMs), options);
   }
 
   /**
@@ -118,7 +118,7 @@ export class ClusterMember<Metadata> {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   onClose(name: string, end: () => unknown): Unsubscribe {
-    return this.#life.wayOut.onClose(name, end);
+    return this.#life.shutdown.onClose(name, end);
   }
 
   /**
@@ -127,7 +127,7 @@ export class ClusterMember<Metadata> {
    * @param options a `signal` ends the wait, but the node still leaves
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
-    return abortable(() => this.#life.wayOut.leave(), options);
+    return abortable(() => this.#life.shutdown.leave(), options);
   }
 
   /**
@@ -135,7 +135,7 @@ export class ClusterMember<Metadata> {
    * @param options a `signal` ends the wait, such as for a job that takes long to end, but the node still stops
    */
   stop(options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#life.wayOut.stop(), options);
+    return abortable(() => this.#life.shutdown.stop(), options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -122,7 +122,7 @@ export class AliveClaims {
     if (!areValidVersions(claim.versions)) return effects.drop("badVersions");
     // In a simulator that passes messages as objects, most repeated claims are the same object.
     const member = this.#table.get(claim.node);
-    if (member?.said === claim && member !== self && !isGone(member)) return;
+    if (member?.aliveClaim === claim && member !== self && !isGone(member)) return;
     const address = this.#addressIn(claim, member);
     if (address === undefined) return effects.drop("badAddress");
     // Claims about this node must reach it, so that it can refute them.
@@ -148,7 +148,7 @@ export class AliveClaims {
    * If that run's incarnation is not lower (a restart within a second, or a clock that was set
    * back), this node refutes it.
    */
-  hearOfEarlierRun(
+  handleEarlierRun(
     incarnation: Incarnation,
     source: ClaimSource,
     now: Instant,

@@ -441,7 +441,7 @@ describe("addresses", () => {
     const addr = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, 2);
     scene.alive("b", 2, { addr });
     expect(scene.table.get("b")).toMatchObject({ address: "10.0.0.2:7946", incarnation: 2 });
-    expect(scene.table.get("b")?.said.addr).toEqual(addr);
+    expect(scene.table.get("b")?.aliveClaim.addr).toEqual(addr);
   });
 });
 

@@ -96,7 +96,7 @@ export class DeathClaims {
    * A state exchange reports that `claim.node` is suspect or dead. Both count as a suspicion by
    * this node, so that a living member gets time to refute.
    */
-  handleRumour(
+  handleStateRow(
     claim: Pick<Suspect, "node" | "incarnation">,
     state: "suspect" | "dead",
     source: ClaimSource,

@@ -86,23 +86,23 @@ export class NewsSender
    * Without piggybacking: announces this node to all members after a state exchange, because no
    * other node does.
    */
-  greet(): void {
+  announceToAll(): void {
     const { member } = this.#needs.local;
-    if (!this.#config.piggyback && member.state === "alive") this.#multicast(member.said);
+    if (!this.#config.piggyback && member.state === "alive") this.#multicast(member.aliveClaim);
   }
 
   /**
    * Announces this node directly to some members, after it has joined `other`. Otherwise packets to
    * `other` could use up the announcement, and a crash of `other` would isolate this node.
    */
-  introduce(other: Address): void {
+  announceToSome(other: Address): void {
     const { table, local } = this.#needs;
     if (!this.#config.piggyback || local.member.state !== "alive") return;
     const { now, rng, effects } = this.#call;
     const targets = table.gossipTargets(this.#config.gossipNodes + 1, now, rng);
     const others = targets.filter(({ address, state }) => address !== other && state === "alive");
     for (const { peer } of others.slice(0, this.#config.gossipNodes)) {
-      effects.send(peer, local.member.said);
+      effects.send(peer, local.member.aliveClaim);
     }
   }
 
@@ -113,7 +113,7 @@ export class NewsSender
   resendRefutation(from: Address): void {
     const accuser = this.#needs.table.at(from);
     if (!this.#config.lastCall || accuser === undefined) return;
-    this.#call.effects.send(accuser.peer, this.#needs.local.member.said);
+    this.#call.effects.send(accuser.peer, this.#needs.local.member.aliveClaim);
   }
 
   sendToAccused(address: Address, claim: Suspect): void {

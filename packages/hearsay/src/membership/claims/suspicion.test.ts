@@ -209,7 +209,7 @@ describe("the last calls", () => {
     const { suspicions, timeout } = suspicionsOf(withCalls);
     suspicions.start(memberNamed("b"), "a", 3, at(0));
     called(timeout, 3000, 3500);
-    suspicions.excuse(60_000, at(63_500));
+    suspicions.extendDeadlines(60_000, at(63_500));
     expect(called(timeout, 66_500, 67_500)).toBe(10);
   });
 });
@@ -218,7 +218,7 @@ describe("when we were late ourselves", () => {
   test("every suspicion gets the time back", () => {
     const { suspicions } = suspicionsOf();
     suspicions.start(memberNamed("b"), "a", 10, at(0));
-    suspicions.excuse(60_000, at(61_000));
+    suspicions.extendDeadlines(60_000, at(61_000));
     expect(suspicions.deadline).toBe(84_000);
   });
 
@@ -227,7 +227,7 @@ describe("when we were late ourselves", () => {
     const b = memberNamed("b");
     suspicions.start(b, "a", 10, at(0));
     confirm(b, "c", 10);
-    suspicions.excuse(2000, at(13_000));
+    suspicions.extendDeadlines(2000, at(13_000));
     expect(suspicions.deadline).toBe(17_000);
     expect(confirm(b, "d", 13_001)).toBe("tell, sleep until 17000");
     expect(timeout(17_000)).toEqual(["b is dead: a c d at 0, 4000 ms", "sleep until Infinity"]);

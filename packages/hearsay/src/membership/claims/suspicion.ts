@@ -170,7 +170,7 @@ export class Suspicions {
    * This node was `lateMs` late. Every suspicion is extended by that, and lasts at least its
    * minimum timeout from now: the socket may have dropped the refutation.
    */
-  excuse(lateMs: number, now: Instant): void {
+  extendDeadlines(lateMs: number, now: Instant): void {
     for (const [member, suspicion] of this.#running) {
       suspicion.excusedMs += lateMs;
       suspicion.heldUntil = later(now, suspicion.minTimeoutMs);

@@ -121,7 +121,7 @@ export class Takeovers {
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
-  excuse(lateMs: number, now: Instant): void {
+  extendDeadlines(lateMs: number, now: Instant): void {
     const { probeTimeoutMs } = this.#config;
     for (const seq of this.#bySeq.keys()) {
       const due = this.#deadlines.get(seq);

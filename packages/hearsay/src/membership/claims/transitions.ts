@@ -86,7 +86,7 @@ export class Transitions {
     this.#learnFeatures(member);
     this.#lost.remove(member.name);
     this.#gone.remove(member.name);
-    effects.spread(member.said);
+    effects.spread(member.aliveClaim);
     effects.signal({ type: "peerUp", peer: member.peer });
     this.#emit("join", member, reason, now, effects);
   }
@@ -120,12 +120,12 @@ export class Transitions {
   ): void {
     const { state: previous, incarnation: was } = member;
     const from = this.informant(source);
-    const said = this.#table.internClaim(claim, member.peer);
-    const meta = said.meta ?? NO_META;
+    const aliveClaim = this.#table.internClaim(claim, member.peer);
+    const meta = aliveClaim.meta ?? NO_META;
     const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.#suspicions.cancel(member);
-    member.setClaim(said);
+    member.setClaim(aliveClaim);
     this.#learnFeatures(member);
     const refuted = { type: "refuted", was, from } as const;
     const hasMoved = cause.type === "moved";
@@ -133,7 +133,7 @@ export class Transitions {
     if (previous !== "alive") this.#table.setState(member, "alive", reason, now);
     this.#lost.remove(member.name);
     this.#gone.remove(member.name);
-    effects.spread(said);
+    effects.spread(aliveClaim);
     if (previous === "dead" || previous === "left") {
       effects.signal({ type: "peerUp", peer: member.peer });
       return this.#emit("join", member, reason, now, effects);
@@ -200,7 +200,7 @@ export class Transitions {
     const self = this.#local.member;
     const isOfEarlierRun = claim === "alive" || was > self.incarnation;
     if (!this.#local.raiseAbove(was)) return effects.drop("incarnationsExhausted");
-    effects.spread(self.said);
+    effects.spread(self.aliveClaim);
     if (isOfEarlierRun) {
       effects.signal({ type: "outdated", peer: self.peer, epoch: self.incarnation });
     }
@@ -228,7 +228,7 @@ export class Transitions {
   announceSelf(now: Instant, effects: TransitionsEffects): void {
     const self = this.#local.member;
     this.#learnFeatures(self);
-    effects.spread(self.said);
+    effects.spread(self.aliveClaim);
     this.#emit("join", self, self.reason, now, effects);
   }
 
@@ -239,7 +239,7 @@ export class Transitions {
     const isNews = !hasOnlyFormed(self.meta, meta);
     this.#local.setMeta(meta);
     this.#learnFeatures(self);
-    effects.spread(self.said);
+    effects.spread(self.aliveClaim);
     if (isNews) this.#emit("update", self, { type: "tagsSet" }, now, effects);
     return true;
   }

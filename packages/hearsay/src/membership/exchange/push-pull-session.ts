@@ -19,7 +19,7 @@ import type {
   StreamFailure,
   TenantEffects,
 } from "../../kernel/index.ts";
-import type { TellableMember } from "../members/member.ts";
+import type { StateMember } from "../members/member.ts";
 import { ACK, ERROR_REPLY, NODE_STATE } from "../wire.ts";
 import type { Ping, PushNodeState } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
@@ -43,7 +43,7 @@ export interface SessionNeeds {
   /** Why a received state is refused, if it is. */
   check(state: RemoteState, exchange: CheckedExchange): ExchangeFailure | undefined;
   /** The member with this name in a state. */
-  member(name: string): TellableMember | undefined;
+  member(name: string): StateMember | undefined;
 }
 
 export interface PushPullSessionEffects extends Pick<
@@ -197,7 +197,7 @@ export class PushPullSession {
       join: this.#join,
       receivedBytes: this.receivedBytes,
       reader: this.#reader.save(),
-      writer: this.#writer?.save((member) => this.#needs.member(member.said.node) === member),
+      writer: this.#writer?.save((member) => this.#needs.member(member.aliveClaim.node) === member),
       received: received && { ...received, rows: received.rows.map(plainRow) },
       mergedRows: this.#mergedRows,
     };
@@ -215,7 +215,7 @@ export class PushPullSession {
     session.#mergedRows = saved.mergedRows;
     if (saved.writer === undefined) return session;
     const rows = saved.writer.rows.map((row) => {
-      return typeof row === "string" ? (needs.member(row) as TellableMember) : row;
+      return typeof row === "string" ? (needs.member(row) as StateMember) : row;
     });
     session.#writer = new StateWriter(
       rows,

@@ -71,11 +71,11 @@ function pushPullOf({
     {
       name: "a",
       limits,
-      isOnlyWay: () => false,
+      isStreamsOnly: () => false,
       living: () => counted?.living ?? living,
       exchangeTarget: () => target as Address | undefined,
       openState: (join) => new StateWriter(members, 2, join),
-      member: (name) => members.find(({ said }) => said.node === name),
+      member: (name) => members.find(({ aliveClaim }) => aliveClaim.node === name),
       check: () => failure,
     },
   );
@@ -130,7 +130,7 @@ describe("whoever dials", () => {
     expect(first.timeout(0)).toEqual([]);
     expect(first.merges).toEqual([4]);
     expect(first.tell({ type: "failed", exchange: exchange(1), reason: "reset" })).toEqual([]);
-    first.pushPull.excuse(5000, at(0));
+    first.pushPull.extendDeadlines(5000, at(0));
 
     const { pushPull, timeout, merges } = pushPullOf(scene);
     pushPull.restore(first.pushPull.save());
@@ -214,7 +214,7 @@ describe("whoever dials", () => {
   ])("has $leftMs ms left after it slept from $sleptFrom ms on", ({ sleptFrom, leftMs }) => {
     const { open, pushPull } = pushPullOf();
     open(0, "b:1");
-    pushPull.excuse(5000 - sleptFrom, at(5000));
+    pushPull.extendDeadlines(5000 - sleptFrom, at(5000));
     expect(pushPull.deadline).toBe(5000 + leftMs);
   });
 });

@@ -51,7 +51,7 @@ export interface PushPullNeeds extends SessionNeeds {
   /** Living members with this node. */
   living(): number;
   /** Whether some of them get news only by state exchanges. */
-  isOnlyWay(): boolean;
+  isStreamsOnly(): boolean;
   /** Where an alive member is, chosen at random. */
   exchangeTarget(rng: Rng): Address | undefined;
 }
@@ -132,7 +132,7 @@ export class PushPull {
    * Opens an exchange in place of gossip, with members that gossip does not reach: once in a probe
    * interval.
    */
-  hasten(address: Address, now: Instant, effects: PushPullEffects): void {
+  exchangeEarly(address: Address, now: Instant, effects: PushPullEffects): void {
     if (now < this.#hastenAt) return;
     this.#hastenAt = later(now, this.#config.probeIntervalMs);
     this.open(address, false, now, effects);
@@ -183,7 +183,7 @@ export class PushPull {
    * This node was `lateMs` late: every exchange gets that time back, and a probe interval at
    * least, because the other side may still wait for our next step.
    */
-  excuse(lateMs: number, now: Instant): void {
+  extendDeadlines(lateMs: number, now: Instant): void {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;
     const minMs = Math.min(probeIntervalMs, streamTimeoutMs);
     for (const [id, at] of this.#deadlines.entries()) {
@@ -224,7 +224,7 @@ export class PushPull {
 
   get #intervalMs(): number {
     const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.living());
-    return this.#needs.isOnlyWay() ? Math.ceil(ms / STREAMS_ONLY_SPEEDUP) : ms;
+    return this.#needs.isStreamsOnly() ? Math.ceil(ms / STREAMS_ONLY_SPEEDUP) : ms;
   }
 
   /**

@@ -55,7 +55,7 @@ export class StateExchanges implements PushPullEffects, JoinsEffects, HealerEffe
     if (member !== undefined) deathClaims.handleOtherCluster(member, now, news);
     if (failure !== undefined) return;
     prober.handleJoined(now);
-    news.greet();
+    news.announceToAll();
   }
 
   merge(rows: readonly PushNodeState[], from: Address): void {
@@ -69,7 +69,7 @@ export class StateExchanges implements PushPullEffects, JoinsEffects, HealerEffe
     const healing = joining && !joins.isContacting(from);
     news.signal({ type: "stateMerged", peer, joining, healing, application: state.application });
     // Streams that others have opened come from no member's address.
-    if (joining && peer !== NO_PEER) news.introduce(from);
+    if (joining && peer !== NO_PEER) news.announceToSome(from);
   }
 
   pingAt(address: Address, name: string, seq: ProbeSeq): void {

@@ -50,7 +50,7 @@ export function mergeRows(
       }
       default: {
         const rumour = row.state === NODE_STATE.dead ? "dead" : "suspect";
-        deathClaims.handleRumour({ node, incarnation }, rumour, source, now, effects);
+        deathClaims.handleStateRow({ node, incarnation }, rumour, source, now, effects);
       }
     }
   }
@@ -64,25 +64,25 @@ export function refuteEarlierRun(
   now: Instant,
   effects: AliveClaimsEffects,
 ): void {
-  if (local.hasAsked) return;
-  local.hasAsked = true;
+  if (local.hasFirstState) return;
+  local.hasFirstState = true;
   const own = rows.find(({ name }) => name === local.member.name);
   if (own === undefined) return;
-  aliveClaims.hearOfEarlierRun(own.incarnation, { via: "pushPull", address: from }, now, effects);
+  aliveClaims.handleEarlierRun(own.incarnation, { via: "pushPull", address: from }, now, effects);
 }
 
 /** Whether a row repeats the very claim that the table has for an alive member. */
-function isKnown({ said, incarnation, state, peer }: TableRow, table: MemberTable): boolean {
+function isKnown({ aliveClaim, incarnation, state, peer }: TableRow, table: MemberTable): boolean {
   // A lookup by name would double the time. The same claim object proves that the id is right.
   const guess = table.byPeer(peer);
-  const member = guess?.said === said ? guess : table.get(said.node);
+  const member = guess?.aliveClaim === aliveClaim ? guess : table.get(aliveClaim.node);
   const isAlive = state === NODE_STATE.alive && member?.state === "alive";
-  return isAlive && member.said === said && incarnation <= member.incarnation;
+  return isAlive && member.aliveClaim === aliveClaim && incarnation <= member.incarnation;
 }
 
 /** The row as an alive claim; the member's original claim if the row has it. */
 function claimOf(row: PushNodeState): Alive {
   const { name: node, addr, port, meta, incarnation, versions } = row;
-  if (row instanceof TableRow && row.said.incarnation === incarnation) return row.said;
+  if (row instanceof TableRow && row.aliveClaim.incarnation === incarnation) return row.aliveClaim;
   return { type: "alive", incarnation, node, addr, port, meta, versions };
 }

@@ -14,7 +14,7 @@ import type { Reader } from "../../codec/index.ts";
 import { DecodeError, NO_PEER } from "../../kernel/index.ts";
 import type { Incarnation, PeerId, StreamPart } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
-import type { TellableMember } from "../members/member.ts";
+import type { StateMember } from "../members/member.ts";
 import {
   ERROR_REPLY,
   MAX_STREAM_STRUCT_BYTES,
@@ -27,37 +27,37 @@ import type { Alive, ErrorReply, Ping, PushNodeState, PushPullHeader } from "../
 
 /** A copy of the member's row: the member may change while the state is being sent. */
 export class TableRow implements PushNodeState {
-  readonly said: Alive;
+  readonly aliveClaim: Alive;
   readonly incarnation: Incarnation;
   readonly state: number;
   /** The member's id at the sender. In simulators with one peer table, it is the receiver's too. */
   readonly peer: PeerId;
 
-  constructor({ said, incarnation, state, peer = NO_PEER }: TellableMember) {
-    this.said = said;
+  constructor({ aliveClaim, incarnation, state, peer = NO_PEER }: StateMember) {
+    this.aliveClaim = aliveClaim;
     this.incarnation = incarnation;
     this.state = NODE_STATE[state];
     this.peer = peer;
   }
 
   get name(): string {
-    return this.said.node;
+    return this.aliveClaim.node;
   }
 
   get addr(): Uint8Array {
-    return this.said.addr;
+    return this.aliveClaim.addr;
   }
 
   get port(): number {
-    return this.said.port;
+    return this.aliveClaim.port;
   }
 
   get meta(): Uint8Array | undefined {
-    return this.said.meta;
+    return this.aliveClaim.meta;
   }
 
   get versions(): Uint8Array {
-    return this.said.versions;
+    return this.aliveClaim.versions;
   }
 }
 
@@ -99,7 +99,7 @@ export class StatePart implements StreamPart {
 }
 
 export interface SavedStateWriter {
-  readonly rows: readonly (string | TellableMember)[];
+  readonly rows: readonly (string | StateMember)[];
   readonly join: boolean;
   readonly application: Uint8Array;
   readonly hasBegun: boolean;
@@ -110,7 +110,7 @@ export interface SavedStateWriter {
  * @internal
  */
 export class StateWriter {
-  readonly #members: readonly TellableMember[];
+  readonly #members: readonly StateMember[];
   readonly #rowsPerWrite: number;
   readonly #join: boolean;
   readonly #application: Uint8Array;
@@ -118,7 +118,7 @@ export class StateWriter {
 
   /** `join` is sent to the other side. */
   constructor(
-    members: readonly TellableMember[],
+    members: readonly StateMember[],
     rowsPerWrite: number,
     join: boolean,
     application: Uint8Array = NO_BYTES,
@@ -137,10 +137,10 @@ export class StateWriter {
    * Members that still have to be sent: those that are live, by name, because their rows may
    * change.
    */
-  save(isLive: (member: TellableMember) => boolean): SavedStateWriter {
+  save(isLive: (member: StateMember) => boolean): SavedStateWriter {
     const rows = this.#members.slice(Math.max(this.#next, 0)).map((member) => {
-      const { said, incarnation, state } = member;
-      return isLive(member) ? said.node : { said, incarnation, state };
+      const { aliveClaim, incarnation, state } = member;
+      return isLive(member) ? aliveClaim.node : { aliveClaim, incarnation, state };
     });
     const hasBegun = this.#next >= 0;
     return { rows, join: this.#join, application: this.#application, hasBegun };
@@ -159,7 +159,7 @@ export class StateWriter {
     const rows: TableRow[] = [];
     let bytes = 0;
     for (let i = start; i < end; i++) {
-      const member = this.#members[i] as TellableMember;
+      const member = this.#members[i] as StateMember;
       const row = new TableRow(member);
       rows.push(row);
       bytes += member.rowBytes || countRow(member, row);

@@ -18,7 +18,7 @@ export type GoneMembersConfig = Pick<MembershipConfig, "maxGone" | "goneMs">;
 /** A member as it was when it was forgotten. */
 type GoneMember = Pick<
   Member,
-  "said" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
+  "aliveClaim" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
 > & {
   /** An operator has hidden it. */
   readonly pruned?: true;
@@ -39,13 +39,13 @@ export class GoneMembers {
 
   /** Adds a member that the table has forgotten. Returns whether the oldest was evicted for it. */
   add(
-    { said, address, incarnation, state, stateChangedAt, reason }: Member,
+    { aliveClaim, address, incarnation, state, stateChangedAt, reason }: Member,
     now: Instant,
   ): boolean {
-    const pruned = this.isPruned(said.node) && ({ pruned: true } as const);
-    this.#byName.delete(said.node);
-    const gone = { said, address, incarnation, state, stateChangedAt, reason, ...pruned };
-    this.#byName.set(said.node, gone);
+    const pruned = this.isPruned(aliveClaim.node) && ({ pruned: true } as const);
+    this.#byName.delete(aliveClaim.node);
+    const gone = { aliveClaim, address, incarnation, state, stateChangedAt, reason, ...pruned };
+    this.#byName.set(aliveClaim.node, gone);
     for (const [oldest, { stateChangedAt: since }] of this.#byName) {
       if (now - since <= this.#config.goneMs) break;
       this.#byName.delete(oldest);
@@ -92,7 +92,7 @@ export class GoneMembers {
   }
 
   restore(saved: readonly GoneMember[]): void {
-    for (const gone of saved) this.#byName.set(gone.said.node, gone);
+    for (const gone of saved) this.#byName.set(gone.aliveClaim.node, gone);
   }
 
   #isListed({ stateChangedAt, pruned }: GoneMember, now: Instant): boolean {
@@ -101,7 +101,7 @@ export class GoneMembers {
 }
 
 function goneView(gone: GoneMember): MemberView {
-  const { said } = gone;
-  const { node: name, meta, versions } = said;
+  const { aliveClaim } = gone;
+  const { node: name, meta, versions } = aliveClaim;
   return viewOf({ ...gone, name, meta, versions, peer: NO_PEER });
 }

@@ -16,7 +16,7 @@ export const LAST_INCARNATION = 0xffff_ffff;
 export class LocalMember {
   readonly member: Member;
   /** Whether this run has received its first state in a join, which may describe an earlier run. */
-  hasAsked = false;
+  hasFirstState = false;
   /** This node has left: it no longer refutes claims. */
   isLeaving = false;
 
@@ -53,7 +53,7 @@ export class LocalMember {
 
   #updateClaim(news: Partial<Alive>): void {
     const { member } = this;
-    member.setClaim({ ...member.said, ...news });
+    member.setClaim({ ...member.aliveClaim, ...news });
   }
 }
 

@@ -12,8 +12,8 @@
  */
 import type { Address, Incarnation, Instant } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
-import type { Member, TellableMember } from "./member.ts";
-import { saidAt } from "./said.ts";
+import type { Member, StateMember } from "./member.ts";
+import { aliveClaimAt } from "./alive-claim.ts";
 
 export type LostMembersConfig = Pick<MembershipConfig, "maxLost" | "reconnectTimeoutMs">;
 
@@ -110,9 +110,13 @@ export class LostMembers {
    * suspects it, so it refutes. The rows have this node's versions, because peers check those of
    * dead members, too.
    */
-  rows(versions: Uint8Array): TellableMember[] {
+  rows(versions: Uint8Array): StateMember[] {
     return [...this.#byName.values()].map(({ name, address, incarnation }) => {
-      return { said: saidAt(name, address, incarnation, versions), incarnation, state: "dead" };
+      return {
+        aliveClaim: aliveClaimAt(name, address, incarnation, versions),
+        incarnation,
+        state: "dead",
+      };
     });
   }
 }

@@ -6,14 +6,14 @@ import { TestPeers } from "../test/test-peers.ts";
 import type { Alive } from "../wire.ts";
 import type { Member, MemberState } from "./member.ts";
 import { MemberTable } from "./member-table.ts";
-import { saidAt } from "./said.ts";
+import { aliveClaimAt } from "./alive-claim.ts";
 
 const REASON = { type: "started" } as const;
 const at = (ms: number) => ms as Instant;
 
-function internClaim(name: string, i: number): [said: Alive, address: Address] {
+function internClaim(name: string, i: number): [aliveClaim: Alive, address: Address] {
   const address = parseAddress(`10.0.${i >> 8}.${i & 0xff}:7946`);
-  return [saidAt(name, address, 1 as Incarnation), address];
+  return [aliveClaimAt(name, address, 1 as Incarnation), address];
 }
 
 /** A table of `self` and `m1`..`m<others>`. */

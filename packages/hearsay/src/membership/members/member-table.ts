@@ -43,7 +43,7 @@ const FIRST_SLOTS = 8;
 
 type SavedMember = Pick<
   Member,
-  "said" | "peer" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
+  "aliveClaim" | "peer" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
 >;
 
 export interface SavedMemberTable {
@@ -169,18 +169,18 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /** Adds this node. */
-  addSelf(said: Alive, address: Address, reason: Reason, now: Instant): Member {
-    const peer = this.#peers.intern(said.node, address);
+  addSelf(aliveClaim: Alive, address: Address, reason: Reason, now: Instant): Member {
+    const peer = this.#peers.intern(aliveClaim.node, address);
     // Uses the peer table's string, so that rows share it.
     const home = this.#peers.addressOf(peer);
-    const member = new Member(this.internClaim(said, peer), peer, home, reason, now);
+    const member = new Member(this.internClaim(aliveClaim, peer), peer, home, reason, now);
     this.#remember(member);
     return member;
   }
 
   /** Adds an alive member; it will be probed at a random time of the present round. */
-  add(said: Alive, address: Address, reason: Reason, now: Instant, rng: Rng): Member {
-    const member = this.addSelf(said, address, reason, now);
+  add(aliveClaim: Alive, address: Address, reason: Reason, now: Instant, rng: Rng): Member {
+    const member = this.addSelf(aliveClaim, address, reason, now);
     this.#byState.add(member);
     const place = rng.below(this.#probeOrder.length + 1);
     const displaced = this.#probeOrder[place] ?? member;
@@ -289,8 +289,8 @@ export class MemberTable implements Audience, PeerSampler {
     const byState = this.#byState.save();
     return {
       members: this.#all.map((member) => {
-        const { said, peer, address, incarnation, state, stateChangedAt, reason } = member;
-        return { said, peer, address, incarnation, state, stateChangedAt, reason };
+        const { aliveClaim, peer, address, incarnation, state, stateChangedAt, reason } = member;
+        return { aliveClaim, peer, address, incarnation, state, stateChangedAt, reason };
       }),
       byState: placesOf(byState.members),
       ends: byState.ends,
@@ -306,11 +306,11 @@ export class MemberTable implements Audience, PeerSampler {
     this.#bySlot.length = 0;
     this.#peerBySlot.fill(NO_PEER);
     for (const row of saved.members) {
-      const said = this.internClaim(row.said, row.peer);
-      const isSelf = self !== undefined && said.node === self.name;
+      const aliveClaim = this.internClaim(row.aliveClaim, row.peer);
+      const isSelf = self !== undefined && aliveClaim.node === self.name;
       const { peer, address, reason, stateChangedAt } = row;
-      const member = isSelf ? self : new Member(said, peer, address, reason, stateChangedAt);
-      Object.assign(member, row, { said });
+      const member = isSelf ? self : new Member(aliveClaim, peer, address, reason, stateChangedAt);
+      Object.assign(member, row, { aliveClaim });
       this.#all.push(member);
       this.#enter(member);
     }

@@ -28,7 +28,7 @@ export class Member {
   // two cache lines.
   peer: PeerId;
   /** The member's claim about itself as received: passed on unchanged, and never modified. */
-  said: Alive;
+  aliveClaim: Alive;
   /** The incarnation of the latest accepted claim about it, from any node. */
   incarnation: Incarnation;
   state: MemberState = "alive";
@@ -41,23 +41,23 @@ export class Member {
   /** Its index in `StateOrder`, which owns this field. */
   index = -1;
 
-  constructor(said: Alive, peer: PeerId, address: Address, reason: Reason, now: Instant) {
+  constructor(aliveClaim: Alive, peer: PeerId, address: Address, reason: Reason, now: Instant) {
     this.peer = peer;
     this.address = address;
-    this.said = said;
-    this.incarnation = said.incarnation;
+    this.aliveClaim = aliveClaim;
+    this.incarnation = aliveClaim.incarnation;
     this.stateChangedAt = now;
     this.reason = reason;
   }
 
   get name(): string {
-    return this.said.node;
+    return this.aliveClaim.node;
   }
 
   /** Stores a new claim of the member about itself. */
-  setClaim(said: Alive): void {
-    this.said = said;
-    this.setIncarnation(said.incarnation);
+  setClaim(aliveClaim: Alive): void {
+    this.aliveClaim = aliveClaim;
+    this.setIncarnation(aliveClaim.incarnation);
   }
 
   /** Also invalidates `rowBytes`. */
@@ -67,12 +67,12 @@ export class Member {
   }
 
   get meta(): Uint8Array {
-    return this.said.meta ?? NO_META;
+    return this.aliveClaim.meta ?? NO_META;
   }
 
   /** Six bytes: see `versions.ts`. */
   get versions(): Uint8Array {
-    return this.said.versions;
+    return this.aliveClaim.versions;
   }
 }
 
@@ -80,7 +80,7 @@ export class Member {
 export type FindMember = (name: string) => Member;
 
 /** A member in a state exchange. */
-export type TellableMember = Pick<Member, "said" | "incarnation" | "state"> &
+export type StateMember = Pick<Member, "aliveClaim" | "incarnation" | "state"> &
   Partial<Pick<Member, "rowBytes" | "peer">>;
 
 /** An immutable snapshot of a member. */

@@ -222,7 +222,7 @@ export class PathTrials {
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
-  excuse(lateMs: number): void {
+  extendDeadlines(lateMs: number): void {
     for (const id of this.#trials.keys()) {
       this.#deadlines.set(id, later(this.#deadlines.get(id), lateMs));
     }

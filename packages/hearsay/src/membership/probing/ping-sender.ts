@@ -74,7 +74,7 @@ export class PingSender
     this.#call = needs.call;
     this.#reachability = needs.reachability;
     this.#udpWatch = needs.udpWatch;
-    const { node, addr, port } = needs.local.member.said;
+    const { node, addr, port } = needs.local.member.aliveClaim;
     this.#source = { sourceAddr: addr, sourcePort: port, sourceNode: node };
   }
 
@@ -130,8 +130,8 @@ export class PingSender
     this.#call.effects.send(relay.peer, {
       type: "indirectPing",
       seq,
-      target: target.said.addr,
-      port: target.said.port,
+      target: target.aliveClaim.addr,
+      port: target.aliveClaim.port,
       node: target.name,
       nack: wantsNack,
       ...this.#source,

@@ -99,7 +99,7 @@ export class Pings {
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
-  excuse(lateMs: number): void {
+  extendDeadlines(lateMs: number): void {
     for (const seq of this.#waiting.keys()) {
       this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));
     }

@@ -83,7 +83,7 @@ function proberOf(names: string, options: Partial<ProberConfig> = {}, lotMs = 0)
     tcp: (number: number, result: TcpPingResult, ms = 0) =>
       lines(() => prober.handleTcpPinged(number as ProbeSeq, result, ms as Instant)),
     joined: (ms: number) => lines(() => prober.handleJoined(ms as Instant)),
-    late: (ms: number, now: number) => lines(() => prober.excuse(ms, now as Instant)),
+    late: (ms: number, now: number) => lines(() => prober.extendDeadlines(ms, now as Instant)),
   };
 }
 

@@ -205,7 +205,7 @@ export class Prober {
    * This node was `lateMs` late. The round is extended by that, and lasts at least one more
    * timeout: the socket may have dropped the ack.
    */
-  excuse(lateMs: number, now: Instant): void {
+  extendDeadlines(lateMs: number, now: Instant): void {
     if (this.#phase === "idle") return;
     this.#excusedMs += lateMs;
     const left = Math.max(this.deadline + lateMs - now, this.#timeoutMs);

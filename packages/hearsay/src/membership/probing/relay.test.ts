@@ -39,7 +39,7 @@ function relayOf(maxRelays = 10, probeIntervalMs = 1000) {
         relay.handleRequest(request, at(ms), effects);
       }),
     ack: (number: number) => run(() => relay.handleAck(seq(number), effects)),
-    excuse: (lateMs: number) => run(() => relay.excuse(lateMs)),
+    extendDeadlines: (lateMs: number) => run(() => relay.extendDeadlines(lateMs)),
     timeout: (ms: number) => run(() => relay.handleTimeout(at(ms), effects)),
   };
 }
@@ -88,9 +88,9 @@ test("where the timeout leaves little of the interval, the nack is earlier still
 });
 
 test("who was late itself neither says nack nor gives up before its socket is read", () => {
-  const { ask, ack, excuse, timeout } = relayOf();
+  const { ask, ack, extendDeadlines, timeout } = relayOf();
   ask(0, 7);
-  expect(excuse(9000)).toEqual(["sleep until 9400"]);
+  expect(extendDeadlines(9000)).toEqual(["sleep until 9400"]);
   expect(timeout(9400)).toEqual(["nack to 10.0.0.1:1 #7", "sleep until 9500"]);
   expect(ack(41)).toEqual(["ack to 10.0.0.1:1 #7", "sleep until Infinity"]);
 });

@@ -120,7 +120,7 @@ export class Relay {
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
-  excuse(lateMs: number): void {
+  extendDeadlines(lateMs: number): void {
     for (const [seq, probe] of this.#probes) {
       probe.endsAt = later(probe.endsAt, lateMs);
       this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));

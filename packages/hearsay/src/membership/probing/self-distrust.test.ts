@@ -9,7 +9,8 @@ function distrustOf(selfDistrust = true) {
   let lines: string[] = [];
   const health = new LocalHealth(8);
   const part = {
-    excuse: (lateMs: number, now: Instant) => lines.push(`excuse ${lateMs} at ${now}`),
+    extendDeadlines: (lateMs: number, now: Instant) =>
+      lines.push(`extendDeadlines ${lateMs} at ${now}`),
   };
   const distrust = new SelfDistrust({ selfDistrust, lateWakeUpMs: 250 }, health, [part]);
   return {
@@ -35,7 +36,7 @@ test("an input before the deadline, at it or a little after it is nothing specia
 test("one that is late gives all the lateness back, once, and lowers our trust in ourselves", () => {
   const { input, health } = distrustOf();
   input(1000, 900);
-  expect(input(1000, 61_000)).toEqual(["excuse 60000 at 61000", "drop lateWakeUp"]);
+  expect(input(1000, 61_000)).toEqual(["extendDeadlines 60000 at 61000", "drop lateWakeUp"]);
   expect(input(1000, 61_001)).toEqual([]);
   expect(input(1200, 61_002)).toEqual([]);
   expect(health.score).toBe(1);
@@ -44,14 +45,14 @@ test("one that is late gives all the lateness back, once, and lowers our trust i
 test("a timer that starves among packets is late all the same", () => {
   const { input } = distrustOf();
   const late = [1050, 1100, 1200, 1260, 1300].flatMap((now) => input(1000, now));
-  expect(late).toEqual(["excuse 260 at 1260", "drop lateWakeUp"]);
+  expect(late).toEqual(["extendDeadlines 260 at 1260", "drop lateWakeUp"]);
 });
 
 test("a deadline that was set in the past has been due only since then", () => {
   const { input } = distrustOf();
   input(NEVER, 5000);
   expect(input(1000, 5100)).toEqual([]);
-  expect(input(1000, 5251)).toEqual(["excuse 251 at 5251", "drop lateWakeUp"]);
+  expect(input(1000, 5251)).toEqual(["extendDeadlines 251 at 5251", "drop lateWakeUp"]);
 });
 
 test("a machine that waits for nothing is never late", () => {

@@ -19,9 +19,9 @@ import type { LocalHealth } from "./local-health.ts";
 export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWakeUpMs">;
 
 /** A part with timeouts for other members. */
-export interface Excusing {
+export interface HasDeadlines {
   /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
-  excuse(lateMs: number, now: Instant): void;
+  extendDeadlines(lateMs: number, now: Instant): void;
 }
 
 export interface SelfDistrustEffects {
@@ -38,13 +38,13 @@ export class SelfDistrust {
   /** Lateness above this counts as a pause. */
   readonly #allowedMs: number;
   readonly #health: LocalHealth;
-  readonly #parts: readonly Excusing[];
+  readonly #parts: readonly HasDeadlines[];
   /** The last deadline, and when it became due. */
   #deadline: Instant = NEVER;
   #dueAt: Instant = NEVER;
   #lastInputAt = -Infinity as Instant;
 
-  constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly Excusing[]) {
+  constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly HasDeadlines[]) {
     this.#allowedMs = config.selfDistrust ? config.lateWakeUpMs : Infinity;
     this.#health = health;
     this.#parts = parts;
@@ -64,7 +64,7 @@ export class SelfDistrust {
     if (!(lateMs > this.#allowedMs)) return false;
     this.#dueAt = now;
     this.#health.change(1);
-    for (const part of this.#parts) part.excuse(lateMs, now);
+    for (const part of this.#parts) part.extendDeadlines(lateMs, now);
     effects.drop("lateWakeUp");
     return true;
   }

@@ -23,7 +23,7 @@ import { History } from "../members/history.ts";
 import { LocalMember } from "../members/local-member.ts";
 import { LostMembers } from "../members/lost-members.ts";
 import { MemberTable } from "../members/member-table.ts";
-import { saidAt } from "../members/said.ts";
+import { aliveClaimAt } from "../members/alive-claim.ts";
 import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import { TestPeers } from "./test-peers.ts";
@@ -76,8 +76,8 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
       this.peers,
     );
     const address = addressOf("a");
-    const said = saidAt("a", address, 10 as Incarnation);
-    const self = this.table.addSelf(said, address, { type: "started" }, this.now);
+    const aliveClaim = aliveClaimAt("a", address, 10 as Incarnation);
+    const self = this.table.addSelf(aliveClaim, address, { type: "started" }, this.now);
     this.local = new LocalMember(self);
     // Confirmations are the suspicions' affair: here they run for a fixed time.
     this.suspicions = new Suspicions({
@@ -149,7 +149,7 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
   rumour(node: string, incarnation: number, state: "suspect" | "dead"): string[] {
     const told = { via: "pushPull", address: addressOf("d") } as const;
     const claim = { node, incarnation: incarnation as Incarnation };
-    return this.#run(() => this.deathClaims.handleRumour(claim, state, told, this.now, this));
+    return this.#run(() => this.deathClaims.handleStateRow(claim, state, told, this.now, this));
   }
 
   /** The member that was pinged last answers. */

@@ -1,18 +1,18 @@
 import { NO_PEER } from "../../kernel/index.ts";
 import type { Address, Incarnation, Instant, ProbeSeq } from "../../kernel/index.ts";
 import { Member } from "../members/member.ts";
-import { saidAt } from "../members/said.ts";
+import { aliveClaimAt } from "../members/alive-claim.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 
 /** A row for parts that look at little more than the name. */
 export function memberNamed(name: string, incarnation = 5): Member {
   const address = "10.0.0.1:7946" as Address;
-  const said = saidAt(name, address, incarnation as Incarnation);
-  return new Member(said, NO_PEER, address, { type: "started" }, 0 as Instant);
+  const aliveClaim = aliveClaimAt(name, address, incarnation as Incarnation);
+  return new Member(aliveClaim, NO_PEER, address, { type: "started" }, 0 as Instant);
 }
 
 export function speakVersions(member: Member, versions: Uint8Array): void {
-  member.setClaim({ ...member.said, versions });
+  member.setClaim({ ...member.aliveClaim, versions });
 }
 
 /** A round of a healthy prober that got no answer. */

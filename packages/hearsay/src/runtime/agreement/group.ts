@@ -135,12 +135,12 @@ export class Group {
   /** The coordinator that this node follows; after `close`, the last one that was announced. */
   get coordinator(): string | undefined {
     if (!this.isClosed) return this.state?.coordinator;
-    return this.#ports.host.running?.agreement.roster.hintOf(this.name)?.coordinator;
+    return this.#ports.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
   }
 
   /** `undefined` also if it is this node. */
   get coordinatorPeer(): PeerId | undefined {
-    const peer = this.#ports.host.running?.agreement.roster.peerOf(this.coordinator ?? "");
+    const peer = this.#ports.host.running?.agreement.cluster.peerOf(this.coordinator ?? "");
     return peer === NO_PEER ? undefined : peer;
   }
 

@@ -108,7 +108,7 @@ export class Groups implements Subsystem {
 
   /** The policy of a ring that other members have founded. */
   announcedRule(name: string): string | undefined {
-    return this.#ports.host.running?.agreement.roster.hintOf(name)?.rule;
+    return this.#ports.host.running?.agreement.cluster.hintOf(name)?.rule;
   }
 
   /** Resolves with whether a view of any member has this name. */

@@ -96,8 +96,12 @@ export class MemberLists {
       this.#open.add(fail);
       const { ip: addr, port } = addressParts(address);
       const incarnation = 0 as Incarnation;
-      const said = { incarnation, node: name, addr, port, meta, versions };
-      const row = { said: { type: "alive", ...said }, incarnation, state: "alive" } as const;
+      const aliveClaim = { incarnation, node: name, addr, port, meta, versions };
+      const row = {
+        aliveClaim: { type: "alive", ...aliveClaim },
+        incarnation,
+        state: "alive",
+      } as const;
       stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
     });
   }

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { refusalWords } from "../../diagnosis/index.ts";
+import { describeRefusal } from "../../diagnosis/index.ts";
 import { HearsayError, splitHostPort } from "../../kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../kernel/index.ts";
 import type { ConflictEvent } from "../../membership/index.ts";
@@ -47,7 +47,7 @@ export class Lifecycle implements ShutdownNode {
   readonly wire: NodeWire;
   readonly emitter: Emitter<HearsayEvent>;
   readonly subsystems: Subsystems;
-  readonly wayOut: Shutdown;
+  readonly shutdown: Shutdown;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
@@ -71,7 +71,7 @@ export class Lifecycle implements ShutdownNode {
     }, payloadBytes);
     this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
     this.subsystems = new Subsystems(options, ports, this);
-    this.wayOut = new Shutdown(this, ports.clock);
+    this.shutdown = new Shutdown(this, ports.clock);
   }
 
   get running(): RunningNode | undefined {
@@ -169,7 +169,7 @@ export class Lifecycle implements ShutdownNode {
     this.#troubles.threw(what, error);
   }
 
-  tell(event: HearsayEvent): void {
+  emit(event: HearsayEvent): void {
     this.emitter.emit(event);
   }
 
@@ -226,7 +226,7 @@ export class Lifecycle implements ShutdownNode {
     const doubt = this.#ports.choice?.doubt;
     if (doubt !== undefined) this.trouble(doubt);
     const { withdraw } = seeds;
-    if (withdraw !== undefined) this.wayOut.onClose("discovery", () => withdraw.call(seeds));
+    if (withdraw !== undefined) this.shutdown.onClose("discovery", () => withdraw.call(seeds));
     seeds.start();
     this.subsystems.start();
     this.#hasRun = true;
@@ -237,7 +237,7 @@ export class Lifecycle implements ShutdownNode {
     const { name, logger, closeTimeoutMs } = this.#options;
     this.#removeSignalHandlers = this.#ports.onSignal?.(() => {
       logger.info({ name }, "node closes at a signal");
-      this.wayOut.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
+      this.shutdown.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
     });
   }
 
@@ -286,7 +286,7 @@ export class Lifecycle implements ShutdownNode {
    * answer.
    */
   #onRefused(reason: string, from: Address): void {
-    const words = refusalWords(reason);
+    const words = describeRefusal(reason);
     if (words === undefined) return;
     const host = splitHostPort(from)?.host ?? from;
     this.#troubles.reportThrottled(`${reason} ${host}`, () => {

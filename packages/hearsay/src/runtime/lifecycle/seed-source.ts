@@ -5,7 +5,7 @@
 import type { Address, HearsayError } from "../../kernel/index.ts";
 import type { MembershipCommand } from "../../membership/index.ts";
 import type { StateCommand } from "../../state/index.ts";
-import { Finder } from "../discovery/finder.ts";
+import { BootstrapRunner } from "../discovery/bootstrap-runner.ts";
 import type { ReadyBy } from "../events/node-events.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
@@ -54,13 +54,13 @@ export function seedSourceOf(
   const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
   const shared = { clock, resolver, rng, ask };
   if (discovery !== undefined) {
-    return new Finder({
+    return new BootstrapRunner({
       ...shared,
       provider: discovery,
       self: { name, cluster, address },
       defaultPort: bind.port || DEFAULT_PORT,
       aloneAfterMs,
-      members: () => membership.acquaintances(),
+      members: () => membership.livingPeers(),
       join: (addresses) => host.exchange(addresses),
       tried: () => host.tried(),
       ready: (by) => {

@@ -131,10 +131,10 @@ export class Seeds implements SeedSource {
   }
 }
 
-// The count comes first, because `acquaintances` decodes the tags of all members.
+// The count comes first, because `livingPeers` decodes the tags of all members.
 /** Whether another member is alive or suspect. @internal */
 export function knowsOthers(membership: Membership): boolean {
-  return membership.aliveCount > 1 || membership.acquaintances().length > 0;
+  return membership.aliveCount > 1 || membership.livingPeers().length > 0;
 }
 
 /** Lists each seed with its result, and what to do. */

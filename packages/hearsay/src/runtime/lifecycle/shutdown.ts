@@ -25,7 +25,7 @@ import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
-import { SINGLE_REQUESTS } from "../singles/old-jobs.ts";
+import { SINGLE_REQUESTS } from "../singles/peers-of-9fb040c.ts";
 import { Deadline } from "./deadline.ts";
 import type { Limit } from "./deadline.ts";
 import { CloseHooks } from "./close-hooks.ts";

@@ -125,7 +125,7 @@ export class MapGroup {
   get #isCoordinator(): boolean {
     const { state, mayAct } = this.group;
     if (state?.lead === undefined || !state.told.isEligible || !mayAct) return false;
-    return this.hasPolicy || !this.#node.rings.attendance.isAway;
+    return this.hasPolicy || !this.#node.rings.joinTime.isAway;
   }
 
   #review(): void {

@@ -49,7 +49,7 @@ export class MapLookups {
     while (!this.#hosted.knowsMembers) await this.#pause();
     await this.#wait(this.#listing, () => host.command({ type: "list" }));
     const listed = stores.find((store) => host.replicasOf(store).length > 0);
-    if (listed !== undefined || !host.hasOldMembers) return listed;
+    if (listed !== undefined || !host.hasMembersOf9fb040c) return listed;
     this.#firstUntil ??= host.now() + UNLISTED_MAPS_WAIT.firstMs;
     const until = Math.max(this.#firstUntil, host.now() + UNLISTED_MAPS_WAIT.laterMs);
     while (host.now() < until && !this.#isOpen(name)) await this.#pause();

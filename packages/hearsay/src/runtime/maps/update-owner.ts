@@ -99,7 +99,7 @@ export class UpdateOwner {
   /** Without a policy, a node that stood still may have been replaced. */
   get #tenure(): { readonly lead: unknown; readonly cameAt: number } {
     const { group, hasPolicy } = this.#replicas;
-    return { lead: group.state?.lead, cameAt: hasPolicy ? 0 : this.#node.rings.attendance.cameAt };
+    return { lead: group.state?.lead, cameAt: hasPolicy ? 0 : this.#node.rings.joinTime.cameAt };
   }
 
   get #isProven(): boolean {

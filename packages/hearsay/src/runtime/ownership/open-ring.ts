@@ -13,15 +13,15 @@ import type { NodeRequests } from "../requests/node-requests.ts";
 import { runsOnce } from "../singles/ticks.ts";
 import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./halts.ts";
-import { LeasedOutlook } from "./leased-outlook.ts";
-import { GossipViewSource } from "./outlook.ts";
-import type { ViewSource, OutlookPorts } from "./outlook.ts";
+import { LeasedViewSource } from "./leased-view-source.ts";
+import { GossipViewSource } from "./view-source.ts";
+import type { ViewSource, ViewSourcePorts } from "./view-source.ts";
 import { Ring } from "./ring.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 
-export interface OpenRingPorts extends OutlookPorts {
+export interface OpenRingPorts extends ViewSourcePorts {
   readonly clock: Clock;
   readonly groups: Groups;
   /** A halt is reported after this time. */
@@ -63,7 +63,7 @@ export class OpenRing {
     const group = use.closed && ports.groups.open(name, options);
     const isLeased = group !== undefined && options.rule !== "all";
     const source = isLeased
-      ? new LeasedOutlook(group, options, ports)
+      ? new LeasedViewSource(group, options, ports)
       : new GossipViewSource(options, use.settleMs, ports);
     this.#ports = ports;
     this.#group = group;
@@ -124,7 +124,7 @@ export class OpenRing {
   get #halt(): Halt | undefined {
     if (this.#group?.isHalted === true) return this.#group.halt;
     const source = this.#source;
-    return source instanceof LeasedOutlook && !this.isImplicit ? source.oldPeerHalt : undefined;
+    return source instanceof LeasedViewSource && !this.isImplicit ? source.oldPeerHalt : undefined;
   }
 
   #report(forMs: number): void {

@@ -16,12 +16,12 @@ import {
 } from "../../kernel/index.ts";
 import type { AbortOptions, Instant } from "../../kernel/index.ts";
 import { ownerIn } from "../../ownership/index.ts";
-import type { Succeeded, NoOwnerReason, Refused } from "../../ownership/index.ts";
+import type { CurrentOwners, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Group } from "../agreement/group.ts";
 import { Latch } from "./latch.ts";
-import type { ViewSource } from "./outlook.ts";
+import type { ViewSource } from "./view-source.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 
 /** The owner of a key before and after a change. */
@@ -85,7 +85,7 @@ export class Ring {
   readonly #emitter: Emitter<RingChange>;
   readonly #latch = new Latch();
   /** The owners of which watchers were notified last. */
-  #notified: Succeeded | undefined;
+  #notified: CurrentOwners | undefined;
   #isClosed = false;
   #cancel: () => void = () => {};
 
@@ -224,17 +224,17 @@ export class Ring {
 
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
-    const holding = this.#current();
-    return this.#ports.isAway() ? PAUSED : ownerIn(holding, this.#ports.self, key);
+    const owned = this.#current();
+    return this.#ports.isAway() ? PAUSED : ownerIn(owned, this.#ports.self, key);
   }
 
-  #current(): Succeeded {
-    if (!this.#isClosed) return this.#ports.source.holding();
+  #current(): CurrentOwners {
+    if (!this.#isClosed) return this.#ports.source.current();
     throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
   }
 
   /** `undefined` if no key has moved. */
-  #changeOf(before: Succeeded, now: Succeeded): RingChange | undefined {
+  #changeOf(before: CurrentOwners, now: CurrentOwners): RingChange | undefined {
     const weights = new Map(
       before.view.owners.candidates.map(({ name, weight }) => [name, weight]),
     );
@@ -249,8 +249,8 @@ export class Ring {
     }
     const left = [...weights.keys()];
     if (isSame && left.length === 0) return undefined;
-    const nameIn = (holding: Succeeded, key: string): string | undefined => {
-      const owner = ownerIn(holding, this.#ports.self, key);
+    const nameIn = (owned: CurrentOwners, key: string): string | undefined => {
+      const owner = ownerIn(owned, this.#ports.self, key);
       return typeof owner === "string" ? owner : undefined;
     };
     const moveOf = (key: string): KeyMove | undefined => {

@@ -55,7 +55,7 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
-  readonly attendance: JoinTime;
+  readonly joinTime: JoinTime;
   /** A halt is reported after this time. */
   readonly haltMs: number;
   /** The pause between two owners of a key that members of 9fb040c expect. */
@@ -75,7 +75,7 @@ export class Rings implements Subsystem {
 
   constructor(ports: RingsPorts) {
     this.#ports = ports;
-    this.attendance = new JoinTime(ports);
+    this.joinTime = new JoinTime(ports);
     this.haltMs = ports.haltMs;
     this.gapMs = handoverGapMs(ports.membership);
     this.#joinExchanges = new JoinExchanges({
@@ -86,8 +86,8 @@ export class Rings implements Subsystem {
     this.#ringPorts = {
       ...ports,
       visibleMembers: () => this.#visibleMembers(),
-      cameAt: () => this.attendance.cameAt,
-      isAway: () => this.attendance.isAway,
+      cameAt: () => this.joinTime.cameAt,
+      isAway: () => this.joinTime.isAway,
     };
   }
 
@@ -159,7 +159,7 @@ export class Rings implements Subsystem {
 
   deliver(event: NodeEvent): boolean {
     if (!MEMBER_CHANGES.has(event.type)) return false;
-    this.attendance.handleEvent(event);
+    this.joinTime.handleEvent(event);
     if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
     return false;
@@ -168,7 +168,7 @@ export class Rings implements Subsystem {
   /** The node is ready, or has found others after all. */
   ready(): void {
     if (this.#ports.readiness.by === "joined") {
-      this.attendance.markJoined();
+      this.joinTime.markJoined();
       this.#joinExchanges.joined();
     }
     this.#changed();

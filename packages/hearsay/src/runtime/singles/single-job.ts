@@ -16,8 +16,8 @@ import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
-import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./old-jobs.ts";
-import type { OldAnswer, OldRequest, OldRival } from "./old-jobs.ts";
+import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./peers-of-9fb040c.ts";
+import type { OldAnswer, OldRequest, OldRival } from "./peers-of-9fb040c.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** A job that a node takes part in. */

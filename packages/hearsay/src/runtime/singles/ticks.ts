@@ -9,7 +9,7 @@ import type { Clock } from "../host/clock.ts";
 import type { OnceOptions } from "../ownership/ring.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
-import { oldSchedulerOf, reportOldScheduler } from "./old-jobs.ts";
+import { oldSchedulerOf, reportOldScheduler } from "./peers-of-9fb040c.ts";
 
 interface TickPorts {
   readonly clock: Clock;

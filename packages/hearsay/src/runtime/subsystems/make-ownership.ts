@@ -34,7 +34,7 @@ export function makeOwnership(
     hasSeeds: seeds.length > 0,
     hasDiscovery: discovery !== undefined,
     aloneAfterMs,
-    emit: (event) => host.tell(event),
+    emit: (event) => host.emit(event),
     changed: () => {
       rings.ready();
       groups.refresh();

@@ -147,7 +147,7 @@ function makeTopics(
       else clock.soon(callback);
     },
     trouble: (error) => host.trouble(error),
-    skipped: (event) => host.tell(event),
+    skipped: (event) => host.emit(event),
     carrier: (delivery) => {
       const node = host.need();
       const known = carriers.get(delivery);
@@ -272,7 +272,7 @@ function makeMaps(
     rng: ports.rng,
     trouble: (error) => host.trouble(error),
     firstJoin: () => host.firstJoin(),
-    ready: (map, from) => host.tell({ type: "mapReady", map, from }),
+    ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {
       undecodable({ map, key, err }, "a value of a map does not decode");
     },

@@ -30,5 +30,5 @@ export interface SubsystemHost {
   /** A function of the application's has thrown; `what` names it. */
   threw(what: string, error: unknown): void;
   /** Hands an event to the application. */
-  tell(event: HearsayEvent): void;
+  emit(event: HearsayEvent): void;
 }

@@ -148,7 +148,7 @@ export class Publications {
   #carrierOf(delivery: Delivery): TopicCarrier {
     const broadcast = this.#ports.carrier(delivery);
     const own = delivery === "tree" ? this.#ports.streams() : undefined;
-    const streams = (): PubSubPorts | undefined => (own?.hasOldMembers() ? undefined : own);
+    const streams = (): PubSubPorts | undefined => (own?.hasMembersOf9fb040c() ? undefined : own);
     return {
       maxPayloadBytes: broadcast.maxPayloadBytes,
       isCongested: (topic) => streams()?.mustWait(topic) ?? broadcast.isCongested(topic),

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { isNightly, SEED, seeds } from "../../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../agreement/index.ts";
 import type { AgreementEvent } from "../../agreement/index.ts";
-import { ClusterRoster } from "../../agreement/roster.ts";
+import { ClusterState } from "../../agreement/cluster-state.ts";
 import { Group } from "../../runtime/agreement/group.ts";
 import { ReplicatedMap } from "../../runtime/maps/map.ts";
 import { HaltWatch } from "../../runtime/ownership/halt-watch.ts";
@@ -162,7 +162,7 @@ describe("a planted fault is found:", () => {
   });
 
   test("forceLeave does not reach the rings", async () => {
-    vi.spyOn(ClusterRoster.prototype, "dismiss").mockImplementation(() => {});
+    vi.spyOn(ClusterState.prototype, "dismiss").mockImplementation(() => {});
     expect(await verdict(TWO_DIE)).toContain("after forceLeave");
   });
 });

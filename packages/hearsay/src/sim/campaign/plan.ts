@@ -11,8 +11,8 @@ import { Sfc32 } from "../../kernel/index.ts";
 import type { Rng } from "../../kernel/index.ts";
 import type { MembershipPreset } from "../../membership/index.ts";
 import { agreementBoundMs } from "../checkers/liveness.ts";
-import { DETECTORS } from "../carried/detectors.ts";
-import { mapsWord } from "../carried/map-kinds.ts";
+import { DETECTORS } from "../hosted/detectors.ts";
+import { mapsWord } from "../hosted/map-kinds.ts";
 
 import { FAULTS } from "./faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";

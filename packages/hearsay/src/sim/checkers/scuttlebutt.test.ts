@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ThreeWayExchange } from "../../state/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
-import { stateTenant } from "../carried/state-tenants.ts";
+import { stateTenant } from "../hosted/state-tenants.ts";
 import type { Instant, TenantInput } from "../../kernel/index.ts";
 import type { StateChanged, StateMessage, StateRow } from "../../state/index.ts";
 import { Scuttlebutt } from "./scuttlebutt.ts";

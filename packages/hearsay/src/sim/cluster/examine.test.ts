@@ -5,7 +5,7 @@ import type { ClusterWorldOptions } from "./cluster.ts";
 import { diagnoseCluster } from "./examine.ts";
 import { around, between, way } from "../network/place.ts";
 import { Secrets } from "../secrets/secrets.ts";
-import { topicTenants } from "../carried/topic-tenants.ts";
+import { topicTenants } from "../hosted/topic-tenants.ts";
 
 const NAMES = ["a", "b", "c"];
 

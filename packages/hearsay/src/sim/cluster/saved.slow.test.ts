@@ -8,7 +8,7 @@ import type { Address, Incarnation, Saved } from "../../kernel/index.ts";
 import { readPlain, writePlain } from "../../recording/index.ts";
 import { Messaging } from "../../messaging/index.ts";
 import { ALIVE, SUSPECT } from "../../membership/index.ts";
-import { saidAt } from "../../membership/members/said.ts";
+import { aliveClaimAt } from "../../membership/members/alive-claim.ts";
 import { Toy } from "../../composition/test/toy.ts";
 import { Flood, Plumtree } from "../../broadcast/index.ts";
 import { HyParView } from "../../overlay/index.ts";
@@ -99,7 +99,7 @@ function story({ seed, world: options = {}, renews }: Story) {
   // The name of one that lives, claimed from elsewhere; one that comes back elsewhere; a command that waits.
   const claim = { incarnation: 1_900_000_000, node: "c", from: "c" };
   world.command("d", "membership", { type: "ping", id: id++, name: "a" } as never);
-  const { addr, port, meta, versions } = saidAt("c", world.addressOf("g"), 1 as Incarnation);
+  const { addr, port, meta, versions } = aliveClaimAt("c", world.addressOf("g"), 1 as Incarnation);
   const bytes = encode(ALIVE, { type: "alive", ...claim, addr, port, meta, versions } as never);
   for (const to of ["a", "d"]) world.inject(world.addressOf("b"), to, bytes);
   run(300, 60);

@@ -7,7 +7,7 @@ import { Promises } from "../checkers/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterWorldOptions } from "./cluster.ts";
 import { around, between, way } from "../network/place.ts";
-import { topicTenants } from "../carried/topic-tenants.ts";
+import { topicTenants } from "../hosted/topic-tenants.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"];
 

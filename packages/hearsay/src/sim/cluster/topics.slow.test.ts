@@ -6,7 +6,7 @@ import { HYPARVIEW, RANDOM_LINKS } from "../../overlay/index.ts";
 import { Promises } from "../checkers/index.ts";
 import { Cluster } from "./cluster.ts";
 import { way } from "../network/place.ts";
-import { topicTenants } from "../carried/topic-tenants.ts";
+import { topicTenants } from "../hosted/topic-tenants.ts";
 
 const N = 14;
 const names = Array.from({ length: N }, (_, i) => `n${i + 1}`);

@@ -14,7 +14,7 @@ import type { KindLabel } from "../../replication/index.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Place, Protocol } from "../network/place.ts";
-import type { TopicOverlay } from "../carried/topic-tenants.ts";
+import type { TopicOverlay } from "../hosted/topic-tenants.ts";
 
 export type ScenarioCommand =
   | ClusterCommand

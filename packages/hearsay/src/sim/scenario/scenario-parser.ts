@@ -15,8 +15,8 @@
  * @module
  */
 import type { DetectorName } from "../../detection/index.ts";
-import { DETECTORS } from "../carried/detectors.ts";
-import { MAP_KINDS } from "../carried/map-kinds.ts";
+import { DETECTORS } from "../hosted/detectors.ts";
+import { MAP_KINDS } from "../hosted/map-kinds.ts";
 import type {
   ClusterCommand,
   LinkCommand,
@@ -30,8 +30,8 @@ import type { Protocol } from "../network/place.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 import { LATEST_PROTOCOL } from "../../membership/index.ts";
 import { Words } from "./scenario-words.ts";
-import { TOPIC_OVERLAYS } from "../carried/topic-tenants.ts";
-import type { TopicOverlay } from "../carried/topic-tenants.ts";
+import { TOPIC_OVERLAYS } from "../hosted/topic-tenants.ts";
+import type { TopicOverlay } from "../hosted/topic-tenants.ts";
 
 /** Our choice: one region, with enough spread that datagrams overtake each other. */
 const DEFAULT_LATENCY = "1..10ms";

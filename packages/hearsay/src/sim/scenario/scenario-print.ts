@@ -4,7 +4,7 @@
  */
 import { assertNever } from "../../kernel/index.ts";
 import type { Latency } from "../network/distributions.ts";
-import { mapsWord } from "../carried/map-kinds.ts";
+import { mapsWord } from "../hosted/map-kinds.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Place } from "../network/place.ts";
 import type { ClusterCommand, ScenarioCommand } from "./scenario-command.ts";

@@ -15,13 +15,13 @@ import { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import { SecondDetector } from "../checkers/second-detector.ts";
 import { Totals } from "../checkers/totals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { Detectors } from "../carried/detectors.ts";
+import { Detectors } from "../hosted/detectors.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 import type { ClusterCommand } from "./scenario-command.ts";
-import { SharedAggregates } from "../carried/shared-aggregates.ts";
-import { SharedMaps } from "../carried/shared-maps.ts";
-import { watchedState } from "../carried/state-tenants.ts";
-import { topicTenants } from "../carried/topic-tenants.ts";
+import { SharedAggregates } from "../hosted/shared-aggregates.ts";
+import { SharedMaps } from "../hosted/shared-maps.ts";
+import { watchedState } from "../hosted/state-tenants.ts";
+import { topicTenants } from "../hosted/topic-tenants.ts";
 import type { World } from "../world/world.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 

@@ -106,7 +106,7 @@ export function heal(model: ModelState): void {
     if (state === "paused") model.updateHost(i, { state: "running" });
   for (const [i, { protocol, name }] of model.nodes.entries()) {
     for (const [peer, other] of model.nodes.entries()) {
-      if (other.name === name || protocol.roster.isLiving(other.name)) continue;
+      if (other.name === name || protocol.cluster.isLiving(other.name)) continue;
       model.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
     }
   }
@@ -147,10 +147,10 @@ export function kill(
 
 export function restart(model: ModelState, i: number): void {
   if (model.around.hosts[i]!.file === undefined) forget(model, i);
-  const { roster } = model.nodes[i]!.protocol;
+  const { cluster } = model.nodes[i]!.protocol;
   kill(model, i, "replaced");
   for (const [peer, { name }] of model.nodes.entries()) {
-    if (!roster.hasDeparted(name)) continue;
+    if (!cluster.hasDeparted(name)) continue;
     const signal = { type: "peerDown", peer: peer as PeerId, reason: "failed" } as const;
     model.handle(i, { type: "signal", signal });
   }

@@ -3,4 +3,4 @@
  * @module
  */
 export { AgreementProtocol } from "../../../agreement/index.ts";
-export { LeasedOutlook } from "../../ownership/leased-outlook.ts";
+export { LeasedViewSource } from "../../ownership/leased-view-source.ts";

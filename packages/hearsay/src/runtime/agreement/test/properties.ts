@@ -5,7 +5,7 @@
 import type { AgreementEvent, RingState, ViewMember } from "../../../agreement/index.ts";
 import { ownerIn } from "../../../ownership/index.ts";
 import type { OwnerRules } from "../../../ownership/index.ts";
-import type { OutlookPorts } from "../../ownership/outlook.ts";
+import type { ViewSourcePorts } from "../../ownership/view-source.ts";
 import type { Group } from "../group.ts";
 import type { Ids, Machine, ModelNode } from "./model-node.ts";
 
@@ -121,13 +121,13 @@ export class Properties {
     let bits = this.#keys.get(sources);
     if (bits !== undefined) return bits;
     const group = { state: ring, mayAct: true, isMember, elders: [] } as unknown as Group;
-    const outlook = new this.#machine.LeasedOutlook(
+    const source = new this.#machine.LeasedViewSource(
       group,
       {} as OwnerRules,
-      { self } as OutlookPorts,
+      { self } as ViewSourcePorts,
     );
-    const holding = outlook.holding();
-    const isMine = (key: string): boolean => ownerIn(holding, self, key) === self;
+    const owned = source.current();
+    const isMine = (key: string): boolean => ownerIn(owned, self, key) === self;
     bits = KEYS.reduce((sum, key, i) => (isMine(key) ? sum | (1 << i) : sum), 0);
     this.#keys.set(sources, bits);
     return bits;

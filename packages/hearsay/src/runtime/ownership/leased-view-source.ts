@@ -11,9 +11,9 @@ import type { Halt, ViewMember } from "../../agreement/index.ts";
 import { NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { ownersAmong } from "../../ownership/index.ts";
-import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
+import type { OwnerRules, OwnerView, CurrentOwners } from "../../ownership/index.ts";
 import type { Group } from "../agreement/group.ts";
-import type { ViewSource, OutlookPorts } from "./outlook.ts";
+import type { ViewSource, ViewSourcePorts } from "./view-source.ts";
 import { haltForOldPeer } from "./peers-of-9fb040c.ts";
 
 /** The inputs from which the cached owners were computed. */
@@ -26,16 +26,16 @@ interface Sources {
 
 const NO_MEMBERS: readonly ViewMember[] = [];
 
-export class LeasedOutlook implements ViewSource {
+export class LeasedViewSource implements ViewSource {
   /** The machine reports the end of a lease. */
   readonly deadline: Instant = NEVER;
   readonly #group: Group;
   readonly #rules: OwnerRules;
-  readonly #ports: OutlookPorts;
-  #made: (Sources & { readonly holding: Succeeded }) | undefined;
+  readonly #ports: ViewSourcePorts;
+  #made: (Sources & { readonly owned: CurrentOwners }) | undefined;
   #isStale = true;
 
-  constructor(group: Group, rules: OwnerRules, ports: OutlookPorts) {
+  constructor(group: Group, rules: OwnerRules, ports: ViewSourcePorts) {
     this.#group = group;
     this.#rules = rules;
     this.#ports = ports;
@@ -48,27 +48,27 @@ export class LeasedOutlook implements ViewSource {
     return haltForOldPeer(elders, this.#ports.visibleMembers(), this.#rules);
   }
 
-  holding(): Succeeded {
+  current(): CurrentOwners {
     const { state, mayAct, isMember } = this.#group;
     const accepted = state?.ledger?.members ?? NO_MEMBERS;
     const committed = state?.committed ?? NO_MEMBERS;
     const before = this.#made;
     const isSameView = before?.accepted === accepted && before.committed === committed;
     const isSame = isSameView && before.mayAct === mayAct && before.isMember === isMember;
-    if (isSame && !this.#isStale) return before.holding;
+    if (isSame && !this.#isStale) return before.owned;
     this.#isStale = false;
     const refusal = mayAct ? this.oldPeerHalt : this.#group.halt;
-    if (isSame && refusal?.words === before.holding.view.refusal?.words) return before.holding;
+    if (isSame && refusal?.words === before.owned.view.refusal?.words) return before.owned;
     const sources = { accepted, committed, isMember, mayAct };
-    this.#made = { ...sources, holding: this.#make(sources, refusal) };
-    return this.#made.holding;
+    this.#made = { ...sources, owned: this.#make(sources, refusal) };
+    return this.#made.owned;
   }
 
   expire(): void {
     this.#isStale = true;
   }
 
-  #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): Succeeded {
+  #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): CurrentOwners {
     const { self } = this.#ports;
     const run = isMember ? this.#group.state?.run : undefined;
     const named = accepted.filter(({ name }) => isMember || name !== self);

@@ -9,7 +9,7 @@ import type { Alive } from "../wire.ts";
 import { NO_META } from "./member.ts";
 
 /** An alive claim without metadata. */
-export function saidAt(
+export function aliveClaimAt(
   name: string,
   address: Address,
   incarnation: Incarnation,

@@ -46,7 +46,7 @@ const MAX_REMEMBERED = 4096;
  */
 const REFUTATION_MS = 30_000;
 
-export class ClusterRoster {
+export class ClusterState {
   readonly of9fb040c: NonVotersOf9fb040c = new NonVotersOf9fb040c((name) => this.isLiving(name));
   startedAt: Instant = 0 as Instant;
   /** When a member last joined. */

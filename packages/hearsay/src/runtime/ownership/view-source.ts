@@ -6,7 +6,7 @@
 import type { Instant } from "../../kernel/index.ts";
 import type { MemberView } from "../../membership/index.ts";
 import { makeView, NO_VIEW, sameView, Succession } from "../../ownership/index.ts";
-import type { OwnerRules, OwnerView, Succeeded } from "../../ownership/index.ts";
+import type { OwnerRules, OwnerView, CurrentOwners } from "../../ownership/index.ts";
 import type { Readiness } from "./readiness.ts";
 
 export interface ViewSource {
@@ -14,7 +14,7 @@ export interface ViewSource {
    * The owners now. The same object as long as no key moves.
    * @throws HearsayError `ERR_STATE` while the node does not run
    */
-  holding(): Succeeded;
+  current(): CurrentOwners;
   /** When keys move next without any news. */
   readonly deadline: Instant;
   /** Invalidates the cached view. */
@@ -22,7 +22,7 @@ export interface ViewSource {
 }
 
 /** What all rings need of their node. */
-export interface OutlookPorts {
+export interface ViewSourcePorts {
   readonly self: string;
   readonly readiness: Pick<Readiness, "by">;
   /** The members that the node sees, without itself once it leaves. */
@@ -34,13 +34,13 @@ export interface OutlookPorts {
 
 export class GossipViewSource implements ViewSource {
   readonly #rules: OwnerRules;
-  readonly #ports: OutlookPorts;
+  readonly #ports: ViewSourcePorts;
   readonly #succession: Succession;
   #view: OwnerView = NO_VIEW;
   #isStale = true;
 
   /** @param settleMs how long a new owner waits for the earlier one to learn of it */
-  constructor(rules: OwnerRules, settleMs: number, ports: OutlookPorts) {
+  constructor(rules: OwnerRules, settleMs: number, ports: ViewSourcePorts) {
     this.#rules = rules;
     this.#ports = ports;
     this.#succession = new Succession(settleMs);
@@ -50,7 +50,7 @@ export class GossipViewSource implements ViewSource {
     return this.#succession.deadline;
   }
 
-  holding(): Succeeded {
+  current(): CurrentOwners {
     const { readiness, visibleMembers, now, cameAt } = this.#ports;
     if (this.#isStale) {
       const view = readiness.by === undefined ? NO_VIEW : makeView(visibleMembers(), this.#rules);

@@ -4,7 +4,7 @@
  * @module
  */
 import { Bootstrap } from "../../discovery/index.ts";
-import type { Acquaintance, BootstrapEffects, BootstrapInput } from "../../discovery/index.ts";
+import type { KnownMember, BootstrapEffects, BootstrapInput } from "../../discovery/index.ts";
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Address, Discovery, DiscoveryQuery, HearsayError } from "../../kernel/index.ts";
 import type { ReadyBy } from "../events/node-events.ts";
@@ -14,13 +14,13 @@ import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
 import { askProvider, providerFailed, providerHangs, providerListsNothing } from "./listing.ts";
 import type { Listing } from "./listing.ts";
 
-export interface FinderOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
+export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
   readonly provider: Discovery;
   readonly self: Pick<DiscoveryQuery, "name" | "cluster"> & { readonly address: Address };
   /** For entries without a port. */
   readonly defaultPort: number;
   readonly aloneAfterMs: number;
-  members(): readonly Acquaintance[];
+  members(): readonly KnownMember[];
   join(addresses: readonly Address[]): Promise<JoinResult>;
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
@@ -38,8 +38,8 @@ const WITHDRAW_MS = 500;
 /** Addresses that a trouble names. Our choice: a message of one line. */
 const NAMED_FAILURES = 5;
 
-export class Finder implements SeedSource {
-  readonly #options: FinderOptions;
+export class BootstrapRunner implements SeedSource {
+  readonly #options: BootstrapRunnerOptions;
   readonly #machine: Bootstrap;
   /** Aborts the running lookup. */
   #lookup: AbortController | undefined;
@@ -50,7 +50,7 @@ export class Finder implements SeedSource {
   #cancel: () => void = () => {};
   #isStopped = false;
 
-  constructor(options: FinderOptions) {
+  constructor(options: BootstrapRunnerOptions) {
     const { self, provider, aloneAfterMs, members } = options;
     const isRegistry = provider.isRegistry === true;
     this.#options = options;
