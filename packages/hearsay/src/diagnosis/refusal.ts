@@ -76,7 +76,7 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
     return groupBy(all, ({ why }) => why).map((alike) => {
       const found = alike.flatMap((refusal) => sendersOf(refusal, all, report, reports));
       const senders = [...new Set(found.map(({ name }) => name))].toSorted();
-      return { ...alike[0], name: report.name, senders, found };
+      return Object.assign({ name: report.name, senders, found }, alike[0]);
     });
   });
   return groupBy(groups, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
