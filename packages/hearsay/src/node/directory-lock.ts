@@ -12,6 +12,7 @@
 import type { FileHandle } from "node:fs/promises";
 import type { Server } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
+import { noop } from "../runtime/index.ts";
 import { crypto, disk, fs, net, os, timers } from "./builtins.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
@@ -73,7 +74,7 @@ export class DirectoryLock {
     // Closing removes the socket's file, by its path.
     this.#server?.close();
     this.#server = undefined;
-    this.#handle?.close().catch(() => {});
+    this.#handle?.close().catch(noop);
     this.#handle = undefined;
     if (this.#link !== undefined) fs().rmSync(this.#link, { force: true });
     this.#link = undefined;
@@ -88,7 +89,7 @@ export class DirectoryLock {
       }
     }
     const server = net().createServer((socket) => {
-      socket.on("error", () => {});
+      socket.on("error", noop);
       socket.end(this.#state);
     });
     this.#server = server;

@@ -15,6 +15,7 @@ import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { HearsayError, optionError } from "../kernel/index.ts";
 import type { SnapshotStore } from "../replication/index.ts";
+import { noop } from "../runtime/index.ts";
 import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { PipeLock } from "./pipe-lock.ts";
@@ -95,9 +96,7 @@ export class SnapshotFiles implements SnapshotStore {
       if (await exists(path)) await disk().rename(path, previousOf(path));
       await disk().rename(temporary, path);
     } catch (error) {
-      await disk()
-        .rm(temporary, { force: true })
-        .catch(() => {});
+      await disk().rm(temporary, { force: true }).catch(noop);
       throw error;
     }
     await this.#syncDirectory();
@@ -119,7 +118,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   async close(): Promise<void> {
-    await this.#preparing?.catch(() => {});
+    await this.#preparing?.catch(noop);
     this.#release();
   }
 
@@ -184,7 +183,7 @@ export class SnapshotFiles implements SnapshotStore {
     const directory = await disk()
       .open(this.directory, "r")
       .catch(() => undefined);
-    await directory?.sync().catch(() => {});
+    await directory?.sync().catch(noop);
     await directory?.close();
   }
 }

@@ -38,6 +38,7 @@ const READ_BYTES = 65_536;
 export class TcpStream implements TransportStream {
   readonly #socket: Socket;
   readonly #owner: TcpStreamOwner;
+  /** Resolves when the system has let go of the socket. */
   readonly #closed: Promise<void>;
   #listener: StreamListener = DEAF_LISTENER;
   #connected: boolean;
@@ -74,11 +75,6 @@ export class TcpStream implements TransportStream {
     // This listener is never removed: an 'error' event without a listener would end the process.
     socket.on("error", (error) => this.#fail(this.#failureOf(error)));
     socket.on("close", () => this.#fail(this.#failure ?? "reset"));
-  }
-
-  /** Resolves when the system has let go of the socket. */
-  get closed(): Promise<void> {
-    return this.#closed;
   }
 
   listen(listener: StreamListener): void {

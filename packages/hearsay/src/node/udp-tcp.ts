@@ -4,7 +4,7 @@
  */
 import { addressPort, parseAddress } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
-import { pairTransports } from "../runtime/index.ts";
+import { noop, pairTransports } from "../runtime/index.ts";
 import type { DatagramTransport, Transport } from "../runtime/index.ts";
 import { ifTaken } from "./if-taken.ts";
 import { isDualStack } from "./socket-address.ts";
@@ -47,7 +47,7 @@ export function udpTcp(options: UdpTcpOptions): Transport {
 export function tcpAlone(options: TcpOptions): Transport {
   const datagrams = (at: Address): DatagramTransport => ({
     bind: () => Promise.resolve(at),
-    send() {},
+    send: noop,
     close: () => Promise.resolve(),
   });
   return onFreeFamilies(options, (chosen) =>

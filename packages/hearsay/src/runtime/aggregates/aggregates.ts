@@ -92,10 +92,6 @@ export class Aggregates implements Subsystem {
     return aggregate;
   }
 
-  get(name: string): Aggregate | undefined {
-    return this.#defined.get(name)?.aggregate;
-  }
-
   all(): Aggregate[] {
     return [...this.#defined.values()].map(({ aggregate }) => aggregate);
   }

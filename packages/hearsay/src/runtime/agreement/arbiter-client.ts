@@ -5,6 +5,7 @@
 import { describeThrown, HearsayError, later } from "../../kernel/index.ts";
 import type { Arbiter, ArbiterRecord } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 
 interface ArbiterClientPorts {
   readonly clock: Clock;
@@ -34,7 +35,7 @@ export class ArbiterClient {
   readonly #arbiter: Arbiter;
   readonly #ports: ArbiterClientPorts;
   #reportedAt = -Infinity;
-  #end: () => void = () => {};
+  #end: () => void = noop;
 
   constructor(ring: string, arbiter: Arbiter, ports: ArbiterClientPorts) {
     this.#ring = ring;

@@ -16,6 +16,7 @@ import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
+import { noop } from "../noop.ts";
 import type { VoterFile } from "./voter-file.ts";
 
 export interface GroupPorts {
@@ -71,7 +72,7 @@ export class Group {
   readonly #records = new Map<number, (isCommitted: boolean) => void>();
   readonly #watchers = new Set<() => void>();
   readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
-  #beforeRetiring: () => void = () => {};
+  #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Without a policy, agreement starts only with the first claim. */
   #isDormant: boolean;
@@ -190,9 +191,8 @@ export class Group {
   }
 
   /** Calls back with the records of each commit. */
-  watchRecords(watcher: (committed: CommittedRecords) => void): Unsubscribe {
+  watchRecords(watcher: (committed: CommittedRecords) => void): void {
     this.#recordWatchers.add(watcher);
-    return () => void this.#recordWatchers.delete(watcher);
   }
 
   /**

@@ -12,6 +12,7 @@ import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
+import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { Group } from "./group.ts";
 import { VoterFile } from "./voter-file.ts";
@@ -53,7 +54,7 @@ export class Groups implements Subsystem {
   readonly #entries = new Map<string, Entry>();
   readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
   readonly #onLeft: (() => void)[] = [];
-  #onAsked: (ring: string, rule: string) => void = () => {};
+  #onAsked: (ring: string, rule: string) => void = noop;
   #count = 0;
   /** Whether it has left a ring, whose last messages may still be in flight. */
   #hasLeftAny = false;

@@ -10,6 +10,7 @@ import { crc32, encodeUtf8 } from "../../codec/index.ts";
 import { describeThrown, HearsayError, later } from "../../kernel/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 
 const CHECKSUM_BYTES = 4;
 /** Our choice: soon, because the node does not vote meanwhile. */
@@ -23,7 +24,7 @@ export class VoterFile {
   readonly #trouble: (error: Error) => void;
   #isFailing = false;
   #isOver = false;
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
 
   constructor(ring: string, store: SnapshotStore, clock: Clock, trouble: (error: Error) => void) {
     this.#ring = ring;

@@ -13,6 +13,7 @@ import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
+import { noop } from "../noop.ts";
 import type { ChannelListener } from "./listener-calls.ts";
 import { flushByRequest } from "./peers-of-9fb040c.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
@@ -133,7 +134,7 @@ export class NodeChannels implements Subsystem {
     const wake = (): void => {
       for (const channel of this.#open.values()) channel.wake();
     };
-    this.#ports.readiness.ready({}).then(wake, () => {});
+    this.#ports.readiness.ready({}).then(wake, noop);
   }
 
   deliver(event: NodeEvent): boolean {

@@ -11,6 +11,7 @@ import type { ChannelsEvent, ChannelValue } from "../../channels/index.ts";
 import { abortable, HearsayError, optionError } from "../../kernel/index.ts";
 import type { AbortOptions, ErrorCode } from "../../kernel/index.ts";
 import { encodeArgument } from "../requests/request-value.ts";
+import { noop } from "../noop.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
 
@@ -247,9 +248,9 @@ export class ReliableChannel<T = unknown> {
 
   async #close(): Promise<void> {
     if (this.#error === undefined && this.#ports.machine() !== undefined) {
-      let cancel = (): void => {};
+      let cancel = noop;
       const late = new Promise<void>((resolve) => (cancel = this.#ports.after(CLOSE_MS, resolve)));
-      await Promise.race([this.handled().catch(() => {}), late]);
+      await Promise.race([this.handled().catch(noop), late]);
       cancel();
     }
     this.#calls.report();

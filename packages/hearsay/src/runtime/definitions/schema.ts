@@ -4,6 +4,7 @@
  * @module
  */
 import { cutText, HearsayError, optionError } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 
 interface SchemaIssue {
   readonly message: string;
@@ -59,7 +60,7 @@ function resultOf<T>(standard: Schema<T>["~standard"], value: unknown): SchemaRe
   try {
     const result = standard.validate(value);
     if (!(result instanceof Promise)) return result;
-    result.catch(() => {});
+    result.catch(noop);
     const message = "the schema throws, or is asynchronous; expected one that answers at once";
     return { issues: [{ message }] };
   } catch (error) {

@@ -11,6 +11,7 @@ import type { ReadyBy } from "../events/node-events.ts";
 import type { Ports } from "../host/clock.ts";
 import { noSeedAnswered } from "../lifecycle/seeds.ts";
 import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
+import { noop } from "../noop.ts";
 import { askProvider, providerFailed, providerHangs, providerListsNothing } from "./listing.ts";
 import type { Listing } from "./listing.ts";
 
@@ -47,7 +48,7 @@ export class BootstrapRunner implements SeedSource {
   #lookupDone: Promise<void> = Promise.resolve();
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
   #isStopped = false;
 
   constructor(options: BootstrapRunnerOptions) {

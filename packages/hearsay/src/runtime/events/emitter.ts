@@ -3,6 +3,7 @@
  * @module
  */
 import { optionError } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 
 /** Takes the listener off again; harmless when called twice. */
 export type Unsubscribe = () => void;
@@ -158,10 +159,7 @@ export class Emitter<E extends Typed> {
   }
 
   /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
-  events(
-    buffer: EventBuffer,
-    onEnd: () => void = () => {},
-  ): AsyncIterableIterator<E | MissedEvents> {
+  events(buffer: EventBuffer, onEnd: () => void = noop): AsyncIterableIterator<E | MissedEvents> {
     const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
       if (this.#iterators.delete(iterator)) onEnd();
     });

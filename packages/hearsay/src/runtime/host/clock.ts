@@ -5,6 +5,7 @@
 import type { Aead, Crc32, NonceSource } from "../../codec/index.ts";
 import type { Address, HearsayError, Instant, Rng } from "../../kernel/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
+import { noop } from "../noop.ts";
 import type { Transport } from "./transport.ts";
 
 export interface Clock {
@@ -49,7 +50,7 @@ export interface Logger {
 }
 
 /** A logger that writes nothing. */
-export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop };
 
 /** All that a node needs from its platform. */
 export interface Ports {

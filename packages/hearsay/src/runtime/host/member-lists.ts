@@ -13,6 +13,7 @@ import { addressParts, DecodeError, HearsayError, later } from "../../kernel/ind
 import type { Incarnation } from "../../kernel/index.ts";
 import { NODE_STATE, StateWriter, StreamMessageReader } from "../../membership/index.ts";
 import type { MembershipConfig, MemberView } from "../../membership/index.ts";
+import { noop } from "../noop.ts";
 import type { HostIo } from "./host-effects.ts";
 import type { Pacer } from "./pacer.ts";
 
@@ -82,8 +83,8 @@ export class MemberLists {
         }),
       );
       const stream = transport.open(address, {
-        opened() {},
-        writable() {},
+        opened: noop,
+        writable: noop,
         ended: () => this.#pacer.run(fail, () => fail("closed")),
         failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
         chunk: (bytes) =>

@@ -22,6 +22,7 @@ import {
   parseAddress,
 } from "../../kernel/index.ts";
 import type { Address, StreamFailure } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
@@ -135,12 +136,9 @@ class MemoryTransport implements Transport {
   bind(listener: TransportListener): Promise<Address> {
     const bound = this.#bind(listener);
     // Registered before the caller's own reaction, so that it runs right before it.
-    bound.then(
-      () => {
-        if (this.#state === "binding") this.#state = "bound";
-      },
-      () => {},
-    );
+    bound.then(() => {
+      if (this.#state === "binding") this.#state = "bound";
+    }, noop);
     return bound;
   }
 

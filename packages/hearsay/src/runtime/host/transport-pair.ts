@@ -11,6 +11,7 @@
  */
 import { HearsayError } from "../../kernel/index.ts";
 import type { Address } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "./transport.ts";
 import type {
   DatagramTransport,
@@ -51,12 +52,9 @@ class TransportPair implements Transport {
   bind(listener: TransportListener): Promise<Address> {
     const bound = this.#bind(listener);
     // Registered before the caller's own reaction, so that it runs right before it.
-    bound.then(
-      () => {
-        if (this.#state === "binding") this.#state = "bound";
-      },
-      () => {},
-    );
+    bound.then(() => {
+      if (this.#state === "binding") this.#state = "bound";
+    }, noop);
     return bound;
   }
 

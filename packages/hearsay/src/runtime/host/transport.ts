@@ -17,6 +17,7 @@
  * @module
  */
 import type { Address, StreamFailure } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 
 /** Receives datagrams from a transport. */
 export interface DatagramListener {
@@ -82,15 +83,15 @@ export interface TransportStream {
 }
 
 /** A stream whose methods do nothing. */
-export const INERT_STREAM: TransportStream = { write() {}, finish() {}, abort() {} };
+export const INERT_STREAM: TransportStream = { write: noop, finish: noop, abort: noop };
 
 /** A listener that ignores everything. */
 export const DEAF_LISTENER: StreamListener = {
-  opened() {},
-  chunk() {},
-  writable() {},
-  ended() {},
-  failed() {},
+  opened: noop,
+  chunk: noop,
+  writable: noop,
+  ended: noop,
+  failed: noop,
 };
 
 /** The half that carries datagrams. */

@@ -4,6 +4,7 @@
  */
 import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
+import { noop } from "../noop.ts";
 import { Work } from "./work.ts";
 
 interface CloseHook {
@@ -60,6 +61,11 @@ export class CloseHooks {
       done();
     };
     const ended = new Promise<void>((resolve) => void (call = run(resolve)));
-    return new Work({ name: `part ${JSON.stringify(name)}`, ended, call: () => call, giveUp() {} });
+    return new Work({
+      name: `part ${JSON.stringify(name)}`,
+      ended,
+      call: () => call,
+      giveUp: noop,
+    });
   }
 }

@@ -5,6 +5,7 @@
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 
 /** When a wait ends at the latest: whichever comes first. */
 export interface Limit {
@@ -50,7 +51,7 @@ export class Deadline {
   /** Resolves with `true` when the promise does, and with `false` at the limit. */
   wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
     return new Promise((resolve, reject) => {
-      let cancel = (): void => {};
+      let cancel = noop;
       const end = (): void => {
         cancel();
         this.#waits.delete(wait);

@@ -19,6 +19,7 @@ import { Emitter } from "../events/emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
+import { noop } from "../noop.ts";
 import { composeWire } from "./node-wire.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { OpenCommands } from "../events/open-commands.ts";
@@ -107,7 +108,7 @@ export class Lifecycle implements ShutdownNode {
   async release(): Promise<void> {
     await this.#release();
     // It rejects, and its caller handles that.
-    await this.#starting?.catch(() => {});
+    await this.#starting?.catch(noop);
   }
 
   finish(): void {

@@ -8,6 +8,7 @@
  */
 import { KIND_NAMES, storeNameOf } from "../../replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
+import { noop } from "../noop.ts";
 import { UNLISTED_MAPS_WAIT } from "./peers-of-9fb040c.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -67,7 +68,7 @@ export class MapLookups {
   }
 
   async #pause(): Promise<void> {
-    let cancel = (): void => {};
+    let cancel = noop;
     const paused = this.#wait(
       this.#pausing,
       (go) => (cancel = this.#ports.host.after(POLL_MS, go)),

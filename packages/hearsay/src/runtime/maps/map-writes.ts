@@ -15,6 +15,7 @@ import { assertNever, earlier, HearsayError, later, NEVER } from "../../kernel/i
 import type { Instant } from "../../kernel/index.ts";
 import { MANY_WRITES, mutationOf } from "../../replication/index.ts";
 import type { MapCommand, MapHost, MapWrite, NodeMapHost } from "../../replication/index.ts";
+import { noop } from "../noop.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A write without its copies. */
@@ -54,12 +55,12 @@ export class MapWrites {
   #inLastTurn = 0;
   /** Resolves with the next turn. Made when a program has to wait for it. */
   #turn: Promise<void> | undefined;
-  #endTurn: () => void = () => {};
+  #endTurn: () => void = noop;
   /** Stores whose writes were gathered in this turn. */
   readonly #gathered = new Set<string>();
   /** When the next time limit may end. */
   #checksAt: Instant = NEVER;
-  #cancelCheck: () => void = () => {};
+  #cancelCheck: () => void = noop;
 
   /** `firstTicket` is chosen at random: an earlier run of this node may still get confirmations. */
   constructor(host: WritingHost, firstTicket: number) {
@@ -194,7 +195,7 @@ export class MapWrites {
   #command(command: MapCommand): Promise<void> | undefined {
     let isSettled = false;
     let refusal: Error | undefined;
-    let settle = (): void => {};
+    let settle = noop;
     this.#host.command(command, (error) => {
       isSettled = true;
       refusal = error;

@@ -4,6 +4,7 @@
  */
 import { storeNameOf } from "../../replication/index.ts";
 import type { KindNames } from "../../replication/index.ts";
+import { noop } from "../noop.ts";
 import type { ReplicatedMap } from "./map.ts";
 
 /** What an application holds, whatever its type. */
@@ -19,8 +20,8 @@ export class OpenMap<S extends AnyShared = AnyShared> {
   isHeld = false;
   /** When this node has last decided on an update, as the owner of a key beside members of 9fb040c. */
   askedAt = 0;
-  #resolve = (): void => {};
-  #reject = (_error: Error): void => {};
+  #resolve = noop;
+  #reject: (error: Error) => void = noop;
 
   /** `make` makes what the application holds. */
   constructor(name: string, kind: KindNames, make: (open: OpenMap) => S) {
@@ -32,7 +33,7 @@ export class OpenMap<S extends AnyShared = AnyShared> {
       this.#reject = reject;
     });
     // An application need not await it.
-    this.ready.catch(() => {});
+    this.ready.catch(noop);
   }
 
   /** It is ready, or cannot be opened. */

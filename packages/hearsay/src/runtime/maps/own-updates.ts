@@ -11,6 +11,7 @@ import { HearsayError, later, untilAborted } from "../../kernel/index.ts";
 import { updatedBytes } from "../../replication/index.ts";
 import type { AskedUpdate, SwapResult, CompareAndSwap } from "../../replication/index.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
+import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
 import { ownedKey } from "./peers-of-9fb040c.ts";
 import { UPDATE_TIMEOUT_MS } from "./update-options.ts";
@@ -88,7 +89,7 @@ export class OwnUpdates {
       return new HearsayError("ERR_TIMEOUT", message);
     };
     const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
-      let cancel = (): void => {};
+      let cancel = noop;
       const overdue = new Promise<never>((_, reject) => {
         cancel = clock.wake(endsAt, () => reject(tooLate(why)));
       });
@@ -110,7 +111,7 @@ export class OwnUpdates {
       }
     } catch (error) {
       // If this is lost, the turn ends by its time.
-      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: 1000 }).catch(() => {});
+      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: 1000 }).catch(noop);
       throw error;
     }
   }

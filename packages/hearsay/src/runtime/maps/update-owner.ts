@@ -16,6 +16,7 @@ import type { Instant } from "../../kernel/index.ts";
 import { decideUpdate, UpdateTurns, writeAgreedRows } from "../../replication/index.ts";
 import type { MapStore, UpdateCall, UpdateOutcome } from "../../replication/index.ts";
 import { HandlerRefusal } from "../requests/handlers.ts";
+import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 
@@ -52,7 +53,7 @@ export class UpdateOwner {
   #replica: string | undefined;
   #rows = 0;
   #wakesAt: Instant = NEVER;
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
 
   constructor(map: UpdatedMap, replicas: MapGroup, node: UpdatingNode) {
     this.#map = map;

@@ -6,6 +6,7 @@
  */
 import { later } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 
 // Our choice, like the next: a faster pace shortens the examination, and delays acks.
 /** Members that an examination asks at once. The others wait. */
@@ -33,7 +34,7 @@ export async function paced<T>(
     if (clock.now() - due < STAGGER_MS / 2) {
       const worker = work();
       // It is awaited below, perhaps after it has failed.
-      worker.catch(() => {});
+      worker.catch(noop);
       workers.push(worker);
     }
     const next = later(clock.now(), STAGGER_MS);

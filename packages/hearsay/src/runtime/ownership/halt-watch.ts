@@ -5,6 +5,7 @@
 import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 
 /** Our choice: often enough to be noticed, and rare enough for a log. */
 const REPEAT_MS = 60_000;
@@ -15,7 +16,7 @@ export class HaltWatch {
   readonly #report: (forMs: number) => void;
   #since: Instant | undefined;
   #isReported = false;
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
 
   constructor(
     clock: Pick<Clock, "now" | "wake">,

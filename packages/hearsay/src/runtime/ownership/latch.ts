@@ -2,6 +2,7 @@
  * A promise that is settled from outside, once, and made only when it is needed.
  * @module
  */
+import { noop } from "../noop.ts";
 export class Latch {
   #outcome: Promise<void> | undefined;
   readonly #waiting: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] =
@@ -23,7 +24,7 @@ export class Latch {
   close(error: Error): void {
     if (this.#outcome !== undefined) return;
     this.#outcome = Promise.reject(error);
-    this.#outcome.catch(() => {});
+    this.#outcome.catch(noop);
     for (const { reject } of this.#waiting.splice(0)) reject(error);
   }
 }

@@ -13,6 +13,7 @@ import type { MemberEvent } from "../../membership/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
+import { noop } from "../noop.ts";
 import { Latch } from "./latch.ts";
 
 export interface ReadinessPorts {
@@ -34,7 +35,7 @@ export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();
   #by: ReadyBy | undefined;
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
   /** Set while the first attempt to join is under way. */
   #firstJoin: Latch | undefined;
   #cancelFirstJoin: (() => void) | undefined;

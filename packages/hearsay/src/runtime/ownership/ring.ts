@@ -20,6 +20,7 @@ import type { CurrentOwners, NoOwnerReason, Refused } from "../../ownership/inde
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Group } from "../agreement/group.ts";
+import { noop } from "../noop.ts";
 import { Latch } from "./latch.ts";
 import type { ViewSource } from "./view-source.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
@@ -87,7 +88,7 @@ export class Ring {
   /** The owners of which watchers were notified last. */
   #notified: CurrentOwners | undefined;
   #isClosed = false;
-  #cancel: () => void = () => {};
+  #cancel: () => void = noop;
 
   constructor(name: string, options: ResolvedRingOptions, ports: RingPorts) {
     this.name = name;

@@ -15,6 +15,7 @@ import { MAX_HANDLER_BYTES } from "../../requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { Work } from "../lifecycle/work.ts";
+import { noop } from "../noop.ts";
 import { checkShortText } from "./request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
@@ -136,7 +137,7 @@ export class Handlers {
 
   #asWork(handling: number, running: RunningRequest): Work {
     const name = `handler ${JSON.stringify(running.handler)}`;
-    let end = (): void => {};
+    let end = noop;
     const ended = new Promise<void>((resolve) => void (end = resolve));
     const giveUp = (): void => {
       if (!this.#running.has(handling)) return;

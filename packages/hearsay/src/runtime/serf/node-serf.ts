@@ -36,6 +36,7 @@ import { Emitter } from "../events/emitter.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import { noop } from "../noop.ts";
 import { checkFlag, checkSerfName, checkQueryOptions } from "./call-options.ts";
 import type { SerfQueryOptions } from "./call-options.ts";
 import { SerfKeys } from "./serf-keys.ts";
@@ -298,7 +299,7 @@ export class NodeSerf implements Subsystem {
     if (!asked.name.startsWith(INTERNAL_PREFIX)) return this.#emitter.emit(question);
     const answer = this.keys.answer(asked.name, asked.payload);
     // A query that has ended meanwhile needs no answer.
-    if (answer !== undefined) question.respond(answer).catch(() => {});
+    if (answer !== undefined) question.respond(answer).catch(noop);
   }
 
   #map(): NetworkMap {

@@ -7,6 +7,7 @@
  * @module
  */
 import { decodeUtf8 } from "../../codec/index.ts";
+import { noop } from "../noop.ts";
 
 /** The answer of one member. */
 export class SerfAnswer {
@@ -33,8 +34,8 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
   readonly #answers: SerfAnswer[] = [];
   readonly #acks: string[] = [];
   #unanswered: readonly string[] = [];
-  #wake: () => void = () => {};
-  #onAck: (from: string) => void = () => {};
+  #wake: () => void = noop;
+  #onAck: (from: string) => void = noop;
   #outcome: { readonly error?: unknown } | undefined;
 
   /** Members that have confirmed that the query has arrived; with the option `acks` only. */

@@ -4,6 +4,7 @@
  */
 import type { ClaimEnd } from "../../agreement/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
+import { noop } from "../noop.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
 
 export interface JobCallPorts {
@@ -19,7 +20,7 @@ export class JobCall {
   readonly #name: string;
   readonly #stopWithinMs: number;
   readonly #ports: JobCallPorts;
-  #end: (hasThrown: boolean) => void = () => {};
+  #end: (hasThrown: boolean) => void = noop;
 
   /** @param name such as `job report` */
   constructor(name: string, stopWithinMs: number, ports: JobCallPorts) {
@@ -32,7 +33,7 @@ export class JobCall {
   run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
     const { signal } = run;
     return new Promise((resolve) => {
-      let cancel = (): void => {};
+      let cancel = noop;
       const onAbort = (): void => {
         cancel = this.#ports.after(this.#stopWithinMs, () => this.#onOverdue());
       };

@@ -14,6 +14,7 @@ import { Work } from "../lifecycle/work.ts";
 import type { RingOptions } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { checkShortText } from "../requests/request-options.ts";
+import { noop } from "../noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import { STOP_WITHIN_MS } from "./single-options.ts";
 import type { SingleRun } from "./single-options.ts";
@@ -169,9 +170,9 @@ export class Locks implements Subsystem {
     const { clock, trouble } = this.#ports;
     const after = (ms: number, callback: () => void): (() => void) =>
       clock.wake(later(clock.now(), ms), callback);
-    const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, { after, trouble, threw() {} });
+    const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, { after, trouble, threw: noop });
     return new Promise((resolve, reject) => {
-      let end = (): void => {};
+      let end = noop;
       lockCall.work = new Work({
         name: `lock ${JSON.stringify(name)}`,
         ended: new Promise((done) => (end = done)),

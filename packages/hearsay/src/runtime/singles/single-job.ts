@@ -15,6 +15,7 @@ import { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
+import { noop } from "../noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./peers-of-9fb040c.ts";
 import type { OldAnswer, OldRequest, OldRival } from "./peers-of-9fb040c.ts";
@@ -86,7 +87,7 @@ export class SingleJob {
   #attempt: Attempt | undefined;
   #isOver = false;
   /** Ends the wait for the tags of the job. */
-  #wake: () => void = () => {};
+  #wake: () => void = noop;
   #call: JobCall | undefined;
   #work: Work | undefined;
 

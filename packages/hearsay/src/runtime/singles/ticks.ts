@@ -9,6 +9,7 @@ import type { Clock } from "../host/clock.ts";
 import type { OnceOptions } from "../ownership/ring.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { checkShortText } from "../requests/request-options.ts";
+import { noop } from "../noop.ts";
 import { oldSchedulerOf, reportOldScheduler } from "./peers-of-9fb040c.ts";
 
 interface TickPorts {
@@ -57,7 +58,7 @@ function claimTick(
   const endsAt = later(clock.now(), ttlMs);
   return new Promise((resolve, reject) => {
     let handle: ClaimHandle | undefined;
-    let cancel = (): void => {};
+    let cancel = noop;
     const end = (): void => {
       cancel();
       unwatch();

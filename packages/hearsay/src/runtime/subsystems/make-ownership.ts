@@ -12,6 +12,7 @@ import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
 import { Readiness } from "../ownership/readiness.ts";
 import { Rings } from "../ownership/rings.ts";
 import type { RingsPorts } from "../ownership/rings.ts";
+import { noop } from "../noop.ts";
 import type { SubsystemHost } from "./subsystem-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
@@ -59,7 +60,7 @@ export function makeOwnership(
       const addresses = members.map(({ address }) => address);
       const exchanged = host.request("membership", (id) => ({ type: "join", id, addresses }));
       // A member that cannot be reached learns of this node by gossip, or is suspected soon.
-      exchanged.catch(() => {});
+      exchanged.catch(noop);
     },
     readiness,
     membership,
