@@ -1,0 +1,53 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { apiServer } from "../test/api-server.ts";
+import { queryOf } from "../test/discovery-query.ts";
+import { kubernetesDiscovery } from "./kubernetes.ts";
+
+afterEach(() => void vi.unstubAllEnvs());
+
+const pod = (phase: string, podIP?: string) => ({ status: { phase, podIP } });
+
+test("it lists the pods of all pages that have an address and have not ended", async () => {
+  const first = [pod("Running", "192.0.2.1"), pod("Pending"), pod("Failed", "192.0.2.3")];
+  const second = [pod("Succeeded", "192.0.2.4"), pod("Pending", "2001:db8::5")];
+  const { options, calls } = await apiServer(({ url }) => {
+    const isSecond = url.searchParams.get("continue") === "next";
+    return [200, isSecond ? { items: second } : { items: first, metadata: { continue: "next" } }];
+  });
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop", port: 7000 });
+  expect(await provider.find(queryOf())).toEqual(["192.0.2.1:7000", "[2001:db8::5]:7000"]);
+  expect(calls[0]?.url.pathname).toBe("/api/v1/namespaces/shop/pods");
+  expect(calls[1]?.url.searchParams.get("labelSelector")).toBe("app=shop");
+});
+
+test.each([
+  [
+    { app: "shop", "app.kubernetes.io/component": "web", team: "red" },
+    "app=shop,app.kubernetes.io/component=web",
+  ],
+  [{ team: "red", "pod-template-hash": "5d4", version: "2" }, "team=red"],
+])("a pod with the labels %j looks for %s, and reads them once", async (labels, selector) => {
+  vi.stubEnv("POD_NAME", "shop-1");
+  const { options, calls } = await apiServer(() => [200, { metadata: { labels }, items: [] }]);
+  const provider = kubernetesDiscovery(options);
+  for (let i = 0; i < 2; i++) await provider.find(queryOf());
+  const asked = calls.map(({ url }) => url.searchParams.get("labelSelector") ?? url.pathname);
+  expect(asked).toEqual(["/api/v1/namespaces/shop/pods/shop-1", selector, selector]);
+});
+
+test("a pod without a lasting label is told to get one", async () => {
+  const { options } = await apiServer(() => [200, { metadata: { labels: { version: "2" } } }]);
+  await expect(kubernetesDiscovery(options).find(queryOf())).rejects.toThrow(
+    "got none; give the pod the label app",
+  );
+});
+
+test.each([
+  [403, { message: "forbidden" }, "got status 403 (forbidden); bind a Role in the namespace shop"],
+  [502, "<h1>Bad Gateway</h1>", "got status 502 (<h1>Bad Gateway</h1>); check the health"],
+  [200, {}, "got status 200 (no list)"],
+])("status %d with %j is a failure, and no empty list", async (status, body, words) => {
+  const { options } = await apiServer(() => [status, body]);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  await expect(provider.find(queryOf())).rejects.toThrow(words);
+});

@@ -1,0 +1,80 @@
+/** The rules for signals, with a played process. `signals.slow.test.ts` has real ones. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { closeOnSignals } from "./signals.ts";
+
+let listeners: Set<(signal: string) => void>;
+let acts: string[];
+
+beforeEach(() => {
+  [listeners, acts] = [new Set(), []];
+  vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
+  vi.stubGlobal(Symbol.for("hearsay.signals"), undefined);
+  vi.stubGlobal(Symbol.for("signal-exit emitter"), undefined);
+  const played = {
+    prependListener: (_: string, listener: () => void) => listeners.add(listener),
+    off: (_: string, listener: () => void) => listeners.delete(listener),
+    listenerCount: () => listeners.size,
+    kill: (_: number, signal: string) => acts.push(`raises ${signal}`),
+    exit: (status: number) => acts.push(`exits ${status}`),
+  };
+  for (const [name, fake] of Object.entries(played)) {
+    vi.spyOn(process, name as "kill").mockImplementation(fake as never);
+  }
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  vi.unstubAllGlobals();
+});
+
+const node = (name: string) => closeOnSignals(() => acts.push(`closes ${name}`));
+
+function send(signal: string): void {
+  for (const listener of listeners) listener(signal);
+}
+
+test("a signal closes all nodes, and ends the process a moment after the last one", () => {
+  const [endA, endB] = [node("a"), node("b")];
+  send("SIGTERM");
+  endA();
+  vi.advanceTimersByTime(5000);
+  endB();
+  vi.advanceTimersByTime(99);
+  expect(acts.splice(0)).toEqual(["closes a", "closes b"]);
+  vi.advanceTimersByTime(1);
+  expect(acts.splice(0)).toEqual(["raises SIGTERM"]);
+  // The first process of a container survives that.
+  vi.runAllTimers();
+  expect(acts).toEqual(["exits 143"]);
+});
+
+test("a second signal ends the process at once, but the echo of the first does not", () => {
+  node("a");
+  send("SIGINT");
+  vi.advanceTimersByTime(250);
+  send("SIGINT");
+  expect(acts).toEqual(["closes a"]);
+  vi.advanceTimersByTime(1);
+  send("SIGINT");
+  expect(acts).toEqual(["closes a", "raises SIGINT"]);
+});
+
+test.each([
+  ["the program", 0, ["closes a"]],
+  ["signal-exit", 1, ["closes a", "raises SIGTERM", "exits 143"]],
+])("beside a listener of %s, only one of the two ends the process", (_, count, expected) => {
+  vi.stubGlobal(Symbol.for("signal-exit emitter"), { count });
+  listeners.add(() => {});
+  const end = node("a");
+  send("SIGTERM");
+  end();
+  vi.runAllTimers();
+  expect(acts).toEqual(expected);
+});
+
+test("a node that ends without a signal leaves no listener, and the process goes on", () => {
+  node("a")();
+  vi.runAllTimers();
+  expect([listeners.size, acts]).toEqual([0, []]);
+});

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { VirtualCluster } from "../../sim/index.ts";
+
+test("disposing of a job ends it; the deprecated refresh and meet do not", async () => {
+  const cluster = new VirtualCluster();
+  const a = await cluster.launch({ name: "a" });
+  const signals: { readonly aborted: boolean }[] = [];
+  const job = a.single("report", ({ signal }) => void signals.push(signal));
+  await cluster.until(() => job.isHere);
+  job.refresh(["a"]);
+  await job.meet("b");
+  await cluster.sleep("1s");
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
+  await cluster.run(() => job[Symbol.asyncDispose]());
+  expect([signals[0]?.aborted, a.jobs()]).toEqual([true, []]);
+});
+
+test("a node without requests refuses a job, and names the option", () => {
+  const node = new VirtualCluster().createNode({ name: "a", requests: false });
+  expect(() => node.single("report", () => {})).toThrow(
+    expect.objectContaining({
+      code: "ERR_STATE",
+      message: expect.stringContaining("`requests: false`"),
+    }),
+  );
+});
