@@ -78,8 +78,8 @@ function section(title: string, lines: readonly string[]): string[] {
 function portLines(ports: readonly PlannedPort[]): string[] {
   const width = Math.max(...ports.map(({ at }) => formatHostPort(at).length));
   return ports.map((port) => {
-    const words = [port.purpose, ...portRemarks(port)].join("; ");
-    return `${formatHostPort(port.at).padEnd(width)}  ${port.protocols.padEnd(11)}  ${words}`;
+    const remarks = [port.purpose, ...portRemarks(port)].join("; ");
+    return `${formatHostPort(port.at).padEnd(width)}  ${port.protocols.padEnd(11)}  ${remarks}`;
   });
 }
 

@@ -14,24 +14,24 @@ export const addAggregate: AddCommand = (program, context) => {
     .option("--count <results>", "with --watch, end after this many")
     .option("--json", "print JSON; with --watch an object a line, as the API sends it")
     .action(async (name: string | undefined, flags: Flags) => {
-      const words = await import("../output/aggregate-text.ts");
+      const aggregateText = await import("../output/aggregate-text.ts");
       if (flags["watch"] === true) {
         if (name === undefined) throw new UsageError("--watch: expected the name of an aggregate");
         return context.follow(
           flags,
           (agent, stop) => agent.results(name, stop),
-          words.aggregateLine,
+          aggregateText.aggregateLine,
         );
       }
       const agent = await context.client(flags);
       if (name === undefined) {
         const { aggregates } = await agent.aggregates();
-        const rows = aggregates.map(words.aggregateRow);
-        return context.showTable(flags, { aggregates }, words.AGGREGATE_HEAD, rows);
+        const rows = aggregates.map(aggregateText.aggregateRow);
+        return context.showTable(flags, { aggregates }, aggregateText.AGGREGATE_HEAD, rows);
       }
       const result = await agent.aggregate(name);
       const { columns } = await import("@hearsay/terminal/tables");
-      const lines = columns(["", ""], words.aggregateLines(result)).trimStart();
+      const lines = columns(["", ""], aggregateText.aggregateLines(result)).trimStart();
       context.show(flags, result, lines);
     });
 };

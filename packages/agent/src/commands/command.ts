@@ -127,8 +127,8 @@ export function clientCommand(
 export function addOptions(command: Command, options: readonly OptionSpec[]): Command {
   for (const { flags, description, variable, list, values } of options) {
     const hint = variable === undefined ? "" : ` [${variable}]`;
-    const words = `${description}${hint}`;
-    const option = values ? new ValuedOption(flags, words, values) : new Option(flags, words);
+    const helpText = `${description}${hint}`;
+    const option = values ? new ValuedOption(flags, helpText, values) : new Option(flags, helpText);
     if (list === true) {
       option.argParser((text: string, previous: string[] = []) => [...previous, text]);
     }

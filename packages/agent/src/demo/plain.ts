@@ -145,22 +145,22 @@ class Story {
 
   async #sharedByAll(): Promise<void> {
     const observers = (): string[] => this.#model.running.map(({ name }) => name);
-    const words = (): string => mapText(this.#cluster.map, observers());
+    const summary = (): string => mapText(this.#cluster.map, observers());
     const isSame = (): boolean => this.#cluster.map.behind(observers()).length === 0;
     await this.#until(
       isSame,
       STEP_TIMEOUT_MS,
-      () => `the map is not the same everywhere (${words()})`,
+      () => `the map is not the same everywhere (${summary()})`,
     );
-    this.#line(words());
+    this.#line(summary());
   }
 
   /** Of all running nodes, without dead ones. */
   async #readByAll(): Promise<void> {
-    const words = (): string => stateText(this.#cluster.state, this.#cluster.processes);
+    const summary = (): string => stateText(this.#cluster.state, this.#cluster.processes);
     const isSame = (): boolean => this.#cluster.state.behind(this.#cluster.processes).length === 0;
-    await this.#until(isSame, STEP_TIMEOUT_MS, () => `not all read the same state (${words()})`);
-    this.#line(words());
+    await this.#until(isSame, STEP_TIMEOUT_MS, () => `not all read the same state (${summary()})`);
+    this.#line(summary());
   }
 
   async #kill(node: DemoNode): Promise<void> {
@@ -201,8 +201,8 @@ class Story {
     if (subject !== this.#about?.name || observer === subject) return;
     const states = this.#seen.get(observer) ?? new Set();
     this.#seen.set(observer, states.add(state));
-    const words = { alive: "is alive", suspect: "is suspect", dead: "is dead", left: "has left" };
-    this.#line(`${observer}: ${subject} ${words[state]} (${reason})`);
+    const phrases = { alive: "is alive", suspect: "is suspect", dead: "is dead", left: "has left" };
+    this.#line(`${observer}: ${subject} ${phrases[state]} (${reason})`);
   }
 
   #allSee(node: DemoNode, state: Belief): Promise<void> {
@@ -215,10 +215,10 @@ class Story {
   }
 
   async #agreement(timeoutMs: number): Promise<void> {
-    const words = (): string => verdictText(this.#model.verdict(), this.#model.running.length);
+    const summary = (): string => verdictText(this.#model.verdict(), this.#model.running.length);
     const agree = (): boolean => this.#model.verdict().type === "agree";
-    await this.#until(agree, timeoutMs, () => `no agreement among the agents (${words()})`);
-    this.#line(words());
+    await this.#until(agree, timeoutMs, () => `no agreement among the agents (${summary()})`);
+    this.#line(summary());
   }
 
   /** @throws CommandError that says what did not happen in time */

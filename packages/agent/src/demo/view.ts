@@ -85,13 +85,13 @@ function title({ model, elapsedMs }: ViewState, columns: number): Line {
   const verdict = model.verdict();
   const tint = VERDICT_TINT[verdict.type];
   const left = columns < 70 ? " hearsay demo  " : " hearsay demo: real processes on 127.0.0.1  ";
-  const words = verdictText(verdict, model.running.length);
+  const summary = verdictText(verdict, model.running.length);
   const seconds = ` ${(elapsedMs / 1000).toFixed(0)} s`;
-  const clock = left.length + words.length + seconds.length < columns ? seconds : "";
-  const gap = " ".repeat(Math.max(1, columns - left.length - words.length - clock.length - 1));
+  const clock = left.length + summary.length + seconds.length < columns ? seconds : "";
+  const gap = " ".repeat(Math.max(1, columns - left.length - summary.length - clock.length - 1));
   return [
     { text: left, tint: "bold" },
-    { text: words, tint },
+    { text: summary, tint },
     { text: gap },
     { text: clock, tint: "dim" },
   ];

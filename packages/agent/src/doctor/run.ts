@@ -33,7 +33,7 @@ export async function runDoctor(
   for (const { message } of failures) stderr.write(`hearsay: not asked: ${message}\n`);
   const findings = diagnose(observations, options);
   const isJson = flags["json"] === true;
-  stdout.write(isJson ? json(observations, findings) : words(observations, findings));
+  stdout.write(isJson ? json(observations, findings) : reportText(observations, findings));
   return failures.length === 0 && findings.every(({ isNote }) => isNote) ? EXIT.ok : EXIT.found;
 }
 
@@ -62,7 +62,7 @@ function json(observations: Observations, findings: readonly Finding[]): string 
   return `${JSON.stringify({ findings, ...observations }, undefined, 2)}\n`;
 }
 
-function words({ reports, silent }: Observations, findings: readonly Finding[]): string {
+function reportText({ reports, silent }: Observations, findings: readonly Finding[]): string {
   const tried = new Set(reports.flatMap(({ paths }) => paths.map(({ name }) => name))).size;
   const asked = `${count(reports.length + silent.length, "agent")} asked, ${count(tried, "member")} tried`;
   if (findings.length === 0) return `No problem found: ${asked}.\n${unseen(reports)}`;

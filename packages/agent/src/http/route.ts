@@ -277,9 +277,9 @@ function readQuery(url: string, schemas: QuerySchemas): Record<string, unknown> 
     if (others.length > 0) throw new ApiError("ERR_QUERY", `${name}: expected one value, got more`);
     const result = schema.safeParse(text);
     if (result.success) return [name, result.data] as const;
-    const words = result.error.issues[0]?.message ?? "a value as documented";
+    const issueText = result.error.issues[0]?.message ?? "a value as documented";
     // zod's own messages have the word already.
-    const rule = words.replace(/^[A-Z][^:]*: expected /u, "");
+    const rule = issueText.replace(/^[A-Z][^:]*: expected /u, "");
     throw new ApiError("ERR_QUERY", `${name}: expected ${rule}`);
   });
   return Object.fromEntries(entries);

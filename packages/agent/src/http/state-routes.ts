@@ -107,8 +107,8 @@ function readingRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
       handle: async ({ params: { member, key } }) => {
         const value = node.state.get(member, key);
         if (value !== undefined) return { member, key, value };
-        const words = `no key ${JSON.stringify(key)} of ${JSON.stringify(member)}`;
-        throw new ApiError("ERR_NOT_FOUND", words);
+        const message = `no key ${JSON.stringify(key)} of ${JSON.stringify(member)}`;
+        throw new ApiError("ERR_NOT_FOUND", message);
       },
     }),
     eventsRoute({

@@ -13,8 +13,8 @@ export function serfNoticeLine(data: string): string | undefined {
   const notice = parsed(data, isSerfNotice);
   if (notice === undefined || notice.type === "open") return undefined;
   if (notice.type === "missed") {
-    const words = `${notice.count} events and queries of Serf came too fast to be shown`;
-    return [new Date().toISOString(), "missed".padEnd(10), words].join("  ");
+    const message = `${notice.count} events and queries of Serf came too fast to be shown`;
+    return [new Date().toISOString(), "missed".padEnd(10), message].join("  ");
   }
   const payload = Buffer.from(notice.payload, "base64").toString("utf8");
   const asked = notice.type === "query" ? `(from ${notice.from}, id ${notice.id})` : "";

@@ -97,8 +97,8 @@ function startCmd(script: string, { environment }: ScriptCall): Shell {
   const options = { env: environment, windowsVerbatimArguments: true, windowsHide: true };
   const child = spawn("cmd", ["/C", `"${script}"`], options);
   const kill = (): void => {
-    const words = ["/T", "/F", "/PID", `${child.pid}`];
-    spawn("taskkill", words, { stdio: "ignore", windowsHide: true }).on("error", () =>
+    const killArgs = ["/T", "/F", "/PID", `${child.pid}`];
+    spawn("taskkill", killArgs, { stdio: "ignore", windowsHide: true }).on("error", () =>
       child.kill(),
     );
   };

@@ -1,9 +1,11 @@
 /**
  * The view that the coordinator proposes next.
  *
- *     joins      votes at once; gets its keys when all members have accepted a view with it, and so have given them up
- *     is silent  loses its vote, at once, so that killed members do not use up the quorum; its keys when its lease ends
- *     leaves     is removed at once: it has stopped acting before it asked
+ * - A member that joins votes at once. It gets its keys when all members have accepted a view with
+ *   it, because they have then given up those keys.
+ * - A silent member loses its vote at once, so that killed members do not use up the quorum. It
+ *   loses its keys when its lease ends.
+ * - A member that leaves is removed at once: it stopped acting before it asked.
  *
  * @module
  */
@@ -104,7 +106,7 @@ function admit(
     const { name, seat, run, wish } = follower;
     if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
       continue;
-    // A process with the disk of a member has its store, too.
+    // A process with the seat of a member runs on its disk, and so has its store, too.
     if (!hasKeptBase(ledger, wish) && ledger.members.every((one) => one.seat !== seat)) continue;
     const former = view.findIndex((member) => member.seat === seat && member.isVoter);
     const holder = view[former];

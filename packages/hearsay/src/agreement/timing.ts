@@ -13,6 +13,7 @@ export interface AgreementTiming {
   readonly beatMs: number;
   /** Without a beat for so long, members elect another coordinator. Their leases last five beats more. */
   readonly silenceMs: number;
+  /** How long a member may act, counted from its stamp. */
   readonly leaseMs: number;
   /** After this time a lease has surely ended, if no clock is more than a fifth faster than another. */
   readonly graceMs: number;

@@ -60,7 +60,7 @@ export class ByDigest implements Comparison {
     const digest = this.#store.digest(turn);
     const fits = digest.length + OVERHEAD_BYTES <= turn.packetBytes;
     return writeField(MESSAGE, {
-      ...this.#words(this.#gives, this.#wants),
+      ...this.#emptyMessage(this.#gives, this.#wants),
       ...(fits ? { digest } : fingerprintOf(digest)),
     });
   }
@@ -68,7 +68,7 @@ export class ByDigest implements Comparison {
   answer(bytesRead: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     const heard = readField(MESSAGE, bytesRead);
     const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
-    const reply = this.#words(heard.wants, heard.gives);
+    const reply = this.#emptyMessage(heard.wants, heard.gives);
     if (heard.digest === undefined && heard.delta === undefined) {
       // Only a checksum: if it differs from the own one, the answer contains the whole digest.
       const digest = this.#store.digest(turn);
@@ -89,7 +89,7 @@ export class ByDigest implements Comparison {
     return writeField(MESSAGE, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
   }
 
-  #words(gives: boolean, wants: boolean): DigestMessage {
+  #emptyMessage(gives: boolean, wants: boolean): DigestMessage {
     return { gives, wants, high: 0, low: 0, digest: undefined, delta: undefined, more: false };
   }
 }

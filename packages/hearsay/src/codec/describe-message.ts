@@ -150,6 +150,7 @@ function describeCompressed(
   const body = raw.get("Buf") ?? NO_BYTES;
   const plain = decodeLzw(body, 0, body.length, maxBytes);
   if (plain.length === 0) {
+    // The old peers are those with memberlist up to 0.6.0.
     throw new DecodeError("empty", "compression of nothing, which crashes old peers");
   }
   const layer = {

@@ -154,6 +154,7 @@ function describeField(
       if (kind === "bytes") return describeBytes(value);
       if (kind === "address") return describeAddress(value);
       if (value.length > 0 && value.length < VERSION_BYTES) {
+        // The old peers are those with memberlist 0.2.2.
         throw new DecodeError("malformed", `Vsn of ${value.length} bytes, which crashes old peers`);
       }
       return [...value];

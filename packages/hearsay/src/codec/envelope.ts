@@ -1,7 +1,7 @@
 /**
  * The envelope of a packet: checksum, compression, encryption and label.
  *
- *     0C  crc32 be  packet        to peers whose PMax is 5 or more
+ *     0C  crc32 be  packet        to peers that speak version 5 of memberlist's protocol, or later (`PMax`)
  *     packet                      to all others; receivers accept both
  *
  * Envelopes nest: `LabelledEnvelope` ▸ `SealedEnvelope` ▸ `CompressingEnvelope` ▸ `PlainEnvelope`.
@@ -81,8 +81,9 @@ export class PlainEnvelope implements Envelope {
 }
 
 /**
- * An encrypted packet starts with 0 or 1 and random bytes; a ping starts with the same byte and a
- * struct. This heuristic reports "encrypted" instead of "malformed" in six cases of seven.
+ * An encrypted packet starts with 0 or 1, and so do pings. In a ping, a struct follows: a map, an
+ * array or nil of msgpack. Only 37 of 256 random bytes begin a struct. So six of seven encrypted
+ * packets are reported as "encrypted", and the rest as "malformed".
  */
 function looksEncrypted(datagram: Uint8Array): boolean {
   if (datagram.length < MIN_PAYLOAD_BYTES || (datagram[0] as number) > 1) return false;

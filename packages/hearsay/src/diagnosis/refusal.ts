@@ -48,8 +48,8 @@ function relevantRefusals(
   refusals: readonly ReportedRefusal[],
 ): (ReportedRefusal & RefusalDescription)[] {
   const recent = refusals.flatMap((refusal) => {
-    const words = refusal.agoMs <= RECENT_MS && describeRefusal(refusal.reason);
-    return words ? [{ ...refusal, ...words }] : [];
+    const described = refusal.agoMs <= RECENT_MS && describeRefusal(refusal.reason);
+    return described ? [{ ...refusal, ...described }] : [];
   });
   return recent
     .filter((refusal) => !isMisread(refusal, recent))

@@ -30,8 +30,8 @@ export interface NodeReport {
   readonly refusals: readonly ReportedRefusal[];
   /** Times at which its own process stood still. */
   readonly pauses: readonly ReportedPause[];
-  /**
-   * Maps whose snapshots the node cannot read or write at present. Absent from c5a98ea. */ readonly snapshots?: readonly ReportedSnapshot[];
+  /** Maps whose snapshots the node cannot read or write at present. Absent from c5a98ea. */
+  readonly snapshots?: readonly ReportedSnapshot[];
   /** Living members that it talks to only through a third one. Absent up to 9fb040c. */
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
   /** Its own halts, and those of the members that it has asked. Absent up to 9fb040c. */

@@ -5,13 +5,13 @@
  *     seen     … ■  ■  □   ■   ■   ■
  *                └──── window ────┘
  *
- * Broadcasts older than the window count as seen. So the memory of one origin stays at `SEEN_WINDOW
- * / 8` bytes.
+ * Broadcasts older than the window count as seen. So a window needs only `SEEN_WINDOW / 8` bytes.
  * @module
  */
 import type { Instant } from "./time.ts";
 
-// Our choice: 128 bytes for each origin. A broadcast that is overtaken by more is lost.
+// Our choice: 128 bytes for each origin. A broadcast is lost if a whole window of later ones
+// arrives before it.
 /** Broadcasts of one origin that are remembered. */
 export const SEEN_WINDOW = 1024;
 
@@ -197,8 +197,8 @@ export class SeenOrigins {
 
   #makeRoom(now: Instant): boolean {
     if (this.size < this.#max) return true;
-    const [longest] = this.#others?.values() ?? [];
-    const silent = longest ?? this.#last;
+    const [leastRecent] = this.#others?.values() ?? [];
+    const silent = leastRecent ?? this.#last;
     if (silent === undefined || now - silent.at < ORIGIN_SILENT_MS) return false;
     if (silent === this.#last) this.#last = undefined;
     else this.#others?.delete(silent.origin);

@@ -9,7 +9,7 @@
  * are limited: a datagram without one is dropped and counted. Nothing is ever sent from a callback,
  * because a chain of those starves the loop.
  *
- * Gotchas: the system loses datagrams too. On Linux `net.core.rmem_max` caps the receive buffer at 208 KiB
+ * The system loses datagrams too. On Linux `net.core.rmem_max` caps the receive buffer at 208 KiB
  * unless raised (see `receiveBufferBytes`), and no error says so.
  * @see Node's documentation of `node:dgram`
  * @module
@@ -77,6 +77,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#isDual = isDualStack(this.#at, options);
     this.#maxSends = options.maxSendsInFlight ?? DEFAULT_SENDS_IN_FLIGHT;
     this.#wantedBuffer = options.receiveBufferBytes ?? DEFAULT_RECEIVE_BUFFER;
+    // The upper bounds are our choice: far above any real need, so they only catch mistakes.
     checkInteger("maxSendsInFlight", this.#maxSends, 1, 1 << 20);
     checkInteger("receiveBufferBytes", this.#wantedBuffer, MIN_RECEIVE_BUFFER, 1 << 30);
   }

@@ -4,7 +4,7 @@
  *     announced ──the tree brings nothing in time──▶ graft ──silence, or its log lacks it──▶ the next source, at last the publisher
  *
  * A gap is given up only when every source has said that it lacks the messages; then the one that
- * lacks fewest is asked again.
+ * lacks the fewest is asked again.
  * @module
  */
 import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
@@ -31,7 +31,7 @@ interface Gap {
   /** Not asked yet. */
   sources: readonly PeerId[];
   asked: PeerId;
-  /** Those whose logs begin later, with the last position that they lack. */
+  /** Sources whose logs begin after the start of the gap, each with the last position that it lacks. */
   lacking: readonly (readonly [PeerId, number])[];
 }
 
@@ -109,7 +109,7 @@ export class Grafts {
     return next === source;
   }
 
-  /** The peer will not answer about this stream, or about any. */
+  /** The peer will not answer about the stream with the id `only`. Without `only`, that holds for all streams. */
   onSourceLost(peer: PeerId, now: Instant, only?: number): void {
     for (const id of only === undefined ? this.#gaps.keys() : [only]) {
       const gap = this.#gaps.get(id);
@@ -158,7 +158,7 @@ export class Grafts {
     for (const [id, at] of timers) this.#timers.set(id, at);
   }
 
-  /** `NO_PEER` if there is none, or if the answer of the last one is still open. */
+  /** The source to ask next. `NO_PEER` if there is none, or if the one that was asked last has not answered yet. */
   #nextSource({ name }: TopicStream, { sources, asked, lacking }: Gap): PeerId {
     const source = sources.find((peer) => this.#peers.has(peer));
     if (source !== undefined) return source;

@@ -37,7 +37,7 @@ export class KnownReplicas {
       this.#heardAt.delete(oldest);
   }
 
-  /** Forgets replicas that were silent for longer than `patienceMs`. */
+  /** Forgets replicas that were silent for longer than `timeoutMs`. */
   forget(now: Instant, timeoutMs: number): void {
     for (const [node, at] of this.#heardAt) {
       if (now - at <= timeoutMs) return;

@@ -51,8 +51,8 @@ export class HandledRequests {
     const running = this.#running.get(handler) ?? 0;
     if (running >= config.maxHandled || this.#rows.size >= SHARES * config.maxHandled) {
       effects.drop("tooManyHandled");
-      const words = `${name} handles ${this.#rows.size} requests already, ${running} of this name`;
-      return this.#parts.send(peer, refusalOf(id, "ERR_QUEUE_FULL", words, false), now, effects);
+      const reason = `${name} handles ${this.#rows.size} requests already, ${running} of this name`;
+      return this.#parts.send(peer, refusalOf(id, "ERR_QUEUE_FULL", reason, false), now, effects);
     }
     if (this.#byPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
     const handling = ++this.#count;
@@ -132,8 +132,8 @@ export class HandledRequests {
     }
     const { name, partners, config } = this.#parts;
     if (reply.type === "answer" && partners.get(peer)?.isFull === true) {
-      const words = `answers of ${config.maxWaitingBytes} bytes wait at ${name} already`;
-      return refusalOf(id, "ERR_QUEUE_FULL", words, true);
+      const reason = `answers of ${config.maxWaitingBytes} bytes wait at ${name} already`;
+      return refusalOf(id, "ERR_QUEUE_FULL", reason, true);
     }
     return { type: reply.type, id, payload: reply.payload, isJson: reply.isJson };
   }

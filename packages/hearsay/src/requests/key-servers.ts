@@ -1,5 +1,6 @@
 /**
- * Finds the member that serves a key: the first member in its line that has the handler.
+ * Finds the member that serves a key: the first member in its line that has the handler. The line
+ * of a key (its preference list) is its owner, and then the members that would own it next.
  *
  *     line of the key    agent ──▶ serf ──▶ bob ──▶ ann
  *     has the handler    no        no       yes     yes      bob serves it
@@ -33,22 +34,23 @@ export type ServerChoice =
   | { readonly type: "wait" | "nobody"; readonly reason: string };
 
 /**
- * A cached answer in use is checked again at this age, because a member that restarts forgets its
- * subscribers. Our choice: little traffic, and a short stale time.
+ * Age at which a cached answer is checked again, although its member reports changes: after a
+ * restart, that member no longer knows whom to tell. Our choice: little traffic, and a short stale time.
  */
-const WATCHED_MS = 5000;
+const RECHECK_WATCHED_MS = 5000;
 /**
- * The same if the member reports no changes, or the answer seems wrong. Our choice: one question a
+ * Age at which a cached answer is checked again if its member does not report changes, or if the
+ * answer seems wrong. Our choice: one question a
  * second.
  */
-const DOUBTED_MS = 1000;
+const RECHECK_DOUBTED_MS = 1000;
 /**
  * If no member seems to have the handler, a request waits so long for them to confirm that. Our
  * choice: a hung member delays the error only briefly.
  */
 const CONFIRM_MS = 500;
 /**
- * Each round of a search asks so many times as far down the line. Our choice: few rounds, and few
+ * A search that has reached rank r asks the members up to this multiple of r. Our choice: few rounds, and few
  * needless questions.
  */
 const SEARCH_GROWTH = 4;
@@ -75,7 +77,7 @@ export class KeyServers {
     now: Instant,
     effects: Effects,
   ): ServerChoice {
-    const rank = members.findIndex((member, at) => !this.#isPassed(handler, member, at));
+    const rank = members.findIndex((member, at) => !this.#isSkipped(handler, member, at));
     const name = members[rank];
     if (name === undefined) {
       if (isWhole) return this.#confirmNobody(handler, members, beganAt, now, effects);
@@ -84,7 +86,7 @@ export class KeyServers {
     if (this.endsLine(handler, name, rank)) return { type: "member", name };
     for (const member of members.slice(rank, SEARCH_GROWTH * rank)) {
       if (this.#presenceOf(handler, member) !== "unknown") continue;
-      this.#ask(handler, member, now - DOUBTED_MS, now, effects);
+      this.#ask(handler, member, now - RECHECK_DOUBTED_MS, now, effects);
     }
     return { type: "wait", reason: noAnswerFrom(name, handler) };
   }
@@ -94,10 +96,11 @@ export class KeyServers {
    * stale.
    */
   recheck(handler: string, { members }: KeyLine, now: Instant, effects: Effects): void {
-    for (const member of members) this.#ask(handler, member, now - DOUBTED_MS, now, effects);
+    for (const member of members)
+      this.#ask(handler, member, now - RECHECK_DOUBTED_MS, now, effects);
   }
 
-  /** Why this node must not serve a key for which these members are before it; `undefined` if it may. */
+  /** Why this node must not serve a key; `undefined` if it may. `before` has the members ahead of it in the key's line. */
   whyNotServe(
     handler: string,
     before: readonly string[],
@@ -106,17 +109,17 @@ export class KeyServers {
   ): string | undefined {
     let reason: string | undefined;
     for (const [rank, member] of before.entries()) {
-      const isPassed = this.#isPassed(handler, member, rank);
-      if (!isPassed) {
+      const isSkipped = this.#isSkipped(handler, member, rank);
+      if (!isSkipped) {
         reason ??=
           this.#presenceOf(handler, member) === "unknown"
             ? noAnswerFrom(member, handler)
             : `${member} has the handler, and is before ${this.#parts.name} in line for the key`;
       }
-      const peer = this.#askable(member);
+      const peer = this.#peerToAsk(member);
       if (peer === undefined) continue;
-      const isTrusted = isPassed && this.#parts.directory.get(peer, handler)?.isWatched === true;
-      const since = now - (isTrusted ? WATCHED_MS : DOUBTED_MS);
+      const isTrusted = isSkipped && this.#parts.directory.get(peer, handler)?.isWatched === true;
+      const since = now - (isTrusted ? RECHECK_WATCHED_MS : RECHECK_DOUBTED_MS);
       this.#parts.directory.ask(peer, handler, since, now, effects);
     }
     return reason;
@@ -133,9 +136,9 @@ export class KeyServers {
     const { directory } = this.#parts;
     let silent: string | undefined;
     for (const [rank, member] of line.entries()) {
-      const peer = this.#askable(member);
+      const peer = this.#peerToAsk(member);
       // Only the owner is asked for each request, or a loop of them would keep all members busy.
-      const since = rank === 0 ? beganAt : beganAt - DOUBTED_MS;
+      const since = rank === 0 ? beganAt : beganAt - RECHECK_DOUBTED_MS;
       const answeredAt =
         peer === undefined ? now : (directory.get(peer, handler)?.answeredAt ?? NEVER);
       if (answeredAt !== NEVER && answeredAt >= since) continue;
@@ -146,15 +149,15 @@ export class KeyServers {
       return { type: "wait", reason: noAnswerFrom(silent, handler) };
     }
     const name = JSON.stringify(handler);
-    const old = line.find((member) => this.#presenceOf(handler, member) === "ownKeysOnly");
+    const olderMember = line.find((member) => this.#presenceOf(handler, member) === "ownKeysOnly");
     const reason =
-      old === undefined
+      olderMember === undefined
         ? `no member of the ring has a handler for ${name}: call node.handle(${name}, …) on at least one`
-        : upgradeMessage(line[0], old, name);
+        : upgradeMessage(line[0], olderMember, name);
     return { type: "nobody", reason };
   }
 
-  #isPassed(handler: string, member: string, rank: number): boolean {
+  #isSkipped(handler: string, member: string, rank: number): boolean {
     const presence = this.#presenceOf(handler, member);
     return presence === "absent" || (presence === "ownKeysOnly" && rank > 0);
   }
@@ -169,11 +172,11 @@ export class KeyServers {
   }
 
   #ask(handler: string, member: string, since: number, now: Instant, effects: Effects): void {
-    const peer = this.#askable(member);
+    const peer = this.#peerToAsk(member);
     if (peer !== undefined) this.#parts.directory.ask(peer, handler, since, now, effects);
   }
 
-  #askable(member: string): PeerId | undefined {
+  #peerToAsk(member: string): PeerId | undefined {
     const { name, peers, members } = this.#parts;
     const peer = member === name ? undefined : members.get(member);
     return peer !== undefined && peers.understands(peer, REQUESTS_CHANNEL) ? peer : undefined;

@@ -92,9 +92,9 @@ function optionOf(name: string, spec: OptionSpec): Option {
   const flag = `--${kebab(name)}`;
   const { kind, doc, choices, default: value } = spec;
   if (kind === "flag") return new Option(flag, doc);
-  const words = choices === undefined ? "" : `; ${choices.join(", ")}`;
+  const choicesText = choices === undefined ? "" : `; ${choices.join(", ")}`;
   const shown = Array.isArray(value) ? value.join("..") : String(value);
-  const text = `${doc}${words}; by default ${shown}`;
+  const text = `${doc}${choicesText}; by default ${shown}`;
   const parse = (given: string): unknown => valuesOf(spec, given, flag);
   return new Option(`${flag} ${PLACEHOLDERS[kind]}`, text).argParser(parse);
 }

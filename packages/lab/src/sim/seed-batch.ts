@@ -40,8 +40,8 @@ export function doneText(done: number, missing: number): string {
 }
 
 export function countersText(counts: Readonly<Record<string, number>>): string {
-  const words = Object.entries(counts).filter(([, count]) => count > 0);
-  return words.map(([name, count]) => `${name} ${count}`).join("  ");
+  const nonZero = Object.entries(counts).filter(([, count]) => count > 0);
+  return nonZero.map(([name, count]) => `${name} ${count}`).join("  ");
 }
 
 /** Adds up counters by name. */

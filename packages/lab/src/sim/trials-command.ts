@@ -77,8 +77,8 @@ function textOf({ trials, missing, virtualHours, faults, failures }: TrialsRepor
     ["commands", countersText(faults)],
     ["failures", `${failures.length}`],
   ];
-  const words = failures.map(({ failure }) => `\n${failure?.message}`);
-  return [columns(["TRIALS", ""], figures), ...words].join("\n");
+  const failureLines = failures.map(({ failure }) => `\n${failure?.message}`);
+  return [columns(["TRIALS", ""], figures), ...failureLines].join("\n");
 }
 
 /** @throws UsageError */

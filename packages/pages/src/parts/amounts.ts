@@ -30,9 +30,9 @@ const LIST_NAMES = 5;
 /** As many whole names as fit into about a line, and the number of the others. */
 export function nameList(names: readonly string[]): string {
   let length = 0;
-  const words = names
+  const shown = names
     .slice(0, LIST_NAMES)
     .filter((name, i) => (length += name.length) <= LIST_CHARACTERS || i === 0);
-  if (words.length < names.length) words.push(`${figure(names.length - words.length)} more`);
-  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+  if (shown.length < names.length) shown.push(`${figure(names.length - shown.length)} more`);
+  return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }

@@ -95,7 +95,7 @@ export function Plot(props: PlotProps) {
     plot.current?.setData(dataOf(latest.current));
   }, [drawn, ...lines.map(({ values }) => values)]);
 
-  const words =
+  const caption =
     pointed === undefined || x[pointed] === undefined
       ? ""
       : [xText(x[pointed]), ...lines.map(({ values, text }) => text(values[pointed] ?? 0))].join(
@@ -106,7 +106,7 @@ export function Plot(props: PlotProps) {
       <div ref={host} />
       {now !== undefined && <Now part={(now - from) / (to - from)} />}
       <span class="pointed" aria-hidden="true">
-        {words}
+        {caption}
       </span>
     </div>
   );

@@ -46,9 +46,9 @@ export function runCrowd(text: string): CrowdRun {
       const from = moments.length - 1;
       const output = story.run(line);
       const to = moments.length - 1;
-      const words = line.text.trim();
-      if (words.startsWith("run")) spans.push({ line: line.number, from, to });
-      else marks.push({ round: to, text: words });
+      const commandText = line.text.trim();
+      if (commandText.startsWith("run")) spans.push({ line: line.number, from, to });
+      else marks.push({ round: to, text: commandText });
       return output;
     },
   });

@@ -20,7 +20,7 @@ export interface TimeBarProps {
 
 export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
   const isCrowd = run.type === "crowd";
-  const words = isCrowd ? `round ${Math.floor(at)}` : `${(at / 1000).toFixed(1)} seconds`;
+  const timeText = isCrowd ? `round ${Math.floor(at)}` : `${(at / 1000).toFixed(1)} seconds`;
   return (
     <section class="time" aria-label="Time">
       <p>
@@ -56,7 +56,7 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
         <input
           type="range"
           aria-label="time in the story"
-          aria-valuetext={words}
+          aria-valuetext={timeText}
           min={0}
           max={run.endsAt}
           step={isCrowd ? 1 : 10}

@@ -52,14 +52,16 @@ export function Views(props: ViewsProps) {
               {names.map((about) => {
                 const isOff = down.has(observer);
                 const state = isOff ? "off" : (views.get(about)?.get(observer) ?? "unknown");
-                const words = isOff ? `${observer} is down` : `${observer} sees ${about} ${state}`;
+                const description = isOff
+                  ? `${observer} is down`
+                  : `${observer} sees ${about} ${state}`;
                 return (
                   <td key={about}>
                     <button
                       type="button"
                       class={state}
-                      title={words}
-                      aria-label={words}
+                      title={description}
+                      aria-label={description}
                       disabled={isOff}
                       onClick={() => {
                         ask([observer, about]);

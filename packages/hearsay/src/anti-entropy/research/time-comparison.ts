@@ -194,7 +194,7 @@ export class TimeComparison<V> {
     size = 0,
   ): Uint8Array {
     const { high, low } = this.#store.table.tree.total;
-    const words = {
+    const message = {
       kind: KINDS.indexOf(kind),
       gives,
       wants,
@@ -205,6 +205,6 @@ export class TimeComparison<V> {
       low,
       entries,
     };
-    return writeTagged(TIME_TAG, this.#field, words);
+    return writeTagged(TIME_TAG, this.#field, message);
   }
 }

@@ -6,8 +6,9 @@
  *       └─refused, or no pong for a second──▶ ping through three members ──▶ pong ──▶ relayed ──pong on the peer's link──▶ direct
  *                                                  └─refused, and they cannot reach it either──▶ the session ends
  *
- * A ping follows the pieces on its route, so its pong shows exactly whether some were lost. Nothing
- * is retransmitted on a timeout alone. Silence ends no session: the failure detector does that.
+ * A session sends its messages in pieces. A ping follows the pieces on its route, so its pong shows
+ * exactly whether some were lost. Nothing is retransmitted on a timeout alone. Silence ends no
+ * session: the failure detector does that.
  * @module
  */
 import { Deadlines, later, NO_PEER } from "../../kernel/index.ts";
@@ -38,11 +39,11 @@ const REDIAL_MS = 20;
 /** Relays that are asked in each round: memberlist's `IndirectChecks`. */
 const RELAYS = 3;
 /**
- * A node with so many links asks only linked members, for so many rounds. Otherwise a partition
- * would make it dial every member. Our choice: three times `RELAYS`, and about the time to detect a
- * death.
+ * A node with so many links chooses its relays only among linked members. Otherwise a partition
+ * would make it dial every member. Our choice: three times `RELAYS`.
  */
 const ENOUGH_LINKS = 9;
+/** Rounds for which `ENOUGH_LINKS` applies. Our choice: about the time to detect a death. */
 const LINKED_ROUNDS = 10;
 /**
  * Checks in which only the relay answers, after which the direct link counts as broken. Our choice:
@@ -106,14 +107,14 @@ export class Routes {
     session.search = { since: now, round: 0, isRefused: false, relays: [], isUnreachable: false };
     const pauseMs = session.dialedAt + REDIAL_MS - now;
     if (pauseMs > 0 && !this.#parts.links.isUp(session.peer))
-      return this.#checkIn(session, pauseMs);
+      return this.#scheduleCheck(session, pauseMs);
     this.#round(session, session.search);
   }
 
   /** Starts the stall timer, when pieces are sent after a pause. */
   watch(session: Session): void {
     session.progressAt = this.#parts.call.now;
-    if (this.#timers.get(session.peer) === Infinity) this.#checkIn(session, STALL_MS);
+    if (this.#timers.get(session.peer) === Infinity) this.#scheduleCheck(session, STALL_MS);
   }
 
   /** The peer has acknowledged more: the route works. */
@@ -209,7 +210,7 @@ export class Routes {
     session.search = undefined;
     if (isRelayed(session)) this.#viaRelay.add(session);
     else this.#viaRelay.delete(session);
-    this.#checkIn(session, STALL_MS);
+    this.#scheduleCheck(session, STALL_MS);
     this.#parts.wake(session);
   }
 
@@ -239,7 +240,7 @@ export class Routes {
     this.#reach(session, session.peer);
     if (isRelayed(session)) this.#ping(session, session.route);
     if (mayUseRelay) this.#askRelays(session, search);
-    this.#checkIn(session, Math.min(STALL_MS * Math.max(1, search.round++), MAX_ROUND_MS));
+    this.#scheduleCheck(session, Math.min(STALL_MS * Math.max(1, search.round++), MAX_ROUND_MS));
   }
 
   /** While a relay is in use: tests whether the direct link works again. */
@@ -259,7 +260,7 @@ export class Routes {
     session.hasRelayedPong = false;
     this.#reach(session, session.peer);
     this.#ping(session, session.route);
-    this.#checkIn(session, STALL_MS);
+    this.#scheduleCheck(session, STALL_MS);
   }
 
   #dialFailed(session: Session, search: RouteSearch, failure?: StreamFailure | "closed"): void {
@@ -271,15 +272,16 @@ export class Routes {
     const wasRefused = search.isRefused;
     search.isRefused = isRefused;
     // Jitter, so that the many nodes that an overloaded peer has rejected do not redial at once.
+    // The factor 4 is our choice: a wider spread spares the peer, but delays the session.
     if (!isRefused) {
       const spreadMs = Math.min(4 * REDIAL_MS * search.round, STALL_MS);
-      return this.#checkIn(session, REDIAL_MS + call.rng.below(spreadMs + 1));
+      return this.#scheduleCheck(session, REDIAL_MS + call.rng.below(spreadMs + 1));
     }
     if (!this.#parts.members.has(session.peer) && !isRelayed(session))
       return end(session, "refused");
     if (!wasRefused) this.#askRelays(session, search);
     if (search.relays.length === 0 && !isRelayed(session)) end(session, "refused");
-    else if (!wasRefused) this.#checkIn(session, STALL_MS);
+    else if (!wasRefused) this.#scheduleCheck(session, STALL_MS);
   }
 
   /** Prefers members that already have a link: they answer soonest. */
@@ -313,7 +315,7 @@ export class Routes {
     this.#parts.sender.send(session, route, SESSION_PING, mark);
   }
 
-  #checkIn(session: Session, ms: number): void {
+  #scheduleCheck(session: Session, ms: number): void {
     this.#timers.set(session.peer, later(this.#parts.call.now, ms));
   }
 

@@ -34,7 +34,7 @@ interface SessionState {
   readonly id: number;
   /** The id of the other end; 0 until it is known. It never changes after that. */
   otherId: number;
-  /** The peer has no sessions: see `peers-of-9fb040c.ts`. */
+  /** The peer runs 9fb040c or earlier, and has no sessions: see `peers-of-9fb040c.ts`. */
   isLegacy: boolean;
   /** Number of received pieces. */
   received: number;

@@ -71,7 +71,7 @@ export class Sessions {
   readonly #routes: Routes;
   readonly #receiver: FrameReceiver;
   readonly #forwarder: Forwarder;
-  readonly #legacy: LegacySessions;
+  readonly #of9fb040c: LegacySessions;
   /** Work for `settle`. */
   readonly #deferred: (() => void)[] = [];
   readonly #due: Session[] = [];
@@ -106,7 +106,7 @@ export class Sessions {
     this.#receiver = new FrameReceiver({ ...shared, routes, quotas, reassembly, accept, deliver });
     this.#forwarder = new Forwarder(peers, links, pool, call);
     const hasRoom = (session: Session): boolean => this.#hasRoom(session, session.peer);
-    this.#legacy = new LegacySessions({ links, pool, quotas, routes, call, end, hasRoom });
+    this.#of9fb040c = new LegacySessions({ links, pool, quotas, routes, call, end, hasRoom });
   }
 
   get deadline(): Instant {
@@ -314,7 +314,7 @@ export class Sessions {
     const { peer, queue, route } = session;
     session.isDue = false;
     if (this.#sessions.get(peer) !== session) return;
-    if (route !== peer && isLegacyLink(links, peer)) return this.#legacy.advance(session);
+    if (route !== peer && isLegacyLink(links, peer)) return this.#of9fb040c.advance(session);
     if (route === NO_PEER) {
       if (!queue.isEmpty || session.isInDoubt) this.#routes.search(session);
       return;
@@ -355,7 +355,7 @@ export class Sessions {
   #onDeath(peer: PeerId): void {
     const session = this.#sessions.get(peer);
     if (session !== undefined) this.#end(session, "dead");
-    if (session?.isLegacy === true) this.#legacy.reset(peer);
+    if (session?.isLegacy === true) this.#of9fb040c.reset(peer);
     this.#forwarder.forget(peer);
     if (this.#sessions.has(peer)) return;
     this.#pool.forget(peer);

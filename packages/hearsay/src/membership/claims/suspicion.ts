@@ -129,14 +129,14 @@ export class Suspicions {
       confirmationsNeeded,
       excusedMs: 0,
       heldUntil: now,
-      callsLeft: suspicion ? this.#calls : 0,
+      callsLeft: suspicion ? this.#initialCalls : 0,
     });
     this.#schedule(member, now);
   }
 
   /**
-   * `by` suspects the member, too. Returns whether this is a new and needed confirmation, which is
-   * gossiped on.
+   * `by` suspects the member, too. Returns whether this confirmation is new and needed. Only then
+   * does this node pass it on.
    */
   confirm(member: Member, by: string, now: Instant): boolean {
     const suspicion = this.#running.get(member);
@@ -174,7 +174,7 @@ export class Suspicions {
     for (const [member, suspicion] of this.#running) {
       suspicion.excusedMs += lateMs;
       suspicion.heldUntil = later(now, suspicion.minTimeoutMs);
-      suspicion.callsLeft = this.#calls;
+      suspicion.callsLeft = this.#initialCalls;
       this.#schedule(member, now);
     }
   }
@@ -246,8 +246,8 @@ export class Suspicions {
   }
 
   /**
-   * Sets the deadline for the next step; not in the past, which would look as if this node were
-   * late.
+   * Sets the deadline of the next last call, or of the expiry. It is never in the past, because
+   * that would look as if this node were late.
    */
   #schedule(member: Member, now: Instant): void {
     const suspicion = this.#running.get(member) as RunningSuspicion;
@@ -255,7 +255,7 @@ export class Suspicions {
     this.#deadlines.set(member, laterOf(now, next));
   }
 
-  get #calls(): number {
+  get #initialCalls(): number {
     return this.#config.lastCall ? LAST_CALLS : 0;
   }
 

@@ -1,5 +1,6 @@
 /**
- * When a node folds the old sums of a counter, and what it does if other nodes have folded them without it.
+ * Decides when this node folds the old sums of a counter into one total. It also repairs the counter
+ * if other nodes have folded those sums while this node was away.
  *
  *     too many old sums ───────────┐           ┌─ the same as its own sums: nothing else happens
  *     another node has a total ────┼─▶ fold ───┤
@@ -27,7 +28,10 @@ interface SavedFolding extends SavedOwnAdditions {
   readonly added: Added;
 }
 
-/** Above the tickets of the application, and below those of `LastKeys` and of groups (`AwaitedWrites`). */
+/**
+ * The first ticket of this class. A ticket is the number by which receivers confirm a write. Our
+ * choice: above the tickets of the application, and below those of `LastKeys` and `AwaitedWrites`.
+ */
 const OWN_TICKETS = 0x20_0000_0000;
 
 export class CounterFolding implements Folding {
@@ -48,7 +52,7 @@ export class CounterFolding implements Folding {
     return total === NO_TOTAL ? undefined : totalName(total);
   }
 
-  /** This node sends its sum. Returns what receivers must confirm, also if the application waits for no copies. */
+  /** Called when this node sends its sum. Returns the confirmations to wait for: one, if the application asks for none. */
   sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
     const wanted = awaited ?? {
       ticket: OWN_TICKETS + (this.#counter.added[0] % OWN_TICKETS),
@@ -101,7 +105,7 @@ export class CounterFolding implements Folding {
     this.#counter.added = saved.added;
   }
 
-  /** Treats a snapshot like a node that returns. */
+  /** Treats a snapshot like a node that returns from a separation: either side may have folded sums that the other still has. */
   #load(rows: readonly Row<number>[], turn: StoreTurn): readonly Row<number>[] {
     const kept = this.#counter.another();
     kept.fold(kept.totalAmong(rows));

@@ -146,8 +146,8 @@ export class Emitter<E extends Typed> {
   #reportCycle(event: E): void {
     this.#depth = -1;
     this.#nested = undefined;
-    const words = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
-    this.#onError(new RangeError(`${words}: let it pass over its own`), event);
+    const reason = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
+    this.#onError(new RangeError(`${reason}: let it pass over its own`), event);
   }
 
   #toChange(type: string): Map<Listener, Listener> {

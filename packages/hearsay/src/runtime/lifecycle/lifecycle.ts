@@ -247,8 +247,8 @@ export class Lifecycle implements ShutdownNode {
     const { advertise, logger } = this.#options;
     if (advertise !== undefined || address === bound) return;
     const others = this.#ports.otherAddresses?.(bound) ?? [];
-    const words = "announced the address that seems right; `advertise` sets another";
-    logger.info({ address, others }, words);
+    const message = "announced the address that seems right; `advertise` sets another";
+    logger.info({ address, others }, message);
   }
 
   #makeDriver(engine: Engine): Driver {
@@ -287,11 +287,11 @@ export class Lifecycle implements ShutdownNode {
    * answer.
    */
   #onRefused(reason: string, from: Address): void {
-    const words = describeRefusal(reason);
-    if (words === undefined) return;
+    const described = describeRefusal(reason);
+    if (described === undefined) return;
     const host = splitHostPort(from)?.host ?? from;
     this.#troubles.reportThrottled(`${reason} ${host}`, () => {
-      const message = `refused what ${host} sends: ${words.why}. ${words.cure}`;
+      const message = `refused what ${host} sends: ${described.why}. ${described.cure}`;
       return new HearsayError("ERR_STRANGER", message, { received: host });
     });
   }

@@ -1,5 +1,6 @@
 /**
- * The seeds: joined at start, tried until one answers; resolved anew whenever membership asks for them.
+ * Joins the seeds at the start, and tries again until one answers. Whenever membership asks for the
+ * seeds later, their names are resolved again.
  *
  *     start ──▶ joining ──one has answered──▶ joined ──"seeds wanted"──▶ resolved ──▶ ask
  *                │  ▲                           ▲                                     │
@@ -44,9 +45,9 @@ export interface SeedsOptions {
   readonly clock: Clock;
   readonly resolver: Resolver;
   readonly logger: Logger;
-  /** None has answered; all are tried again after `retryMs`. */
+  /** Called if no seed has answered. All are tried again after `retryMs`. */
   readonly unanswered: (failed: JoinResult["failed"], retryMs: number) => void;
-  /** The only seed is this node itself, so there is no other node to wait for. */
+  /** Called if the only seed is this node itself, so there is no other node to wait for. */
   readonly isFirst: () => void;
   /** Our own address: a seed list that is the same on all nodes holds it, too. */
   readonly self: Address;

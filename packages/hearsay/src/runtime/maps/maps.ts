@@ -372,8 +372,8 @@ export class Maps implements Subsystem {
   /** @throws HearsayError `ERR_STATE` */
   #needUpdates(): MapUpdates {
     if (this.#updates !== undefined) return this.#updates;
-    const words = "updates need requests: remove the option `requests: false`";
-    throw new HearsayError("ERR_STATE", words);
+    const message = "updates need requests: remove the option `requests: false`";
+    throw new HearsayError("ERR_STATE", message);
   }
 
   /** Returns false for an event of another protocol. */

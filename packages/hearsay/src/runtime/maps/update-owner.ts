@@ -220,15 +220,15 @@ export class UpdateOwner {
   }
 
   #refuses(call: OwnedCall): boolean {
-    const words = this.#replicas.objection(call.asked);
-    if (words !== undefined) call.reject(notOwner(words));
-    return words !== undefined;
+    const reason = this.#replicas.objection(call.asked);
+    if (reason !== undefined) call.reject(notOwner(reason));
+    return reason !== undefined;
   }
 
-  #refuseAll(words: string): void {
+  #refuseAll(reason: string): void {
     this.#turns.releaseAll();
     const now = this.#node.clock.now();
-    for (let call; (call = this.#turns.take(now)) !== undefined;) call.reject(notOwner(words));
+    for (let call; (call = this.#turns.take(now)) !== undefined;) call.reject(notOwner(reason));
   }
 
   /** A timer that is too early does no harm, but none may outlive the node. */
@@ -246,14 +246,14 @@ export class UpdateOwner {
 }
 
 /** Nothing has changed, and the caller asks again. */
-export function notOwner(words: string): HandlerRefusal {
-  return new HandlerRefusal("ERR_NO_OWNER", words, false);
+export function notOwner(reason: string): HandlerRefusal {
+  return new HandlerRefusal("ERR_NO_OWNER", reason, false);
 }
 
 function deposed(isWrite: boolean): HandlerRefusal {
-  const words =
+  const reason =
     "the owner of the map has lost its office before the other holders confirmed the update";
-  return isWrite ? new HandlerRefusal("ERR_UNANSWERED", words, true) : notOwner(words);
+  return isWrite ? new HandlerRefusal("ERR_UNANSWERED", reason, true) : notOwner(reason);
 }
 
 /** Keys begin with a sign, because agreement has the empty key for itself. */

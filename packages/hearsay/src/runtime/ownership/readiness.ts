@@ -93,7 +93,7 @@ export class Readiness implements Subsystem {
     this.#latch.close(error);
   }
 
-  /** Only `alone` can be followed by another. */
+  /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
   become(by: ReadyBy): void {
     const before = this.#by;
     if (before !== undefined && (before !== "alone" || by === "alone")) return;
@@ -107,7 +107,7 @@ export class Readiness implements Subsystem {
   }
 }
 
-/** Whether another node has joined this one and sent its whole state. Gossip names only single members. */
+/** Whether this member came with a whole list of members, in a state exchange. Gossip names only single members. */
 function isFromState({ reason, isSelf }: MemberEvent): boolean {
   return isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";
 }

@@ -26,6 +26,7 @@ export interface ShrinkOptions {
 export function shrinkScenario(
   text: string,
   stillFails: StillFails,
+  // Our choice: more tries may find a smaller scenario, but each is a whole run.
   { maxTries = 300 }: ShrinkOptions = {},
 ): string {
   return runSync(shrink(text, maxTries, (tried) => awaited(stillFails(tried))));
@@ -67,8 +68,8 @@ class Shrinker {
   }
 
   /**
-   * The commands that can be left out: not the first, which starts the cluster, and not the end, in
-   * which all faults stop. Without these, every scenario fails.
+   * Leaves out commands. It keeps the first, which starts the cluster, and those from `calm` on,
+   * which stop all faults. Without these, every scenario fails.
    */
   *dropCommands(): Steps {
     for (let size = this.#end >> 1; size >= 1; size >>= 1) {
@@ -95,12 +96,13 @@ class Shrinker {
   }
 
   /**
-   * The waits that can be shorter: not those after the faults, because checkers allow for that
-   * time.
+   * Halves the waits. It keeps those after the faults: the checkers give the cluster that time to
+   * recover.
    */
   *shortenWaits(): Steps {
     for (const [i, line] of this.#lines.slice(0, this.#end).entries()) {
       const [, ms] = /^run (\d+)ms$/.exec(line) ?? [];
+      // Our choice: halving a wait below 100 ms costs a try, and gains little.
       if (ms === undefined || Number(ms) < 100) continue;
       yield* this.#try(this.#lines.with(i, `run ${Number(ms) >> 1}ms`));
     }
