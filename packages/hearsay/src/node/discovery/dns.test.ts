@@ -14,7 +14,7 @@ const u16 = (value: number) => [value >> 8, value & 0xff];
 const ip = (text: string) => [...(parseIp(text) as Uint8Array)];
 
 function srv(port: number, ...labels: string[]): number[] {
-  const target = labels.flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const target = labels.flatMap((label) => [label.length].concat(Array.from(Buffer.from(label))));
   return [0, 0, 0, 0, ...u16(port), ...target, 0];
 }
 
@@ -34,7 +34,7 @@ async function nameServer(zone: Record<string, number[][] | number | "silent">) 
     const [code, records] = typeof entry === "number" ? [entry, []] : [0, entry];
     const head = [...query.subarray(0, 2), 0x81, 0x80 | code, 0, 1, 0, records.length, 0, 0, 0, 0];
     const answers = records.flatMap((data) => {
-      return [0xc0, 12, ...u16(type), 0, 1, 0, 0, 0, 0, ...u16(data.length), ...data];
+      return [0xc0, 12, u16(type), 0, 1, 0, 0, 0, 0, u16(data.length), data].flat();
     });
     const answer = Buffer.from([...head, ...query.subarray(12, at + 4), ...answers]);
     socket.send(answer, from.port, from.address);
