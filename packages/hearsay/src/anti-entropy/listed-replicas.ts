@@ -8,6 +8,7 @@ import { MulticastTree } from "../multicast/index.ts";
 import type { InputContext } from "./input-context.ts";
 
 const NONE: readonly PeerId[] = [];
+/* v8 ignore next -- @preserve: without a directory, a tree has no member whose place it could ask for */
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
 export class ListedReplicas {

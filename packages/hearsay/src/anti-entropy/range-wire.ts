@@ -87,6 +87,7 @@ const SUMS: Field<readonly RangeSum[]> = {
     RAW.write(writer, raw);
   },
   sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
+  /* v8 ignore next -- @preserve: `Field` demands it, but a record asks only its added fields */
   isEmpty: (sums) => sums.length === 0,
 };
 export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
@@ -115,10 +116,6 @@ export class VersionList {
     for (const word of [high, low]) {
       this.#bytes.push(word >>> 24, (word >>> 16) & 0xff, (word >>> 8) & 0xff, word & 0xff);
     }
-  }
-
-  get count(): number {
-    return this.#bytes.length / LISTED_VERSION_BYTES;
   }
 
   toBytes(): Uint8Array {

@@ -6,11 +6,10 @@
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
-import { int, NO_BYTES } from "./field.ts";
+import { int, optionalFixedBytes } from "./field.ts";
 import type { Field } from "./field.ts";
 import { decodeLzw, encodeLzw } from "./lzw.ts";
 import { readRawHeader } from "./msgpack-read.ts";
-import { rawHeaderSize, writeRawHeader } from "./msgpack-write.ts";
 import { Reader } from "./reader.ts";
 import { named, struct } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
@@ -24,17 +23,10 @@ interface Compressed {
   readonly body: Uint8Array;
 }
 
-/** Bytes that are not copied: the contents are decompressed at once. */
+/** Bytes of any length that are read without a copy: the contents are decompressed at once. */
 const BODY: Field<Uint8Array> = {
-  zero: NO_BYTES,
-  mandatory: false,
+  ...optionalFixedBytes(),
   read: (reader) => reader.view(Math.max(0, readRawHeader(reader, Infinity))),
-  write: (writer, value) => {
-    writeRawHeader(writer, value.length);
-    writer.raw(value);
-  },
-  sizeOf: (value) => rawHeaderSize(value.length) + value.length,
-  isEmpty: (value) => value.length === 0,
 };
 
 const COMPRESSED: Field<Compressed> = struct<Compressed>({

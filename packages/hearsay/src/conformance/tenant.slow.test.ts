@@ -330,6 +330,19 @@ describe("the suite finds a protocol that breaks the rule", () => {
     }
   });
 
+  test.each(["unit", "fork"] as const)("which calls `rng.%s` before its deadline", (method) => {
+    const make: Make = (context) => {
+      return new (class extends Teller {
+        override handle(input: Input, now: Instant, rng: Rng, effects: Effects): void {
+          if (input.type === "timeout") rng[method]();
+          super.handle(input, now, rng, effects);
+        }
+      })(context);
+    };
+    const found = tenantConformance({ make }).find(({ name }) => name.includes("before the dead"));
+    expect(() => found?.run()).toThrow("a timeout before the deadline draws random numbers");
+  });
+
   test.each(Object.entries(BROKEN))("%s", (rule, make) => {
     const blames = ({ type }: NodeEvent): boolean => type === "lost";
     const found = tenantConformance({ make, blames }).find(({ name }) => name === rule);

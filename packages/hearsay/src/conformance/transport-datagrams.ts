@@ -3,8 +3,8 @@
  * @module
  */
 import { addressPort, parseAddress } from "../kernel/index.ts";
-import type { Address } from "../kernel/index.ts";
 import {
+  bindIgnoring,
   expectBytes,
   expectRejection,
   expectThat,
@@ -244,13 +244,6 @@ async function inUse(fixture: DatagramFixture): Promise<void> {
   expectThat(successor.address === a.address, `asked for ${a.address}, got ${successor.address}`);
   await deliver(fixture, b, successor, pattern(71));
 }
-
-function bindIgnoring(transport: DatagramTransport): Promise<Address> {
-  const listener = { datagram() {}, trouble() {}, accept: () => IGNORING };
-  return transport.bind(listener);
-}
-
-const IGNORING = { opened() {}, chunk() {}, writable() {}, ended() {}, failed() {} };
 
 /** Sends until it has arrived: datagrams may be lost. */
 async function deliver(

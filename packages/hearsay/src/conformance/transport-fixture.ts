@@ -61,14 +61,9 @@ export class TransportFixture<T extends Closable> {
   async endpoint(at?: Address): Promise<BoundTransport<T>> {
     const transport = this.make(at);
     const recorder = new TransportRecorder();
-    const bound = transport.bind(recorder);
-    bound.then(
-      () => {
-        recorder.bound = true;
-      },
-      () => {},
-    );
-    return { transport, address: await bound, recorder };
+    const address = await transport.bind(recorder);
+    recorder.bound = true;
+    return { transport, address, recorder };
   }
 
   /** A closed port on a running machine. */
@@ -76,10 +71,6 @@ export class TransportFixture<T extends Closable> {
     const { transport, address } = await this.endpoint();
     await transport.close();
     return address;
-  }
-
-  pause(ms: number): Promise<void> {
-    return this.#subject.pause(ms);
   }
 
   /** Long enough to see what should not come. */
@@ -124,6 +115,11 @@ export function fixtureCase<T extends Closable>(
       }
     },
   };
+}
+
+/** For a `bind` that must be refused, so that its listener does not matter. */
+export function bindIgnoring(transport: Closable): Promise<Address> {
+  return transport.bind(new TransportRecorder());
 }
 
 /** Listens to one transport. */

@@ -3,13 +3,14 @@
  * @module
  */
 import {
+  bindIgnoring,
   expectBytes,
   expectRejection,
   expectThat,
   pattern,
   StreamRecorder,
 } from "./transport-fixture.ts";
-import { bindIgnoring, connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
+import { connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
 import type { StreamFixture } from "./transport-stream-fixture.ts";
 import type { TransportStream } from "../runtime/index.ts";
 

@@ -34,10 +34,3 @@ export function dial(from: StreamEndpoint, to: Address): StreamRecorder {
   recorder.stream = from.transport.open(to, recorder);
   return recorder;
 }
-
-export function bindIgnoring(transport: StreamTransport): Promise<Address> {
-  return transport.bind({ accept: () => new StreamRecorder(), trouble() {}, ...IGNORING });
-}
-
-/** A transport of both kinds also needs this method. */
-const IGNORING = { datagram() {} };

@@ -309,9 +309,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   /** Why a row is not taken, beyond the limits that all types have. */
-  protected refusal(_row: Row<V>): RefusalReason | undefined {
-    return undefined;
-  }
+  protected abstract refusal(row: Row<V>): RefusalReason | undefined;
 
   /** Whether the clock of a row's writer is further ahead than clocks may differ. */
   protected isAhead(_row: Row<V>, _wallMs: number): boolean {

@@ -66,10 +66,6 @@ export class HeartbeatTable {
     return this.#rows.values();
   }
 
-  get size(): number {
-    return this.#rows.size;
-  }
-
   get(name: string): HeartbeatRow | undefined {
     return this.#rows.get(name);
   }

@@ -53,10 +53,6 @@ export class MulticastTree {
     this.#ring = ring.toSorted((a, b) => a.distance - b.distance);
   }
 
-  get size(): number {
-    return this.#ring.length;
-  }
-
   /** The receivers of a message that has come with this reach. Those of `EVERY_ZONE` are the same list each time. */
   branches(reach: number): readonly Branch[] {
     if (reach === 0) return NO_BRANCHES;

@@ -4,6 +4,7 @@ import type { StoreTurn } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { HearsayError, Sfc32 } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
+import { HostedMap } from "./hosted-map.ts";
 import { HostedMaps } from "./hosted-maps.ts";
 import type { HostedMapsOptions } from "./hosted-maps.ts";
 import { kindOf } from "./kinds/kinds.ts";
@@ -208,6 +209,12 @@ describe("a hosted map", () => {
     expect(scene({ refusal }).outcomes).toEqual([refusal]);
   });
 
+  test("that is opened by itself searches at once", () => {
+    const host = new Host(false, undefined);
+    new HostedMap("map", KIND, host, { config: CONFIG, replica: () => "me" }, () => {}).open();
+    expect(host.commands).toEqual(["open", "search"]);
+  });
+
   test("is opened at once on a node that runs", () => {
     const { maps } = scene({ isAlone: true });
     let isReady = false;
@@ -291,6 +298,20 @@ describe("the snapshot of a map", () => {
     expect(isOver).toBe(false);
     disk.finish();
     expect(isOver).toBe(true);
+  });
+
+  test("that is being written when the map is closed is followed by the last one", () => {
+    const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
+    host.set("a");
+    host.run(100);
+    host.set("b");
+    let isClosed = false;
+    maps.close("map", true, () => (isClosed = true));
+    expect(disk.written).toEqual([["a"]]);
+    disk.finish();
+    expect([disk.written, isClosed]).toEqual([[["a"], ["a", "b"]], false]);
+    disk.finish();
+    expect(isClosed).toBe(true);
   });
 
   test("that is being written when the node ends is followed by what has changed since", () => {

@@ -42,7 +42,7 @@ export class HostedMaps {
   #isSaving = false;
   #aloneAt: Instant = NEVER;
   #hasWaited = false;
-  #stopClock: () => void = () => {};
+  #stopClock: (() => void) | undefined;
   /** When the next snapshots are written. */
   #nextSave: Instant = NEVER;
   #cancelSave: () => void = () => {};
@@ -132,7 +132,7 @@ export class HostedMaps {
   /** The node is about to stop. Calls back when the last snapshots are written. */
   end(done: () => void): void {
     this.#isRunning = false;
-    this.#stopClock();
+    this.#stopClock?.();
     this.#lag.stop();
     this.#cancelSave();
     this.#onEnd = done;

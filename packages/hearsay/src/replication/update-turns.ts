@@ -45,11 +45,6 @@ export class UpdateTurns<Call extends UpdateCall> {
     return this.#ends.next;
   }
 
-  /** Whether `take` has a call, unless the time of a turn is over. */
-  get hasNext(): boolean {
-    return this.#free.size > 0;
-  }
-
   /** A call has come. */
   add(call: Call): void {
     const { from, asked } = call;

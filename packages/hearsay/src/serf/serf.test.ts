@@ -3,6 +3,7 @@ import { NodeMachine, PeerTable } from "../composition/index.ts";
 import {
   addressBytes,
   channelBit,
+  encode,
   NEVER,
   parseAddress,
   RecordedEffects,
@@ -11,7 +12,8 @@ import {
 import type { Instant, NodeSignal, PeerId, TenantInput } from "../kernel/index.ts";
 import type { SerfCommand } from "./commands.ts";
 import type { SerfMember } from "./intents.ts";
-import { SERF_MULTICAST, unpack } from "./multicast-wire.ts";
+import { MAX_MATCHED_FILTERS } from "./filters.ts";
+import { BUNDLE, encodeNews, pack, SERF_MULTICAST, unpack } from "./multicast-wire.ts";
 import type { Bundle, LayerMessage } from "./multicast-wire.ts";
 import { SerfLayer } from "./serf.ts";
 import { decodeState, encodeState } from "./shared-state.ts";
@@ -290,4 +292,36 @@ test("a Serf agent that sends many new events at once is asked for more, but not
   expect(isAsked(7, 12)).toBe(true);
   wait(200);
   expect(isAsked(1, 18)).toBe(false);
+});
+
+test("an answer to a query that has ended is counted", () => {
+  const answer = { type: "answer", ltime: 1, id: 7, from: "other", flags: 0 } as const;
+  expect(layer().hear({ ...answer, payload: undefined })).toEqual([
+    { type: "drop", reason: "lateAnswer" },
+  ]);
+});
+
+test("a query with too many filters is for no member, even if each of them matches", () => {
+  const ownName = Uint8Array.of(0, 0x91, 0xa4, ...new TextEncoder().encode("self"));
+  const isDelivered = (count: number): boolean => {
+    const filters = Array.from({ length: count }, () => ownName);
+    const effects = layer().hear(query({ filters }));
+    return effects.some(({ type }) => type === "notify");
+  };
+  expect([MAX_MATCHED_FILTERS, MAX_MATCHED_FILTERS + 1].map(isDelivered)).toEqual([true, false]);
+});
+
+test("a bundle and a multicast deliver their events, and count what is none", () => {
+  const event = { type: "userEvent", ltime: 9, name: "deploy", coalesce: false } as const;
+  const packet = pack([Uint8Array.of(0, 0x80), encodeNews({ ...event, payload: undefined })]);
+  const bytes = encode(BUNDLE, { type: "bundle", packet });
+  const bundle = BUNDLE.decode(bytes, BUNDLE.prefix.length, bytes.length);
+  const multicast = { type: "multicast", to: "self", until: undefined, packet } as const;
+  for (const message of [bundle, multicast]) {
+    const effects = layer().hear(message);
+    expect(effects.filter(({ type }) => type === "drop" || type === "notify")).toMatchObject([
+      { reason: "misplacedType" },
+      { event: { name: "deploy" } },
+    ]);
+  }
 });

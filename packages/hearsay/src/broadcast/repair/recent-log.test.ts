@@ -139,3 +139,10 @@ test("what is younger than asked for is given to nobody", () => {
   expect(log.delta({ complete: true, origins: [] }, later(START, 9), take)).toBe(true);
   expect(given).toEqual([1, 2, 3]);
 });
+
+test("when it compacts its order after thousands of origins, it keeps the latest", () => {
+  const log = logOf([]);
+  // The last one takes the order beyond twice the three that are kept, and 2,048 more.
+  for (const i of upTo(2055)) log.add(publication(1, `${i}:`), 1, START);
+  expect(delta(log, { complete: true, origins: [] })).toBe("2053:1 2054:1 2055:1");
+});

@@ -111,3 +111,16 @@ test("while one waits for its next try, the others go on", () => {
   next();
   expect(done(4)).toEqual(['{"type":"joined","id":1,"contacted":["b","c","a"],"failed":[]}']);
 });
+
+test("restored joins try an address again at the same time, and know how often they have tried", () => {
+  const [original, restored] = [joinsOf(1), joinsOf(1)];
+  original.start(4, "a");
+  original.done(1, { reason: "reset" });
+  original.next();
+  original.done(2, { reason: "reset" });
+  restored.joins.restore(structuredClone(original.joins.save()));
+  expect(restored.next()).toEqual([original.joins.deadline, "open a as 1"]);
+  expect(restored.done(1, { reason: "reset" })).toEqual([
+    '{"type":"joined","id":4,"contacted":[],"failed":[{"address":"a","reason":"reset"}]}',
+  ]);
+});

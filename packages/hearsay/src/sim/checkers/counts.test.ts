@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { StoreTurn } from "../../anti-entropy/index.ts";
 import type { Delta, PNCounter } from "../../crdt/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
@@ -41,7 +41,7 @@ function scene(mangle: (delta: Delta<number>) => Delta<number> = (delta) => delt
     store.take(node === "b" ? mangle(delta) : delta, turn(node));
   };
   const differences = () => checker.differences(["a", "b"]);
-  return { checker, complaints, differences, count, tell };
+  return { checker, complaints, differences, count, tell, stores };
 }
 
 describe("the checker of counters", () => {
@@ -59,6 +59,17 @@ describe("the checker of counters", () => {
     tell("b", count("a", 3));
     count("a", 4);
     expect(differences()).toEqual(["b has 3 of a, which has counted 7"]);
+  });
+
+  test("checks only the total of a counter whose sums are folded", () => {
+    const { differences, count, tell, stores } = scene();
+    tell("b", count("a", 3));
+    const later = count("a", 4);
+    const folding = stores.get("b")?.folding as { totalName: string | undefined };
+    vi.spyOn(folding, "totalName", "get").mockReturnValue("total");
+    expect(differences()).toEqual(["b counts 3, expected 7"]);
+    tell("b", later);
+    expect(differences()).toEqual([]);
   });
 
   test("sees a counter that counts what is told twice", () => {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { MembershipCommand, MembershipOptions, ProbedEvent } from "../../membership/index.ts";
 import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../../membership/index.ts";
 import { MAX_PINGS } from "../../membership/probing/pings.ts";
+import { way } from "../network/place.ts";
 import { Cluster } from "./cluster.ts";
 
 /** Three members, one way 5 ms, with no news left to tell. */
@@ -54,6 +55,15 @@ describe("a payload on acks", () => {
     expect(last()).toEqual(new Uint8Array(512).fill(7));
     tell("b", { type: "setAckPayload", payload: undefined });
     expect(last()).toBeUndefined();
+  });
+
+  test("counts as set until it is taken off", () => {
+    const { cluster, tell } = threeOf();
+    const isSet = [payload, undefined].map((one) => {
+      tell("b", { type: "setAckPayload", payload: one });
+      return cluster.membership("b").hasAckPayload;
+    });
+    expect(isSet).toEqual([true, false]);
   });
 
   test("unless asked for, no probe is told of", () => {
@@ -108,4 +118,15 @@ describe("a ping on demand", () => {
     expect(events("a", "commandFailed")).toEqual([]);
     expect(events("a", "pinged")).toHaveLength(1);
   });
+});
+
+test("a trial of a path that loses datagrams one way shows that streams and the way back work", () => {
+  const { world, tell, events } = threeOf();
+  world.links.block("udp", way(["a"], ["b"]));
+  tell("a", { type: "tryPath", id: 1, name: "b" });
+  world.run(5000);
+  expect(events("a", "pathTried")).toMatchObject([
+    { name: "b", packets: { sent: 10, answered: 0 }, stream: "answered", heard: true },
+  ]);
+  expect(events("a", "udpBlocked")).toMatchObject([{ member: { name: "b" } }]);
 });

@@ -101,7 +101,7 @@ export class EventLoop implements Clock {
   }
 
   wake(at: Instant, callback: () => void): () => void {
-    if (at === NEVER) return () => {};
+    if (at === NEVER) return doNothing;
     if (this.isEnded) return this.#wakeAfterEnd(at, callback);
     const timer = new LoopTimer(this, at, callback);
     this.#timers.add(timer);
