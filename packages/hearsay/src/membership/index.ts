@@ -2,7 +2,6 @@
  * SWIM membership on memberlist's wire format.
  * @module
  */
-export { namesTwoClusters } from "./exchange/state-check.ts";
 export { MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
 export type {
   ClusterOptions,
@@ -39,6 +38,7 @@ export {
   channelsIn,
   CLUSTER_TAG,
   clusterIn,
+  namesTwoClusters,
   decodeTags,
   encodeTags,
   MAX_CLUSTER_BYTES,

@@ -113,3 +113,8 @@ function ownTag(meta: Uint8Array | undefined, key: string): string | undefined {
     throw error;
   }
 }
+
+/** Whether the text of a refusal is that of `checkCluster`. The wire has no code for it. */
+export function namesTwoClusters(text: string | undefined): boolean {
+  return text?.includes('the clusters are "') === true;
+}

@@ -77,11 +77,6 @@ export function checkCluster(
   return { reason: "otherCluster", detail };
 }
 
-/** Whether the text of a refusal is that of `checkCluster`. The wire has no code for it. */
-export function namesTwoClusters(text: string | undefined): boolean {
-  return text?.includes('the clusters are "') === true;
-}
-
 /** One member for each set of versions. Nearly all members have the same. */
 function distinctVersions(
   rows: readonly PushNodeState[],

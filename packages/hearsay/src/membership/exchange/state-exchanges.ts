@@ -17,7 +17,7 @@ import type { PushNodeState } from "../wire.ts";
 import type { Healer, HealerEffects } from "./healer.ts";
 import type { Joins, JoinsEffects } from "./joins.ts";
 import type { PushPull, PushPullEffects } from "./push-pull.ts";
-import { namesTwoClusters } from "./state-check.ts";
+import { namesTwoClusters } from "../tags.ts";
 import type { ExchangeFailure } from "./state-check.ts";
 import { mergeRows, refuteEarlierRun } from "./state-merge.ts";
 import type { StateMergeNeeds } from "./state-merge.ts";
