@@ -11,7 +11,7 @@
  * @module
  */
 import { checkInteger } from "../kernel/index.ts";
-import { equalBytes } from "./members/member.ts";
+import { equalBytes } from "./equal-bytes.ts";
 import { VERSION_BYTES } from "./wire.ts";
 
 /**

@@ -20,7 +20,7 @@ import { candidateOf } from "../hooks.ts";
 import type { MembershipHooks } from "../hooks.ts";
 import type { Forgotten } from "../members/forgotten.ts";
 import type { LocalMember } from "../members/local-member.ts";
-import { equalBytes } from "../members/member.ts";
+import { equalBytes } from "../equal-bytes.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { clusterIn } from "../tags.ts";

@@ -5,7 +5,7 @@
 import { utf8Size } from "../../codec/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { JoinFailure } from "../events.ts";
-import { equalBytes } from "../members/member.ts";
+import { equalBytes } from "../equal-bytes.ts";
 import type { Member } from "../members/member.ts";
 import { clusterIn } from "../tags.ts";
 import { incompatibleNode, OWN_VERSIONS } from "../versions.ts";

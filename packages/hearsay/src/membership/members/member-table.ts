@@ -27,7 +27,8 @@ import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
 import { OWN_VERSIONS, sharedVersions } from "../versions.ts";
 import type { Alive } from "../wire.ts";
-import { equalBytes, Member, NO_META } from "./member.ts";
+import { equalBytes } from "../equal-bytes.ts";
+import { Member, NO_META } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
 

@@ -132,15 +132,6 @@ export function viewOf(member: Viewed): MemberView {
   };
 }
 
-/** Whether two byte arrays are equal. `undefined` equals an empty one. */
-export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
-  if (a === undefined || a.length !== b.length) return (a?.length ?? 0) === b.length;
-  for (let i = 0; i < b.length; i++) {
-    if (a[i] !== b[i]) return false;
-  }
-  return true;
-}
-
 /**
  * Whether the metadata differs only in the capability `FORMING`. Programs get no event for that.
  */
