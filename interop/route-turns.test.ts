@@ -230,7 +230,8 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     expect.soft(answeredMs.length).toBeGreaterThanOrEqual(sized(2, asked - 5));
   });
 
-  it("has short turns when it leaves", { timeout: 900_000 }, async () => {
+  it("has short turns when it leaves with an open ring", { timeout: 900_000 }, async () => {
+    expect(await agent.text("PUT", "/v1/rings/ring")).toContain('"ring":"ring"');
     const leave = async (): Promise<number> => {
       await agent.longestTurn();
       expect(await agent.text("POST", "/v1/leave")).toContain('"told":');

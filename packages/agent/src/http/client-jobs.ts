@@ -5,6 +5,7 @@
 import type { HearsayNode } from "hearsay";
 import type { ClientLeases, LeaseClient } from "./client-leases.ts";
 import { ApiError } from "./errors.ts";
+import { isTurnOver, nextTurn } from "./turns.ts";
 
 interface JobQueue {
   readonly ring: string;
@@ -48,6 +49,9 @@ export class ClientJobs {
 
   /** Until the client goes, or gives the job back. After a lost lease, the node asks for the job again by itself. */
   async #runFor(name: string, ring: string, client: LeaseClient): Promise<void> {
+    // The request may have founded the ring in this turn.
+    if (isTurnOver()) await nextTurn();
+    if (client.feed.isOver) return;
     let end = (): void => {};
     const ended = new Promise<void>((resolve) => (end = resolve));
     const job = this.#node.single(

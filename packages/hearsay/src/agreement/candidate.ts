@@ -33,7 +33,8 @@ export function campaign(step: RingStep): void {
   if (ring.coordinator !== undefined) return becomeLeaderless(step);
   if (ring.election !== undefined) return fail(step);
   ring.campaignedAt = now;
-  const mayFound = ring.told.isEligible && (ring.failures > 0 || cluster.participants.length === 0);
+  const { participants } = cluster;
+  const mayFound = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
   const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0;
   // Members that start together must know each other before they found a ring.
   const settledAt = later(
@@ -45,7 +46,7 @@ export function campaign(step: RingStep): void {
     ring.campaignAt = later(settledAt, staggerOf(step));
     return;
   }
-  requestVotes(step, 0, isWide, isWide ? cluster.participants : nearest(step));
+  requestVotes(step, 0, isWide, isWide ? participants : nearest(step));
   if (ring.rule === "arbiter" && ring.ledger !== undefined) consultArbiter(step);
 }
 

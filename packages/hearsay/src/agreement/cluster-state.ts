@@ -73,7 +73,11 @@ export class ClusterState {
 
   /** Those of them that may read messages of agreement. */
   get participants(): string[] {
-    return this.living.filter((name) => this.participates(name));
+    const names: string[] = [];
+    this.#living.forEach((peer, name) => {
+      if (this.#peers.understands(peer, AGREEMENT_CHANNEL)) names.push(name);
+    });
+    return names;
   }
 
   participates(name: string): boolean {

@@ -177,12 +177,16 @@ function awaitedAtFounding({ ring, cluster, self }: RingStep, { answers }: Elect
   const missing = [...witnesses].filter(isMissing);
   if (missing.length > 0 || typeof ring.rule === "number") return missing;
   const failed = cluster.failedSince(ring.leaderlessSince - FAILED_COUNT_MS);
-  const known = [...new Set([self, ...cluster.living, ...failed])].toSorted();
   // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
   const cannotAnswer = (name: string): boolean => {
     return !cluster.isGone(name) && (!cluster.participates(name) || cluster.of9fb040c.has(name));
   };
-  const present = known.map((name) => name === self || !isMissing(name) || cannotAnswer(name));
+  const isPresent = (name: string): boolean =>
+    name === self || !isMissing(name) || cannotAnswer(name);
+  const all = [self].concat(cluster.living, failed);
+  if (all.every(isPresent)) return [];
+  const known = [...new Set(all)].toSorted();
+  const present = known.map(isPresent);
   return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);
 }
 

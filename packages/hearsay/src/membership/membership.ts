@@ -194,6 +194,16 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
   }
 
+  /** The names of the alive ones of `members()`, without the cost of copying their rows. @internal */
+  aliveNames(): string[] {
+    const { gone } = this.#parts;
+    return this.#table
+      .all()
+      .filter(({ name, state }) => state === "alive" && (gone.size === 0 || !gone.isPruned(name)))
+      .map(({ name }) => name)
+      .sort();
+  }
+
   /** The other living members, for discovery. @internal */
   livingPeers(): { readonly address: Address; readonly isForming: boolean }[] {
     const self = this.#parts.local.member;

@@ -42,17 +42,11 @@ const TWO_32 = 0x1_0000_0000;
 export class Rendezvous {
   /** All candidates, ordered by name. */
   readonly candidates: readonly WeightedMember[];
-  readonly #groups: readonly Group[];
+  // Made at the first lookup: most views are replaced, or only serve jobs, before any key is asked for.
+  #groups: readonly Group[] | undefined;
 
   constructor(candidates: readonly WeightedMember[]) {
     this.candidates = [...candidates].sort((a, b) => (a.name < b.name ? -1 : 1));
-    const byWeight = new Map<number, string[]>();
-    for (const { name, weight } of this.candidates) {
-      const names = byWeight.get(weight);
-      if (names === undefined) byWeight.set(weight, [name]);
-      else names.push(name);
-    }
-    this.#groups = [...byWeight].map(([weight, names]) => groupOf(weight, names));
   }
 
   /** The member that owns a key; `undefined` if there are no candidates. */
@@ -60,6 +54,7 @@ export class Rendezvous {
     const high = highHash(key);
     const low = lowHash(key);
     let best: Ranked | undefined;
+    this.#groups ??= groupsOf(this.candidates);
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       let winner = 0;
       let most = MIN_DRAW;
@@ -80,6 +75,7 @@ export class Rendezvous {
     const high = highHash(key);
     const low = lowHash(key);
     const best: Ranked[] = [];
+    this.#groups ??= groupsOf(this.candidates);
     for (const { names, weight, high: highs, low: lows } of this.#groups) {
       // Members of one weight are ordered by their numbers. Only those that can be among the first
       // are compared by weight.
@@ -97,13 +93,17 @@ export class Rendezvous {
   }
 }
 
-function groupOf(weight: number, names: readonly string[]): Group {
-  return {
-    weight,
-    names,
-    high: Int32Array.from(names, highHash),
-    low: Int32Array.from(names, lowHash),
-  };
+function groupsOf(candidates: readonly WeightedMember[]): Group[] {
+  const byWeight = new Map<number, string[]>();
+  for (const { name, weight } of candidates) {
+    const names = byWeight.get(weight);
+    if (names === undefined) byWeight.set(weight, [name]);
+    else names.push(name);
+  }
+  return Array.from(byWeight, ([weight, names]) => {
+    const [high, low] = [new Int32Array(names.map(highHash)), new Int32Array(names.map(lowHash))];
+    return { weight, names, high, low };
+  });
 }
 
 /** Inserts a member among the first `count`. */

@@ -126,7 +126,7 @@ export class NodeMembers<Metadata> {
     if (name !== membership.local.name) {
       return driver.memberLists.read(member, resolveMembershipConfig(options));
     }
-    return membership.members().flatMap((one) => (one.state === "alive" ? one.name : []));
+    return membership.aliveNames();
   }
 
   setAckPayload(payload: Uint8Array | undefined): void {

@@ -7,7 +7,6 @@
  * @module
  */
 import type { ReportedHalt } from "../../diagnosis/index.ts";
-import type { MemberView } from "../../membership/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 
@@ -17,8 +16,8 @@ export type OwnHalt = Omit<ReportedHalt, "member">;
 export interface HaltsPorts {
   readonly self: string;
   readonly requests: NodeRequests | undefined;
-  /** @throws HearsayError `ERR_STATE` while the node does not run */
-  members(): readonly MemberView[];
+  /** In order. @throws HearsayError `ERR_STATE` while the node does not run */
+  aliveNames(): readonly string[];
   own(): OwnHalt[];
 }
 
@@ -66,9 +65,8 @@ export class Halts implements Subsystem {
     count: number = MAX_ASKED_FOR_HALTS,
     each: Pace = (all, ask) => Promise.all(all.map(ask)),
   ): Promise<ReportedHalt[]> {
-    const { self, members, own } = this.#ports;
-    const living = members().filter(({ name, state }) => name !== self && state === "alive");
-    const names = living.map(({ name }) => name).toSorted();
+    const { self, aliveNames, own } = this.#ports;
+    const names = aliveNames().filter((name) => name !== self);
     const next = Math.max(
       0,
       names.findIndex((name) => name > this.#lastAsked),

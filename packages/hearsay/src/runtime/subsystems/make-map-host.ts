@@ -28,7 +28,12 @@ export function makeMapHost(
     machine: () => host.running?.antiEntropy,
     send: (command) => host.running?.driver.command(TENANT, command),
     ask: (command, done) => host.ask(TENANT, command, done),
-    isAlone: () => !hasSeeds && host.running?.membership.members().length === 1,
+    isAlone: () => {
+      const membership = host.running?.membership;
+      // The count first: the list copies each member.
+      if (hasSeeds || membership === undefined || membership.aliveCount > 1) return false;
+      return membership.members().length === 1;
+    },
     isJoining: () => host.firstJoin() !== undefined,
   };
   const trouble = (error: Error): void => host.trouble(error);

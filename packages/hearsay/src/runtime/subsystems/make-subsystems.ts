@@ -101,7 +101,7 @@ export function makeSubsystems(
   const halts: Halts = new Halts({
     self: options.name,
     requests: nodeRequests,
-    members: () => host.need().membership.members(),
+    aliveNames: () => host.need().membership.aliveNames(),
     own: () => [...rings.halts(), ...singles.halts()],
   });
   return {
