@@ -104,10 +104,16 @@ function misplacedOptions(
   options: readonly OptionSpec[],
   at: (key: string) => string,
 ): string[] {
-  return options.flatMap(({ key, secret }) => {
-    if (key === header || !Object.hasOwn(table, key)) return [];
+  return Object.keys(table).flatMap((key) => {
+    // Also as a flag or in a file of Serf: `http-token`, `rpc_auth`, `encrypt_key`.
+    const plain = key
+      .replaceAll(/[-_]/gu, "")
+      .toLowerCase()
+      .replace(/^encryptkey$/u, "encrypt");
+    const option = options.find((one) => one.key.toLowerCase() === plain);
+    if (option === undefined || option.key === header) return [];
     const text = `${at(key)}: ${key} is below [${header}], so it is a ${header} and no option; move it above that line`;
-    if (secret === true || typeof table[key] !== "string") throw new UsageError(text);
+    if (option.secret === true || typeof table[key] !== "string") throw new UsageError(text);
     return `${text}, or write ${header}.${key} = … in place of the header if you mean a ${header}`;
   });
 }

@@ -91,6 +91,9 @@ it("warns of an option that TOML makes a tag, and refuses a secret there", async
   const message = await refusal("a.toml", '[tag]\nsecret = "sesame"');
   expect(message).toContain("secret is below [tag]");
   expect(message).not.toContain("sesame");
+  for (const key of ["http-token", "rpc_auth", "encrypt_key"]) {
+    expect(await refusal("a.toml", `[tag]\n${key} = "sesame"`)).toContain(`${key} is below [tag]`);
+  }
 });
 
 it("refuses what would fill the stack or the memory", async () => {
