@@ -12,7 +12,7 @@
 import { decodeUtf8, encodeUtf8 } from "../codec/index.ts";
 import { later } from "../kernel/index.ts";
 import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
-import { MAX_RECORD_BYTES, MAX_RECORDS } from "./limits.ts";
+import { exceeds } from "./limits.ts";
 import type { CoordinatorState, RingStep } from "./ring-state.ts";
 import type { RingWish } from "./wire.ts";
 
@@ -43,11 +43,6 @@ export function hasKeptBase(ledger: Ledger, { kept }: RingWish): boolean {
 /** Whether records have left the ledger, and this node has reported no checkpoint. */
 export function lacksStore(ledger: Ledger, { kept }: RingWish): boolean {
   return kept === undefined && checkpointsOf(ledger).base !== "";
-}
-
-/** Whether writers must wait for the next checkpoint. */
-export function isLedgerFull(ledger: Ledger): boolean {
-  return exceeds(ledger, MAX_RECORDS, MAX_RECORD_BYTES);
 }
 
 /** The records of the next publication: these writes, after a step towards the next checkpoint. */
@@ -85,11 +80,4 @@ export function nextRecords(
 
 function recordOf({ base, next }: Checkpoints): LedgerRecord {
   return { key: CHECKPOINTS_KEY, value: encodeUtf8(`${base} ${next}`) };
-}
-
-function exceeds({ records }: Ledger, max: number, maxBytes: number): boolean {
-  if (records.size > max) return true;
-  let bytes = 0;
-  for (const { length } of records.values()) bytes += length;
-  return bytes > maxBytes;
 }

@@ -13,7 +13,7 @@
  * @module
  */
 export { AgreementProtocol } from "./agreement.ts";
-export { isLedgerFull } from "./checkpoints.ts";
+export { isLedgerFull } from "./limits.ts";
 export type {
   AgreementCommand,
   AgreementEvent,

@@ -2,6 +2,7 @@
  * The limits of agreement.
  * @module
  */
+import type { Ledger } from "./ledger.ts";
 
 /**
  * Bytes of the name of a lock or a tick. Longer ones are refused with `ERR_OPTION`. Our choice:
@@ -33,3 +34,16 @@ export const MAX_RECORDS = 65_536;
  * with a disk writes them with each change.
  */
 export const MAX_RECORD_BYTES: number = 16 << 20;
+
+/** Whether writers must wait for the next checkpoint. */
+export function isLedgerFull(ledger: Ledger): boolean {
+  return exceeds(ledger, MAX_RECORDS, MAX_RECORD_BYTES);
+}
+
+/** Whether the ledger has more records, or more bytes in them, than this. */
+export function exceeds({ records }: Ledger, max: number, maxBytes: number): boolean {
+  if (records.size > max) return true;
+  let bytes = 0;
+  for (const { length } of records.values()) bytes += length;
+  return bytes > maxBytes;
+}
