@@ -5,11 +5,21 @@ import { closeOnSignals } from "./signals.ts";
 let listeners: Set<(signal: string) => void>;
 let acts: string[];
 
+const EMITTER = "__signal_exit_emitter__";
+let emitter: unknown;
+
+/** Another test of this process may have loaded signal-exit 4, whose emitter cannot be replaced. So this plays version 3. */
+function playObservers(count: number): void {
+  const loaded = Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0;
+  Reflect.set(process, EMITTER, { count: count - loaded });
+}
+
 beforeEach(() => {
+  emitter = Reflect.get(process, EMITTER);
   [listeners, acts] = [new Set(), []];
   vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
   vi.stubGlobal(Symbol.for("hearsay.signals"), undefined);
-  vi.stubGlobal(Symbol.for("signal-exit emitter"), undefined);
+  playObservers(0);
   const played = {
     prependListener: (_: string, listener: () => void) => listeners.add(listener),
     off: (_: string, listener: () => void) => listeners.delete(listener),
@@ -23,6 +33,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
+  Reflect.set(process, EMITTER, emitter);
   vi.useRealTimers();
   vi.restoreAllMocks();
   vi.unstubAllGlobals();
@@ -64,7 +75,7 @@ test.each([
   ["the program", 0, ["closes a"]],
   ["signal-exit", 1, ["closes a", "raises SIGTERM", "exits 143"]],
 ])("beside a listener of %s, only one of the two ends the process", (_, count, expected) => {
-  vi.stubGlobal(Symbol.for("signal-exit emitter"), { count });
+  playObservers(count);
   listeners.add(() => {});
   const end = node("a");
   send("SIGTERM");

@@ -52,7 +52,7 @@ class Careless extends MapStore<LastWriterMap> {
   override merge(delta: Uint8Array, turn: StoreTurn): boolean {
     const fresh = new MapStore("map", LAST_WRITER, { replica: "c", ...OPTIONS });
     Reflect.set(this, "map", fresh.map);
-    return super.merge(delta, turn);
+    return fresh.merge(delta, turn);
   }
 }
 
