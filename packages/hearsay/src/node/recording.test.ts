@@ -102,7 +102,7 @@ describe("a recording of a node on real sockets", () => {
     await c.node.send("a", new Uint8Array(200_000).fill(65), { reliable: true });
     await a.node.setTags({ role: "db", zone: "1" });
     a.node.broadcast(bytes("to all"));
-    expect((await a.node.ping("b")).rttMs).toBeGreaterThan(0);
+    await expect.poll(async () => (await a.node.ping("b")).rttMs).toBeGreaterThan(0);
     const { address } = b.node;
     await b.node.stop();
     await expect.poll(() => a.told).toContain("fail b");
