@@ -1,5 +1,5 @@
 /**
- * Changes that wait for all replicas: a wave down the multicast tree, and an echo that counts who has it.
+ * Changes that wait for all replicas: a change goes down the multicast tree, and a count of its copies comes back.
  *
  *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
  *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere

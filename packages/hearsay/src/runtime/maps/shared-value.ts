@@ -105,7 +105,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when the snapshot is loaded, and this node has all that another replica has, or no replica has anything. From then on it
+   * Resolves when the snapshot is loaded and this node has caught up with another replica, if one has entries. From then on it
    * gets every write at once. It waits for a silent replica until that is declared dead. You can read and write before that.
    */
   ready(options: AbortOptions = {}): Promise<void> {
