@@ -4,7 +4,7 @@
  */
 import { displayWidth } from "./display-width.ts";
 
-/** Spaces between columns. */
+/** Spaces between columns. Chosen by eye. */
 const GAP = 2;
 
 /** One line a counter; groups are dotted names. */

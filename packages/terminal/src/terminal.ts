@@ -25,7 +25,10 @@ export interface Output {
   readonly columns?: number | undefined;
 }
 
-/** The exit statuses; the last is what a shell reports for a command that Ctrl-C has ended. */
+/**
+ * The exit statuses; the last is what a shell reports for a command that Ctrl-C has ended. It is 128 + SIGINT; 2 is
+ * what shells use for wrong usage.
+ */
 export const EXIT = { ok: 0, failed: 1, usage: 2, found: 3, interrupted: 130 } as const;
 
 /** The same for people, below what a command's help says. */

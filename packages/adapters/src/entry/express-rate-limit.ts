@@ -40,6 +40,7 @@ export class HearsayStore {
   /** Tells express-rate-limit that the stores of two limiters have different counts. */
   readonly prefix: string;
   readonly #hits: SharedHits;
+  // The default of express-rate-limit, until `init` gives the real one.
   #windowMs = 60_000;
 
   /** @internal */

@@ -37,6 +37,7 @@ export interface CacheHandlerOptions {
   readonly maxMemoryBytes?: number;
 }
 
+/** The default of `cacheMaxMemorySize` in Next.js. */
 const DEFAULT_MEMORY_BYTES: number = 50 << 20;
 
 requireVersion("next", installedVersion("next"), "16.0.0");

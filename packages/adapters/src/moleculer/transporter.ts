@@ -20,6 +20,7 @@ import { PendingAcks } from "./pending-acks.ts";
 import { StreamPacer, StreamReaders } from "./streams.ts";
 import type { StreamName } from "./streams.ts";
 
+/** A length of 16 bits. */
 const LENGTH_BYTES = 2;
 /** The topic on which a broker announces its `nodeID`, if that is not the name of its node. */
 const HANDSHAKE = "";

@@ -16,6 +16,7 @@ export interface Frame {
   readonly message: Uint8Array;
 }
 
+// Offsets and sizes follow from the diagram above.
 const AGE_AT = 8;
 const COUNT_AT = 16;
 const KEYS_AT = 20;

@@ -12,6 +12,7 @@
 
 const MARK = "\u0000";
 const MARK_IN_JSON = '"\\u0000';
+/** A number of 32 bits. */
 const COUNT_BYTES = 4;
 
 const encoder = new TextEncoder();

@@ -37,6 +37,7 @@ export interface Row extends Header {
 export type EncodedRow = readonly [rowKey: string, bytes: Uint8Array];
 
 const FORMAT = 1;
+/** The sum of the header's fields in the diagram above. */
 const HEADER_BYTES = 26;
 /** Bytes of a row after its header: below a map's 64 KiB, because the map adds a few of its own. */
 const PART_BYTES = 65_000;

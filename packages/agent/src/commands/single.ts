@@ -23,6 +23,7 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       .option("--grace <seconds>", "from SIGTERM to SIGKILL, while the lease lasts (default: 10)");
     if (kind === "lock") declared.option("--timeout <seconds>", "how long to wait for the lock");
     declared.action(async (name: string, command: string[], flags: Flags) => {
+      // As long as Docker waits between the two signals.
       const graceMs = msFlag(flags, "grace") ?? 10_000;
       const timeoutMs = msFlag(flags, "timeout");
       const query = { ...ringQuery(flags), ring: flags["ring"], timeoutMs };

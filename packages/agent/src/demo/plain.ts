@@ -24,7 +24,10 @@ export interface PlainTerminal {
   readonly stdout: Output;
 }
 
-/** Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. */
+/**
+ * Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. Our choice: they only
+ * end a demo that hangs.
+ */
 const FORM_TIMEOUT_MS = 45_000;
 const STEP_TIMEOUT_MS = 45_000;
 /** A page that is loaded again, or whose agent has ended, is back within this time. Our choice. */

@@ -13,7 +13,10 @@ import type { Feed } from "./feed.ts";
 import { VALUE_FIELDS, valueJson } from "./request-values.ts";
 import { isTurnOver, nextTurn } from "./turns.ts";
 
-/** Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. */
+/**
+ * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. Our choice: a bound
+ * on memory.
+ */
 const MAX_OPEN_REQUESTS = 1024;
 
 export const handlerEventSchema = z.lazy(() =>

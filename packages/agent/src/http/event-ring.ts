@@ -22,6 +22,7 @@ export const EVENT_RING = 1024;
 /** Approximate bytes of these: payloads, and 512 for each event. Our choice: small beside the 57 MB of an agent. */
 export const EVENT_RING_BYTES = 4 << 20;
 
+/** Memory of an event beside its payload. Our estimate. */
 const EVENT_BYTES = 512;
 
 type Raw = HearsayEvent | { readonly type: "missed"; readonly count: number };

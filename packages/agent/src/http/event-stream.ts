@@ -16,7 +16,10 @@ interface Typed {
   readonly type: string;
 }
 
-/** A comment at this rate finds out about clients that went without a word. */
+/**
+ * A comment at this rate finds out about clients that went without a word. The HTML standard suggests it for
+ * server-sent events, against proxies that drop idle connections.
+ */
 export const KEEP_ALIVE_MS = 15_000;
 
 const KEEP_ALIVE = ":\n\n";

@@ -25,9 +25,15 @@ export type Listed<T> = {
   [K in keyof T]: T[K] | (T[K] extends readonly (infer I)[] ? Listing<I | Listed<I>> : never);
 };
 
-/** Characters of an answer that are made in one step, and the rest of the last item. Longer answers are streamed. */
+/**
+ * Characters of an answer that are made in one step, and the rest of the last item. Longer answers are streamed. Our
+ * choice: larger pieces need fewer writes, and make a step longer.
+ */
 const MAX_PIECE_CHARS = 16_384;
-/** Objects and lists below this level are written in one step, unless they hold a `Listing`. */
+/**
+ * Objects and lists below this level are written in one step, unless they hold a `Listing`. Our choice: long lists
+ * are near the top of an answer.
+ */
 const SPLIT_LEVELS = 2;
 
 /** A list whose items are converted while it is written. */

@@ -6,7 +6,10 @@ import { isUtf8 } from "node:buffer";
 import { inexactNumber } from "../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
-/** Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers would run out of stack. */
+/**
+ * Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers would run out of
+ * stack. Our choice: far above real data.
+ */
 const MAX_JSON_DEPTH = 512;
 
 /** One JSON value, to be stored as it is. @throws ApiError `ERR_BODY` */

@@ -44,7 +44,10 @@ export function reasonJson(reason: Reason): z.output<typeof reasonSchema> {
   return { type: reason.type, text: reasonWords(reason) };
 }
 
-/** A wall clock that is set anew by more than this moves the origin; less is jitter. */
+/**
+ * A wall clock that is set anew by more than this moves the origin; less is jitter. Our choice: smaller would let
+ * reported times jump.
+ */
 const CLOCK_STEP_MS = 1000;
 
 /** The wall clock's time at the zero of the monotonic one. */

@@ -35,6 +35,7 @@ const PAGE_CHARS = 128 * 1024;
 /** How long a listing waits for the entries of other members. As the timeout of a request. */
 const READY_MS = 10_000;
 
+/** The size is that of the library's `MAX_META_LENGTH`. */
 const META = { bytes: "the meta of the entry: a JSON value, or nothing", maxBytes: 16 * 1024 };
 
 const presentList = z.lazy(() =>

@@ -6,7 +6,10 @@ import * as z from "zod";
 import type { ApiRequest } from "./exchange.ts";
 import { jsonValue } from "./json-value.ts";
 
-/** Bytes of a request or an answer that a client sends. More are refused with `ERR_BODY_TOO_LARGE`. */
+/**
+ * Bytes of a request or an answer that a client sends. More are refused with `ERR_BODY_TOO_LARGE`. Our choice: a
+ * value is parsed in one step, which must be short.
+ */
 export const MAX_REQUEST_VALUE_BYTES = 64 * 1024;
 
 export const VALUE_BODY = "a JSON value, nothing, or bytes of the type application/octet-stream";

@@ -17,10 +17,16 @@ import type { Route } from "./route.ts";
 /** What Serf's layer needs of a node. */
 export type SerfNode = Pick<HearsayNode, "serf" | "name">;
 
-/** Bytes of the body of an event. The node refuses events beyond `maxEventBytes` itself. */
+/**
+ * Bytes of the body of an event. The node refuses events beyond `maxEventBytes` itself. Our choice: the next power of
+ * two above Serf's limit of 9,216.
+ */
 const MAX_EVENT_BODY_BYTES = 16 * 1024;
 
-/** Longest timeout of a query in ms. Proxies and the command line do not wait longer. */
+/**
+ * Longest timeout of a query in ms. Proxies and the command line do not wait longer. Our choice, after the 60 s of
+ * nginx's `proxy_read_timeout`.
+ */
 export const MAX_QUERY_MS = 60_000;
 
 export const serfEventSchema = z.object({ name: z.string(), bytes: z.number() });

@@ -26,9 +26,9 @@ import { isTurnOver, nextTurn } from "./turns.ts";
 /** What the state needs of a node. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;
 
-/** Bytes of one value of `node.state`, in JSON. */
+/** Bytes of one value of `node.state`, in JSON. Our choice: the same as for a value of a map. */
 const MAX_STATE_VALUE_BYTES = 65_536;
-/** Changes that wait for a slow reader of one stream. */
+/** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;
 
 export const stateSchema = z.object({

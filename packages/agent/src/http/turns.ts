@@ -9,7 +9,10 @@
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
-/** Ms of one turn of the event loop after which the API begins no further step. */
+/**
+ * Ms of one turn of the event loop after which the API begins no further step. Our choice: longer serves more
+ * requests, and delays probes.
+ */
 const MAX_SLICE_MS = 2;
 
 /** The event loop is one for the process, and so is its slice. */

@@ -9,6 +9,7 @@ import { HearsayError } from "hearsay";
 /** The rule for keys. Errors show it, and never the key. */
 export const KEY_RULE = "base64 of 16, 24 or 32 bytes, such as `hearsay keygen` prints";
 
+/** As in the library. */
 const FINGERPRINT_DIGITS = 16;
 
 export function isKey(text: string): boolean {

@@ -30,6 +30,7 @@ const QUIET_MS = 100;
 /** RFC 6762, section 10. */
 const TTL_SECONDS = 120;
 
+/** The group and port of multicast DNS (RFC 6762, section 3). */
 const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 
 /** Bytes of one label of a DNS name. RFC 1035, section 2.3.4. */

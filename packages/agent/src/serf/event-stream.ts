@@ -14,7 +14,7 @@ export interface AskedQuery {
   isAnswered: boolean;
 }
 
-/** Queries that one client can answer at a time. Beyond it, the oldest are given up. */
+/** Queries that one client can answer at a time. Beyond it, the oldest are given up. Our choice: a bound on memory. */
 const MAX_ASKED = 1024;
 
 /** The queries that a client may answer, by the numbers under which it has got them. */
@@ -34,7 +34,7 @@ export class AskedQueries {
   }
 }
 
-/** What a member is counted as while its event waits for a client, besides its name and tags. */
+/** What a member is counted as while its event waits for a client, besides its name and tags. Our estimate. */
 const MEMBER_BYTES = 160;
 
 /** Each event of members is encoded once, for all clients. */

@@ -6,7 +6,10 @@ import { HearsayError } from "hearsay";
 import { RE2JS } from "re2js";
 import { excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
-/** Expressions that stay compiled, because each member of a list is compared with the same few. Beyond it, the oldest is removed. */
+/**
+ * Expressions that stay compiled, because each member of a list is compared with the same few. Beyond it, the oldest
+ * is removed. Our choice: a bound on memory.
+ */
 const MAX_COMPILED = 16;
 
 /** Instructions of a compiled expression. Most have fewer than fifty. A larger one is refused. */

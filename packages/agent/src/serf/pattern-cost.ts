@@ -6,7 +6,10 @@
  * @module
  */
 
-/** Bytes of the regular expressions of one request. More are refused. */
+/**
+ * Bytes of the regular expressions of one request. More are refused. This and the next three are our choice: room for
+ * filters that people write, in one short step.
+ */
 const MAX_PATTERN_TEXT_BYTES = 1024;
 
 /** Letters and operators in the regular expressions of one request, with repeats written out. More are refused. */

@@ -17,10 +17,13 @@ import { QUERY_COMMAND, queryLimit } from "./rpc-query.ts";
 import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
 import { nextStep } from "./steps.ts";
 
-/** Kinds and names of events in the filter of one stream of the RPC. More are refused. */
+/**
+ * Kinds and names of events in the filter of one stream of the RPC. More are refused. Our choice: each event is
+ * compared with all of them.
+ */
 const MAX_FILTER_PARTS = 256;
 
-/** Addresses that a `join` dials in one step. */
+/** Addresses that a `join` dials in one step. Our choice: more joins sooner, and makes the step longer. */
 const JOINED_AT_ONCE = 16;
 
 const { text, payload: bytes, flag, count, names, texts } = RPC_FIELDS;
@@ -38,6 +41,7 @@ const commands = {
   event: command(
     rpcStruct({ Name: text, Payload: bytes, Coalesce: flag }),
     async ({ body: { Name, Payload = "", Coalesce }, host }) => {
+      // Serf's default `UserEventSizeLimit`.
       const limit = host.sizes?.maxEventBytes ?? 512;
       const tooLarge =
         Buffer.byteLength(Name) + Payload.length > limit

@@ -21,7 +21,10 @@ type Condition = readonly [pattern: string, textOf: (member: MemberView) => stri
 
 const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" } as const;
 
-/** Filters with more parts can take seconds in a large cluster. Other lists do not wait for them. */
+/**
+ * Filters with more parts can take seconds in a large cluster. Other lists do not wait for them. Our choice: more
+ * than a filter that people write.
+ */
 const USUAL_PARTS = 64;
 
 const usual = new Lane();

@@ -15,7 +15,10 @@ import { formatHostPort } from "../configuration/host-port.ts";
 import { RpcConnection } from "./rpc-connection.ts";
 import type { RpcHost } from "./rpc-call.ts";
 
-/** Clients at the same time. A further one takes the place of one that keeps silent. */
+/**
+ * Clients at the same time. A further one takes the place of one that keeps silent. Our choice: a quarter of the
+ * usual limit of 1,024 open files.
+ */
 const MAX_CLIENTS = 256;
 
 const FULL = `The agent has ${MAX_CLIENTS} clients`;

@@ -22,12 +22,19 @@ import type { Field, StructTable } from "hearsay/codec";
 import { DecodeError } from "hearsay/kernel";
 import { nextStep } from "./steps.ts";
 
-/** Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection. */
+/**
+ * Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection. Our choice: far
+ * above Serf's largest event, and still read in one step.
+ */
 export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 
-/** Entries of a list or a map from a client of the RPC. More are refused, and end the connection. */
+/**
+ * Entries of a list or a map from a client of the RPC. More are refused, and end the connection. Our choice: it
+ * bounds the work of one step.
+ */
 const MAX_RPC_ENTRIES = 4096;
 
+/** A larger value is read in a step of its own. Our choice: usual commands are smaller. */
 const SMALL_VALUE_BYTES = 1024;
 
 /** The kinds of fields in requests. */

@@ -24,6 +24,7 @@ const GRACE_MS = 5000;
  */
 const AFTER_END_MS = 200;
 
+/** An exit status is at most 255. */
 const STATUS_DIGITS = 3;
 
 /**

@@ -8,7 +8,10 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 
-/** Steps of work for clients of the RPC in one turn of the event loop. Further ones wait for the next. */
+/**
+ * Steps of work for clients of the RPC in one turn of the event loop. Further ones wait for the next. This and the
+ * next are our choice: more serves clients sooner, and delays probes.
+ */
 export const MAX_STEPS_PER_TURN = 128;
 
 /** No further step begins in a turn whose steps have taken so long. */

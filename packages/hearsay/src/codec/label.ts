@@ -15,6 +15,7 @@ import { utf8Size, writeUtf8 } from "./utf8.ts";
 /** Bytes of a label: memberlist's `LabelMaxSize`. */
 export const MAX_LABEL_BYTES = 255;
 
+/** The type byte and the length, as in memberlist. */
 const HEADER_BYTES = 2;
 
 /** The label that packets must have. */

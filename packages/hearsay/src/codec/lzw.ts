@@ -12,6 +12,7 @@
 import { DecodeError, invariant } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 
+/** The codes and widths of Go's `compress/lzw` for literals of 8 bits, which memberlist uses. */
 const CLEAR = 256;
 const END = 257;
 const FIRST_WIDTH = 9;

@@ -5,6 +5,7 @@
  */
 import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
 
+// The length of a frame has 32 bits.
 export const HEADER_BYTES = 4;
 const FRAMES = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 

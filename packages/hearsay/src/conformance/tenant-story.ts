@@ -52,6 +52,7 @@ export interface TenantStoryOptions extends Pick<
 const RUNNERS = ["a", "b", "c", "d", "e"];
 const BYSTANDER = "f";
 const NEW_HOME = "10.0.9.9:7946" as Address;
+/** Any seed will do. A fixed one makes a failure repeatable. */
 const SEED = 7;
 /** Our choice: a packet of 1,400 bytes, less room for its envelope. */
 const DATAGRAM_BYTES = 1300;

@@ -98,6 +98,7 @@ export class HybridClock {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ maxDriftMs = 60_000 }: HybridClockOptions = {}) {
+    // The default is our choice: clocks with NTP differ by far less than a minute.
     checkInteger("maxDriftMs", maxDriftMs, 0, LAST_MS);
     this.maxDriftMs = maxDriftMs;
   }

@@ -64,6 +64,7 @@ export interface SnapshotForm<V> {
 }
 
 const MAGIC = encodeUtf8("hsmap\n");
+/** Length, CRC and kind, as in the diagram above. */
 const RECORD_HEAD_BYTES = 9;
 /** A record ends after so many rows, or bytes of values. Our choice: making one takes about 1 ms. */
 const RECORD = { rows: 256, bytes: 256 << 10 } as const;

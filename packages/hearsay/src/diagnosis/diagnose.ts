@@ -31,6 +31,7 @@ export interface DiagnoseOptions {
 /** The findings, notes last; none if everything observed is well. */
 export function diagnose(
   observations: Observations,
+  // Our choice: what is an hour old rarely explains today's trouble.
   { noteAfterMs = 3_600_000 }: DiagnoseOptions = {},
 ): readonly Finding[] {
   const { silent } = observations;

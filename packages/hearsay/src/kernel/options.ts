@@ -4,6 +4,9 @@
  */
 import { HearsayError, optionError } from "./errors.ts";
 
+// The ranges that callers give are our choice, unless they name a constant: wide, so that they only catch mistakes such as a
+// wrong unit. These ends are no choice: 255 and 65,535 fill a field of 8 or 16 bits, 65,507 is the largest UDP payload over
+// IPv4, and 65,000 leaves room for headers in it.
 /**
  * A whole number in `low..high`.
  * @throws HearsayError `ERR_OPTION`

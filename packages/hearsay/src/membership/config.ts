@@ -267,8 +267,8 @@ const SWITCHES: Readonly<Record<Switch, true>> = {
 };
 
 /**
- * Minimum and maximum of each integer option. Our choice: wide, to catch only wrong units and
- * typos.
+ * Minimum and maximum of each integer option. Our choice: wide, to catch only wrong units and typos. Our choice,
+ * where no constant is named: wide, so that they only catch mistakes such as a wrong unit.
  */
 const RANGES: Readonly<Record<NumericOption, readonly [min: number, max: number]>> = {
   probeIntervalMs: [1, 3_600_000],

@@ -37,6 +37,7 @@ export const MAX_META_RECEIVED_BYTES = 2048;
 /** Bytes of the payload of a received ack. Serf's coordinates need about 130. */
 export const MAX_ACK_PAYLOAD_BYTES = 2048;
 
+// This and the next are our choice: an ack must fit into a packet, and an error is one sentence.
 /**
  * Bytes of the payload that a program can put on acks. More are refused with
  * `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and the old payload stays.

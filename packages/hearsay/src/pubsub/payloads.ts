@@ -11,6 +11,7 @@
  */
 export const MAX_RUN_MESSAGES = 1024;
 
+/** The top bit of a length's first byte. It says that two more bytes follow. */
 const LONG = 0x80;
 
 /** Bytes that a payload of this length takes in a run. */

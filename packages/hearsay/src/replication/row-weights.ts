@@ -17,6 +17,7 @@ export interface RowWeights {
   namedBy(row: Row<unknown>): number;
 }
 
+// All weights in this file are our estimates of V8's objects.
 /** An array of bytes and its buffer, without the bytes. */
 const ARRAY_BYTES = 208;
 /** The time in a row, and its place in the queue of values that expire. */

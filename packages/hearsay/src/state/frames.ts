@@ -9,6 +9,7 @@ import type { WireMessage } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Message } from "../kernel/index.ts";
 
+/** The length of a frame has 32 bits. */
 const LENGTH_BYTES = 4;
 
 /** The bytes of one message. */

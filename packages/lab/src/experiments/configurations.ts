@@ -27,6 +27,7 @@ const SWIM: MembershipOptions = {
   selfDistrust: false,
   reconnectNodes: 0,
 };
+/** 8 is S in Lifeguard's paper, and memberlist's `AwarenessMaxMultiplier`. */
 const PROBE: MembershipOptions = { awarenessMaxMultiplier: 8, nacks: true };
 const SUSPICION: MembershipOptions = { confirmations: true };
 const BUDDY: MembershipOptions = { buddy: true };

@@ -173,7 +173,7 @@ function sweepPlots(measures: readonly [string, string][], cells: readonly Measu
     .map((plot) => Object.assign(plot, { scale: bars ? "linear" : scaleFor(plot.series) }));
 }
 
-/** From this ratio on, small values would lie flat on the axis. */
+/** From this ratio on, small values would lie flat on the axis. Chosen by eye. */
 const WIDE_RATIO = 50;
 
 /** A logarithmic axis where values span powers of ten. */

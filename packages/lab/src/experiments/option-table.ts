@@ -13,6 +13,9 @@
  * The command line, its help, sweeps and the type of an experiment's parameters (`ParametersOf`)
  * all come from this table. With `satisfies Record<keyof SomeConfig, OptionSpec>`, the compiler
  * checks that no option of a protocol is missing.
+ *
+ * Defaults and bounds that are plain numbers are our choice: a default shows the effect in a short run, and a bound
+ * catches a mistake. The settings of the papers are in `papers/`.
  * @module
  */
 

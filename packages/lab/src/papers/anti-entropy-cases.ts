@@ -14,6 +14,7 @@ function sets(differing: number, parameters: object, n = 100_000): object {
   return { n, differing, ...parameters };
 }
 
+/** Numbers of differing keys. Our choice: powers of ten, to show how the cost grows. */
 const COUNTS = [1, 10, 100, 1000] as const;
 /** Our choice: a tenth of a full run. */
 const QUICK_KEYS = 10_000;

@@ -18,6 +18,7 @@ function each<T>(items: readonly T[], place: (item: T) => ValuePlace): readonly 
   return items.map((item) => place(item));
 }
 
+/** Each list of numbers in this file repeats the variants of the cases that its picture shows. */
 const SIZES = [16, 56, 128] as const;
 const GROUPS = [16, 28, 56, 100] as const;
 const LOSSES = [2, 10, 20] as const;

@@ -47,7 +47,10 @@ export function moduleBeside(url: string, name: string): string {
   return new URL(`./${name}${url.endsWith(".ts") ? ".ts" : ".js"}`, url).href;
 }
 
-/** Number of last jobs that are sorted. Sorting all would take too long. */
+/**
+ * Number of last jobs that are sorted. Sorting all would take too long. Our choice: only the last jobs can leave
+ * threads idle.
+ */
 const SORTED_JOBS = 256;
 
 /**

@@ -18,7 +18,7 @@ export interface FeedNeeds {
   onSign(): void;
 }
 
-/** The agent sends a comment every 15 s. */
+/** The agent sends a comment every 15 s. The other 5 s are our margin. */
 const SILENCE_MS = 20_000;
 /** The back-off between reconnections. Our choice: a restarted agent shows within seconds. */
 const FIRST_WAIT_MS = 500;

@@ -7,6 +7,7 @@ import { figure, nameList } from "../parts/amounts.ts";
 import type { TimeLineEntry } from "../parts/time-line.tsx";
 import { eventEntry } from "./event-entry.ts";
 
+/** Lines of the list. This and the next are chosen by eye. */
 const MAX_LINES = 5;
 /** A longer pause between two events of one kind begins a new line. */
 const TOGETHER_MS = 30_000;

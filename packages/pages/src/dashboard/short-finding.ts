@@ -5,7 +5,7 @@
 import type { Finding } from "hearsay";
 import { nameList } from "../parts/amounts.ts";
 
-/** A finding lists the first few members that it is about. */
+/** A finding lists the first few members that it is about. Chosen by eye. */
 const MAX_LISTED = 5;
 
 export function shortSentence({ sentence, about }: Pick<Finding, "sentence" | "about">): string {

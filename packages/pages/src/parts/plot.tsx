@@ -44,7 +44,7 @@ export interface PlotProps {
   onPick?(x: number): void;
 }
 
-/** Width of the axis at the right, in px. Sliders below a plot leave it free. */
+/** Width of the axis at the right, in px. Sliders below a plot leave it free. This and the next are chosen by eye. */
 const AXIS = 42;
 /** Half the width of a time of day, in px. */
 const EDGE = 26;

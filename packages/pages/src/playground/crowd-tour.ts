@@ -121,6 +121,7 @@ const compare: CrowdChapter = {
   outcome: ({ endsAt }) => `${endsAt} rounds until all have it`,
 };
 
+/** Chosen by eye: a tree of several levels whose links can still be told apart. */
 const TREE_NODES = 24;
 
 const tree: CrowdChapter = {

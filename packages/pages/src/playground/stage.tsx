@@ -17,7 +17,7 @@ const MIN_NAMED = 16;
 /** At most so many packets are drawn, the latest ones. */
 const MAX_PACKETS = 1000;
 
-/** With more packets than this, each is drawn smaller. */
+/** With more packets than this, each is drawn smaller. Chosen by eye. */
 const MAX_LARGE = 100;
 
 /** Messages that only occur in indirect probes. News travels in all packets. */

@@ -30,6 +30,7 @@ export interface ConversationOptions {
  * @throws DecodeError when one does not understand the other
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
+  // Our choice: it only ends a comparison that would never end.
   const { maxSteps = 100_000, onWords } = options;
   const turn = turnOf(options);
   let [sender, receiver] = [from, to];
@@ -46,6 +47,7 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
 
 /** A turn outside of any machine: events of the store for the application are dropped. */
 export function turnOf(options: ConversationOptions): StoreTurn {
+  // The defaults of `maxWordsBytes` and `packetBytes` of anti-entropy.
   const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;
   return {
     now: wallMs as Instant,

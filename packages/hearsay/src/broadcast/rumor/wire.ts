@@ -58,7 +58,7 @@ export interface Call extends Message {
 /** A message of rumor mongering. */
 export type RumorMessage = Rumors | Feedback | Call;
 
-/** The upper bound of a rumor's counter, and of the option `k`. */
+/** The upper bound of a rumor's counter, and of the option `k`. Our choice: far above any useful `k`. */
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
 const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER });

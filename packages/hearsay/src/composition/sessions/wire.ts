@@ -35,6 +35,7 @@ export const FORWARDED = 2;
 export const UNREACHABLE = 3;
 export const DROPPED = 4;
 
+// From the diagram above: two bytes and four numbers; two numbers for a piece.
 export const SESSION_HEADER_BYTES = 18;
 export const PIECE_HEADER_BYTES = 8;
 /** Bytes of a session's header, with the longest header of a relay: 3 bytes and a name. */

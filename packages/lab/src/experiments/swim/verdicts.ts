@@ -31,8 +31,8 @@ interface Round {
 }
 
 /**
- * Suspicions last longer than every refutation needs, and news is rare, so that most rounds begin
- * with a target that is alive.
+ * Suspicions last longer than every refutation needs, and news is rare, so that most rounds begin with a target that
+ * is alive. 64 is the upper end of the option, and 4 is memberlist's default.
  */
 const LONG_SUSPICION: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
 
