@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { compress } from "../codec/compress.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { NO_PEER, parseAddress, parseChannels, Sfc32 } from "../kernel/index.ts";
 import type { Instant, PeerSampler, StreamId } from "../kernel/index.ts";
@@ -14,9 +15,10 @@ import { Toy } from "./test/toy.ts";
 const FROM = parseAddress("10.0.0.2:9");
 const NOBODY: PeerSampler = { size: 0, sample: () => [] };
 
-function nodeOf(config = {}) {
+function nodeOf(config = {}, streams: number[] = []) {
   const peers = new PeerTable();
   const toy = new Toy("a", peers, NOBODY, 1_000_000, 0 as Instant);
+  Object.assign(toy.wire, { streams });
   const address = parseAddress("10.0.0.1:1");
   const machine = new NodeMachine({ name: "a", address, peers, tenants: [toy], config });
   const effects = new RecordedNodeEffects();
@@ -49,6 +51,13 @@ describe("an accepted stream", () => {
     const { accept, chunk } = nodeOf();
     accept(-1);
     expect(chunk(-1, 0xe0, T, ...text("abc\n"))).toEqual(["write cba", "finish -1"]);
+  });
+
+  test("may be compressed, if it opens with a byte of memberlist", () => {
+    const { accept, chunk } = nodeOf({}, text("a"));
+    accept(-1);
+    const all = [...compress(encodeUtf8("abc\n"))].flatMap((byte) => chunk(-1, byte));
+    expect(all).toEqual(["write cba", "finish -1"]);
   });
 
   test("may come byte by byte", () => {

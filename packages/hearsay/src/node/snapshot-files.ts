@@ -18,10 +18,10 @@ import type { SnapshotStore } from "../replication/index.ts";
 import { noop } from "../runtime/index.ts";
 import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
+import { escapeCapitals } from "./files-of-9fb040c.ts";
 import { PipeLock } from "./pipe-lock.ts";
+import { fileOf, mapOf, previousOf } from "./snapshot-names.ts";
 
-const ENDING = ".map";
-const PREVIOUS = /\.map\.previous$/u;
 const OWNER_ONLY = 0o600;
 /**
  * Without a lock, a newer temporary file may be another process's. Our choice: no write takes an
@@ -63,9 +63,7 @@ export class SnapshotFiles implements SnapshotStore {
   async maps(): Promise<string[]> {
     await this.#prepare();
     const files = await disk().readdir(this.directory);
-    const ours = files.map((file) => file.replace(PREVIOUS, ENDING));
-    const names = ours.flatMap((file) => (file.endsWith(ENDING) ? nameOf(file) : []));
-    return [...new Set(names)].toSorted();
+    return [...new Set(files.flatMap((file) => mapOf(file) ?? []))].toSorted();
   }
 
   async read(map: string): Promise<Uint8Array | undefined> {
@@ -152,18 +150,8 @@ export class SnapshotFiles implements SnapshotStore {
       const path = join(this.directory, file);
       if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)
         await disk().rm(path, { force: true });
-      else if (this.#foldsCase) await this.#migrate(file);
+      else if (this.#foldsCase) await escapeCapitals(this.directory, file);
     }
-  }
-
-  /**
-   * Renames files with unescaped capitals, as case-sensitive systems and commit 9fb040c write them.
-   */
-  async #migrate(file: string): Promise<void> {
-    const [map] = /\.map(?:\.previous)?$/u.test(file) ? nameOf(file.replace(PREVIOUS, ENDING)) : [];
-    if (map === undefined) return;
-    const path = PREVIOUS.test(file) ? previousOf(this.#path(map)) : this.#path(map);
-    if (path !== join(this.directory, file)) await disk().rename(join(this.directory, file), path);
   }
 
   #release(): void {
@@ -172,7 +160,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   #path(map: string): string {
-    return join(this.directory, `${fileNameOf(map, this.#foldsCase)}${ENDING}`);
+    return join(this.directory, fileOf(map, this.#foldsCase));
   }
 
   /**
@@ -189,10 +177,6 @@ export class SnapshotFiles implements SnapshotStore {
 }
 
 const TEMPORARY_FILE = /\.map\.\d+-\d+\.new$/u;
-
-function previousOf(path: string): string {
-  return `${path}.previous`;
-}
 
 async function exists(path: string): Promise<boolean> {
   try {
@@ -218,21 +202,4 @@ async function writeAll(file: FileHandle, pieces: Iterable<Uint8Array>): Promise
     if (bytes >= WRITE_BYTES) await flush();
   }
   await flush();
-}
-
-/** Letters, digits, `-` and `_` as they are, all else as `%` and its bytes: no name leads out of the directory. */
-function fileNameOf(map: string, escapesCapitals: boolean): string {
-  const escaped = escapesCapitals ? /%..|[.!'()*~A-Z]/gu : /[.!'()*~]/gu;
-  return encodeURIComponent(map).replace(escaped, (one) => {
-    return one.length > 1 ? one : `%${one.charCodeAt(0).toString(16).toUpperCase()}`;
-  });
-}
-
-function nameOf(file: string): string[] {
-  try {
-    return [decodeURIComponent(file.slice(0, -ENDING.length))];
-  } catch {
-    // The file of another program.
-    return [];
-  }
 }

@@ -1,8 +1,13 @@
 /**
- * Keys of a map that were written lately, as 9fb040c exported them. No node uses this class.
+ * What programs of 9fb040c can use, and no node does: two mutations, and a class for recent keys.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
+import type { AwaitedWrites } from "./awaited-writes.ts";
+import type { GatheredWrites } from "./gathered-writes.ts";
+import type { SharedCrdt } from "./kinds/map-kind.ts";
+import { MANY_WRITES } from "./map-events.ts";
+import type { MapMutation } from "./map-events.ts";
 
 /** Older writes have been part of several comparisons. */
 const RECENT_MS = 3000;
@@ -42,4 +47,24 @@ export class RecentWrites {
     this.#lastAt = -Infinity;
     return keys;
   }
+}
+
+/** @internal */
+export function mutateAs9fb040c(
+  asked: Extract<MapMutation, { type: "await" | "offer" }>,
+  map: SharedCrdt,
+  awaited: AwaitedWrites,
+  gathered: GatheredWrites,
+  writes: { spread(isMany: boolean): void; kept(ticket: number): void },
+): void {
+  if (asked.type === "offer") {
+    for (const ticket of asked.tickets) {
+      for (const key of awaited.keysOf(ticket)) gathered.add(key, ticket);
+    }
+    return writes.spread(asked.tickets.length >= MANY_WRITES);
+  }
+  const [row] = map.rowsAt(asked.key);
+  if (row === undefined) return writes.kept(asked.awaited.ticket);
+  awaited.checkRoom();
+  awaited.add(asked.awaited, asked.key, row);
 }

@@ -11,6 +11,7 @@ import { DotSet } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
+import { mutateAs9fb040c } from "./api-of-9fb040c.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { SavedAwaitedWrites } from "./awaited-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
@@ -132,7 +133,10 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
         return undefined;
       case "await":
       case "offer":
-        this.#mutateAs9fb040c(asked, turn);
+        mutateAs9fb040c(asked, this.#store.map, this.#awaited, this.#gathered, {
+          spread: (isMany) => this.#spread(turn, isMany),
+          kept: (ticket) => this.#notifyKept(ticket, turn),
+        });
         return undefined;
       case "unawait":
         this.#awaited.delete(asked.ticket);
@@ -229,24 +233,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       const wanted = this.#toConfirm(this.#awaited.group(tickets));
       turn.spread(this.#deltaOf(rows), wanted && isLast ? { ...wanted, isLast } : wanted, isMany);
     }
-  }
-
-  /** Mutations that programs of 9fb040c can send. No node does. */
-  #mutateAs9fb040c(
-    asked: Extract<MapMutation, { type: "await" | "offer" }>,
-    turn: StoreTurn,
-  ): void {
-    if (asked.type === "offer") {
-      for (const ticket of asked.tickets) {
-        for (const key of this.#awaited.keysOf(ticket)) this.#gathered.add(key, ticket);
-      }
-      return this.#spread(turn, asked.tickets.length >= MANY_WRITES);
-    }
-    const { key, awaited } = asked;
-    const [row] = this.#store.map.rowsAt(key);
-    if (row === undefined) return this.#notifyKept(awaited.ticket, turn);
-    this.#awaited.checkRoom();
-    this.#awaited.add(awaited, key, row);
   }
 
   #handOn(needsHolder: boolean, isSliced: boolean, turn: StoreTurn): void {

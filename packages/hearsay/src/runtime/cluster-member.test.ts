@@ -75,17 +75,17 @@ test("a trouble of the transport is one of the node", async () => {
   expect(troubles).toEqual(["ERR_SOCKET: no buffers"]);
 });
 
-test("seenBy says so if a member hangs up without a list", async () => {
+test.each(["closed", "reset"])("seenBy says why a member has sent no list: %s", async (why) => {
   const transports: Transport[] = [];
   const cluster = clusterWith((transport) => transports.push(transport));
   const [a, b] = await cluster.form(["a", "b"]);
   (transports[0] as Transport).open = (_, listener) => {
-    cluster.setTimeout(() => listener.ended(), 1);
+    cluster.setTimeout(() => (why === "closed" ? listener.ended() : listener.failed("reset")), 1);
     return INERT_STREAM;
   };
   await expect(cluster.run(() => a.seenBy("b"))).rejects.toMatchObject({
     code: "ERR_JOIN",
-    message: `b at ${b.address} sent no list: closed`,
+    message: `b at ${b.address} sent no list: ${why}`,
   });
 });
 

@@ -101,14 +101,11 @@ export class MapGroup {
     const { self } = this.#node;
     const refusal = this.wake();
     if (refusal !== undefined) return refusal.words;
-    if (rule !== (this.followsRingOwners ? undefined : this.rule)) {
-      return rule === undefined || rule === this.rule
-        ? "the holders do not agree yet on whether an older version of hearsay runs"
-        : `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
+    if (rule !== undefined && rule !== this.rule) {
+      return `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
     }
-    if (this.#ringOwners.isInGap) {
-      return "a member with an older version of hearsay has just come or gone";
-    }
+    const objection = this.#ringOwners.objection(rule);
+    if (objection !== undefined) return objection;
     const isOwner = this.followsRingOwners ? isMineInRing(this.#node, key) : this.#isCoordinator;
     return isOwner ? undefined : `${self} does not own this key of map ${this.#name} now`;
   }

@@ -35,9 +35,14 @@ export class RingOwners {
     return this.#areInForce === true;
   }
 
-  /** Whether the rules have just changed, so that the former owner may still act. */
-  get isInGap(): boolean {
-    return this.#node.clock.now() < this.#changedAt + this.#node.rings.gapMs;
+  /** Why no node may decide on a request now. Requests by the rules of 9fb040c name no policy. */
+  objection(rule: string | undefined): string | undefined {
+    if (this.areInForce !== (rule === undefined)) {
+      return "the holders do not agree yet on whether a member runs hearsay 9fb040c";
+    }
+    // The former owner may still act.
+    const isInGap = this.#node.clock.now() < this.#changedAt + this.#node.rings.gapMs;
+    return isInGap ? "a member that runs hearsay 9fb040c has just come or gone" : undefined;
   }
 
   setInForce(areInForce: boolean): void {

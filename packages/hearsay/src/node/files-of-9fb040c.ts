@@ -1,0 +1,16 @@
+/**
+ * Snapshots of 9fb040c, whose file names have unescaped capitals on every system.
+ * @module
+ */
+import { join } from "node:path";
+import { disk } from "./builtins.ts";
+import { fileOf, mapOf, previousOf } from "./snapshot-names.ts";
+
+/** Renames such a file for a file system that folds case. It may also come from one that does not. */
+export async function escapeCapitals(directory: string, file: string): Promise<void> {
+  const map = mapOf(file);
+  if (map === undefined) return;
+  const present = fileOf(map, true);
+  const renamed = file.endsWith(".map") ? present : previousOf(present);
+  if (renamed !== file) await disk().rename(join(directory, file), join(directory, renamed));
+}
