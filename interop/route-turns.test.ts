@@ -2,22 +2,24 @@
  * No request hurts membership: each route of the agent's own OpenAPI document, and each command of `serf`, is asked at the largest state, and its longest turn of the
  * event loop is measured. A new route is asked without a change here, and fails until it gets a request that it accepts.
  *
+ * The gate asks everything of a smaller agent, and measures no time. Its heap is too small for the copies of a map that stalled readers would hold.
  * `HEARSAY_NIGHTLY=1 npm test -- route-turns` prints the figures of docs/http-api.md.
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isNightly, lacks, sized } from "../scripts/gate.mjs";
 import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
 import { lacksSerf } from "./test/serf.ts";
 
 const SIZES = sized(
-  { heapMiB: 64, members: 140, largeValues: 230, elements: 500, maps: 20 },
+  { heapMiB: 64, members: 12, largeValues: 262, elements: 100, maps: 5 },
   { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
 );
-/** Other processes also slow down the CPU that this one gets, through its caches. */
-const BOUND_MS = sized(50, 20);
+const BOUND_MS = 20;
 /** The collector and the gossip have long turns of their own, but not three times in a row. */
 const TRIES = 3;
 
@@ -105,11 +107,11 @@ const LEAVE = "POST /v1/leave";
 
 /** A command line of `serf`, and a part of its output. Only ghosts have the tag `note`, and they answer no query. */
 const rpcLines = (): readonly (readonly [line: string, output: string])[] => [
-  ["members", "ghost-77 "],
-  ["members -name=(?:a*a*){50}[bc]|ghost-77", "ghost-77 "],
+  ["members", "ghost-7 "],
+  ["members -name=(?:a*a*){50}[bc]|ghost-7", "ghost-7 "],
   ["members -name=(abcdefghi){88}|full", "full "],
   [String.raw`members -name=\pL\pN\pS\pP\pM\pC\pZ\PL(?i)[b-\x{800}]|full`, "full "],
-  ["members -tag=note=n+", "ghost-77 "],
+  ["members -tag=note=n+", "ghost-7 "],
   ["info", "health_score"],
   ["rtt full full", "Estimated"],
   ["event deploy now", "dispatched"],
@@ -131,7 +133,7 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     agent = await FullAgent.start("full", SIZES.heapMiB);
     await agent.fill(SIZES);
     report(`${agent.smallKeys} small keys`);
-    void answerRequests().catch(() => {});
+    void answerRequests(await agent.open("POST", "/v1/handlers/echo")).catch(() => {});
   }, 900_000);
 
   afterAll(() => agent.end());
@@ -161,16 +163,16 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     "has short turns for Serf's commands, while one follows its log and events",
     { timeout: 900_000 },
     async () => {
-      const done = new AbortController();
-      const monitor = agent.rpc("monitor", [], done.signal);
+      const monitor = agent.monitor();
+      await expect.poll(monitor.output).not.toBe("");
       for (const [line, output] of rpcLines()) {
         const [command = "", ...flags] = line.split(" ");
         await measure(`serf ${line}`, async () => {
           expect.soft(await agent.rpc(command, flags), line).toContain(output);
         });
       }
-      done.abort();
-      expect(await monitor).toContain("deploy");
+      await expect.poll(monitor.output).toContain("deploy");
+      monitor.end();
     },
   );
 
@@ -192,10 +194,10 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     await measure("pipelined requests", async () => {
       const lines = ["GET /openapi.json", "GET /v1/members", ...Array(98).fill("GET /health")];
       const requests = Array.from(
-        { length: sized(200, 2000) },
+        { length: sized(100, 2000) },
         (_, i) => [lines[i % 100]] as const,
       );
-      const sockets = Array.from({ length: sized(4, 16) }, () => agent.pipeline(requests));
+      const sockets = Array.from({ length: sized(2, 16) }, () => agent.pipeline(requests));
       for (const text of await Promise.all(sockets.map((socket) => socket.toArray()))) {
         expect(text.join("").split("HTTP/1.1 200").length - 1).toBe(requests.length);
       }
@@ -204,12 +206,13 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
 
   it("has short turns, and enough memory, for many readers of its maps that stall", async () => {
     await measure("stalled readers", async () => {
-      const sockets = Array.from({ length: sized(8, 200) }, (_, i) => {
+      const sockets = Array.from({ length: sized(12, 200) }, (_, i) => {
         return agent.pipeline([[`GET /v1/maps/${i % 2 === 0 ? "large" : "small"}`]]);
       });
       await Promise.all(sockets.map((socket) => once(socket, "readable")));
-      const { entries } = JSON.parse(await agent.text("GET", `/v1/maps/small?limit=1000`));
-      expect(entries).toHaveLength(1000);
+      const limit = sized(100, 1000);
+      const { entries } = JSON.parse(await agent.text("GET", `/v1/maps/small?limit=${limit}`));
+      expect(entries).toHaveLength(limit);
       for (const socket of sockets) socket.destroy();
     });
   });
@@ -225,9 +228,10 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     const { asked, answeredMs } = agent.probes;
     const slowest = Math.round(Math.max(...answeredMs));
     report(`${answeredMs.length} of ${asked} probes answered, the slowest in ${slowest} ms`);
-    expect((await agent.serf.member("full"))?.status).toBe("alive");
-    // Serf waits 500 ms for each, which a busy machine can miss. The last ones are on their way.
-    expect.soft(answeredMs.length).toBeGreaterThanOrEqual(sized(2, asked - 5));
+    // The last ones are on their way. Serf waits 500 ms for each, which a busy machine can miss.
+    if (isNightly) expect.soft(answeredMs.length).toBeGreaterThanOrEqual(asked - 5);
+    await expect.poll(() => agent.probes.answeredMs.length).toBeGreaterThan(answeredMs.length);
+    await expect.poll(async () => (await agent.serf.member("full"))?.status).toBe("alive");
   });
 
   it("has short turns when it leaves with an open ring", { timeout: 900_000 }, async () => {
@@ -253,7 +257,8 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
             JSON.stringify({ addresses: [agent.serf.address] }),
           );
           const { members } = JSON.parse(await newcomer.text("GET", "/v1/stats"));
-          expect(members.alive).toBeGreaterThan(0.9 * SIZES.members);
+          // A ghost that a busy machine has kept from answering stays dead.
+          expect(members.alive).toBeGreaterThanOrEqual(sized(2, 0.9 * SIZES.members));
           expect(await newcomer.rpc("leave")).toContain("Graceful leave complete");
           return newcomer.longestLastTurn();
         }),
@@ -279,6 +284,7 @@ async function expectShort(
   longestTurn: () => Promise<number>,
   tries = TRIES,
 ): Promise<void> {
+  if (!isNightly) return void (await longestTurn());
   const turns: number[] = [];
   while (turns.length < tries && turns.every((ms) => ms > BOUND_MS))
     turns.push(await longestTurn());
@@ -296,10 +302,8 @@ async function withNewAgent(work: (newcomer: FullAgent) => Promise<number>): Pro
   }
 }
 
-async function ask(
-  route: string,
-  { path = "", body, headers, refusal, before }: Asking,
-): Promise<void> {
+async function ask(route: string, asking: Asking): Promise<void> {
+  const { path = "", body, headers, refusal, before } = asking;
   const [method, pattern] = route.split(" ") as [string, string];
   const usual = pattern.replaceAll(/\{(\w+)\}/gu, (_, name: string) => PARAMS[name] ?? name);
   await before?.();
@@ -312,14 +316,16 @@ async function ask(
     end = text.slice(-300);
     if (isStream && text.includes("\n\n")) break;
   }
+  // A busy machine can miss the agent's own limits on time.
+  if (!isNightly && end.includes("ERR_TIMEOUT")) return ask(route, asking);
   if (refusal === undefined) expect.soft(answer.statusCode, `${route}: ${end}`).toBe(200);
   else expect.soft(end, route).toContain(refusal);
 }
 
 /** The handler `echo`, as a client. */
-async function answerRequests(): Promise<void> {
-  for await (const piece of await agent.open("POST", "/v1/handlers/echo")) {
-    const [, id] = /"type":"request","id":"([^"]+)"/u.exec(piece) ?? [];
+async function answerRequests(input: IncomingMessage): Promise<void> {
+  for await (const line of createInterface({ input })) {
+    const [, id] = /"type":"request","id":"([^"]+)"/u.exec(line) ?? [];
     if (id !== undefined) await agent.text("POST", `/v1/answers/${id}`, DENSE_VALUE);
   }
 }

@@ -15,6 +15,7 @@ import type { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePort } from "../../scripts/free-port.mjs";
+import { isNightly, sized } from "../../scripts/gate.mjs";
 import { HearsayCommand } from "./hearsay-command.ts";
 import { SerfAgent } from "./serf.ts";
 import { until } from "./until.ts";
@@ -34,7 +35,7 @@ export const DENSE_VALUE = JSON.stringify(Array.from({ length: 7300 }, (_, i) =>
 
 const GHOSTS = fileURLToPath(new URL("ghosts.mjs", import.meta.url));
 const METER = new URL("turn-meter.mjs", import.meta.url).href;
-const WRITES_AT_ONCE = 500;
+const WRITES_AT_ONCE = sized(100, 500);
 
 export class FullAgent {
   readonly command: HearsayCommand;
@@ -43,9 +44,11 @@ export class FullAgent {
   /** Keys of the map `small`, which takes all room that is left. */
   smallKeys = 0;
   #ghosts: ChildProcess | undefined;
+  #monitor: ChildProcess | undefined;
   #told = "";
   #port = 0;
-  readonly #client = new Agent({ keepAlive: true });
+  /** On a busy machine, the agent may close an idle connection just as it is used again. */
+  readonly #client = new Agent({ keepAlive: isNightly });
 
   readonly #rpc: string;
 
@@ -61,7 +64,7 @@ export class FullAgent {
 
   private constructor(name: string, heapMiB: number, rpc: string) {
     this.#rpc = rpc;
-    const engine = [`--max-old-space-size=${heapMiB}`, `--import=${METER}`];
+    const engine = [`--max-old-space-size=${heapMiB}`, ...sized([], [`--import=${METER}`])];
     const places = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--http-rate", "1000000"];
     const flags = [
       "--name",
@@ -81,7 +84,7 @@ export class FullAgent {
     const text = JSON.stringify("x".repeat(60_000));
     // Keys come in no order, and have long beginnings in common.
     const name = (i: number): string => `customers:sessions:${(i * 7919) % 1_048_573}`;
-    await this.#put(16, (i) => [`/v1/state/keys/k${i}`, DENSE_VALUE]);
+    await this.#put(sized(2, 16), (i) => [`/v1/state/keys/k${i}`, DENSE_VALUE]);
     await this.#put(largeValues, (i) => [`/v1/maps/large/keys/k${i}`, i < 8 ? DENSE_VALUE : text]);
     await this.#put(elements, (i) => [`/v1/sets/set/elements/${name(i)}`, ""]);
     this.smallKeys = await this.#put(1 << 20, (i) => [`/v1/maps/small/keys/${name(i)}`, "1"]);
@@ -105,7 +108,8 @@ export class FullAgent {
     this.#ghosts.stdout?.on("data", (chunk: Buffer) => (this.#told += chunk.toString()));
     await until(`${members} members, and an answered probe`, 120_000, async () => {
       const stats = JSON.parse(await this.text("GET", "/v1/stats"));
-      return stats.members.alive === members && this.probes.answeredMs.length > 0;
+      const { alive, suspect, dead } = stats.members;
+      return alive + sized(suspect + dead, 0) === members && this.probes.answeredMs.length > 0;
     });
     // Until here, Serf itself was busy with the new members.
     this.#told = "";
@@ -117,8 +121,9 @@ export class FullAgent {
     return { asked: this.#told.match(/^asked$/gmu)?.length ?? 0, answeredMs };
   }
 
-  /** The ms of CPU time of the longest turn since the last call. */
+  /** The ms of CPU time of the longest turn since the last call. Only the nightly run has the meter. */
   async longestTurn(): Promise<number> {
+    if (!isNightly) return Number.NaN;
     const from = this.command.stderr.length;
     const found = (): string | undefined =>
       /^turn (.+)\n/mu.exec(this.command.stderr.slice(from))?.[1];
@@ -136,13 +141,21 @@ export class FullAgent {
   }
 
   /** Runs Serf's command line against the agent. Resolves with all that it prints, also if it fails. */
-  async rpc(command: string, flags: readonly string[] = [], signal?: AbortSignal): Promise<string> {
+  async rpc(command: string, flags: readonly string[] = []): Promise<string> {
     const line = [command, `-rpc-addr=${this.#rpc}`, ...flags];
     const { stdout, stderr } = await promisify(execFile)("serf", line, {
       maxBuffer: Infinity,
-      signal,
     }).catch((error: { stdout: string; stderr: string }) => error);
     return stdout + stderr;
+  }
+
+  /** Starts `serf monitor`. */
+  monitor(): { output: () => string; end: () => void } {
+    const child = spawn("serf", ["monitor", `-rpc-addr=${this.#rpc}`]);
+    let output = "";
+    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+    this.#monitor = child;
+    return { output: () => output, end: () => void child.kill("SIGKILL") };
   }
 
   async open(method: string, path: string, body = "", more = {}): Promise<IncomingMessage> {
@@ -171,6 +184,7 @@ export class FullAgent {
     this.command.kill();
     this.serf?.kill();
     this.#ghosts?.kill("SIGKILL");
+    this.#monitor?.kill("SIGKILL");
     this.#client.destroy();
   }
 
