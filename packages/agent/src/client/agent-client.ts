@@ -39,7 +39,7 @@ import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
-import { ignoresConditions } from "./agents-of-9fb040c.ts";
+import { ignoresConditions, upgradeMessage } from "./agents-of-9fb040c.ts";
 import { readPages } from "./key-pages.ts";
 import type { AgentAnswer } from "./request.ts";
 
@@ -308,9 +308,7 @@ export class AgentClient extends AgentConnection {
     const get = (path: string, headers: Readonly<Record<string, string>>): Promise<AgentAnswer> => {
       return this.request("GET", path, undefined, undefined, headers);
     };
-    if (!(await ignoresConditions(get))) return;
-    const what = "has no conditional writes, and cannot ask a map's owner";
-    throw new CommandError(`the agent at ${this.at} ${what}; upgrade it`);
+    if (await ignoresConditions(get)) throw new CommandError(upgradeMessage(this.at));
   }
 }
 

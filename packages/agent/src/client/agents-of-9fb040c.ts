@@ -18,6 +18,12 @@ export async function ignoresConditions(
   return answer.status === 200;
 }
 
+/** The error message for such an agent. */
+export function upgradeMessage(at: string): string {
+  const lack = "has no conditional writes, and cannot ask a map's owner";
+  return `the agent at ${at} runs 9fb040c or c5a98ea, which ${lack}; upgrade it`;
+}
+
 /** Such an agent answers with all keys, so the command selects them again. */
 export function isSelected(key: string, { prefix = "", after }: PageQuery): boolean {
   return key.startsWith(prefix) && (after === undefined || key > after);

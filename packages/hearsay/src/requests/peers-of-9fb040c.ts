@@ -36,5 +36,5 @@ export function presenceByRefusal(code: string): "ownKeysOnly" | "absent" | unde
 
 /** The error message if only `member`, a node of 9fb040c, has the handler for a key of `owner`. */
 export function upgradeMessage(owner: string | undefined, member: string, handler: string): string {
-  return `${owner} owns the key and has no handler for ${handler}; ${member} has one, but its version serves only its own keys: upgrade it`;
+  return `${owner} owns the key and has no handler for ${handler}; ${member} has one, but runs 9fb040c, which serves only its own keys: upgrade it`;
 }

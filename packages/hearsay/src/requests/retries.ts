@@ -60,7 +60,7 @@ export function whyUnsendable(
 ): Rejection | undefined {
   if (peer === undefined) return unknownMember(to);
   if (peer !== SELF && !peers.understands(peer, REQUESTS_CHANNEL)) {
-    const what = `${to} does not handle requests: it runs an older version, or plain memberlist`;
+    const what = `${to} does not handle requests: it has them off, or runs c5a98ea or plain memberlist`;
     return ["ERR_PEER_INCAPABLE", what];
   }
   const partner = partners.get(peer);
