@@ -9,7 +9,7 @@ import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { root } from "../scripts/bootstrap.mjs";
-import { conclusion, sum, tally } from "./conclusion.mjs";
+import { conclusion, cpuSecondsOf, sum, tally } from "./conclusion.mjs";
 import { runsAs } from "./report.mjs";
 
 /** @typedef {import("./conclusion.mjs").Step} Step */
@@ -86,6 +86,9 @@ const nightly = [
   check("coverage", "checks/coverage.mjs"),
 ];
 
+/** Runs its arguments, and writes the processor's time of all that they started to descriptor 3. */
+const TIMED = '"$@" 3>&-; status=$?; times >&3; exit $status';
+
 /**
  * Runs one step.
  * @param {Step} step
@@ -93,20 +96,25 @@ const nightly = [
  * @returns {Promise<Result>}
  */
 function perform(step, show) {
-  const [program = "", ...args] = step.command;
   const started = performance.now();
   return new Promise((resolve) => {
     // No input, so that a step that asks a question fails and does not wait.
-    const child = spawn(program, args, { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn("sh", ["-c", TIMED, step.name, ...step.command], {
+      cwd: root,
+      stdio: ["ignore", "pipe", "pipe", "pipe"],
+    });
     let output = "";
+    let times = "";
     const take = (/** @type {string} */ text) => {
       output += text;
       show(text);
     };
     const end = (/** @type {number | null} */ code) => {
-      resolve({ step, code, output, seconds: (performance.now() - started) / 1000 });
+      const seconds = (performance.now() - started) / 1000;
+      resolve({ step, code, output, seconds, cpuSeconds: cpuSecondsOf(times) });
     };
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", take);
+    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", take);
+    child.stdio[3]?.on("data", (text) => (times += text));
     child.on("error", (error) => {
       take(`${error.message}\n`);
       end(null);
@@ -133,7 +141,7 @@ async function alone(steps) {
 
 /**
  * Runs a lane beside others, and prints the output of each step at its end.
- * @param {readonly Step[]} steps
+ * @param {Iterable<Step>} steps
  */
 async function beside(steps) {
   const results = [];
@@ -147,19 +155,36 @@ async function beside(steps) {
 }
 
 /**
- * A step that only computes gets the processor when the others do not need it: on a busy machine, failure detectors suspect members
- * that are alive.
- * @type {(step: Step) => Step}
+ * While tests wait for real clusters, a step that only computes gets the processor when they do not need it: on a busy machine,
+ * failure detectors suspect members that are alive.
+ * @param {readonly Step[]} steps
+ * @param {() => boolean} mustYield Is asked when a step begins.
+ * @returns {Iterable<Step>}
  */
-const yielding = (step) => ({ ...step, command: ["nice", "-n", "10", ...step.command] });
+function* yielding(steps, mustYield) {
+  for (const step of steps) {
+    yield mustYield() ? { ...step, command: ["nice", "-n", "10", ...step.command] } : step;
+  }
+}
 
+/**
+ *     first ─┬─ tests in real time ─┬─ slow tests
+ *            ├─ clusters ───────────┘
+ *            └─ sources, which yield to those two
+ */
 async function runGate() {
   const results = await alone(first);
   // With this variable, Node needs three times as long to start. Nothing after the installation asks a registry.
   delete process.env["NODE_EXTRA_CA_CERTS"];
-  // Beside the tests in real time, a worker of the slow ones can get too little time even to start, and vitest gives it up.
-  const lanes = [[realTime, yielding(slow)], clusters, sources.map(yielding)];
-  return [...results, ...(await Promise.all(lanes.map(beside))).flat()];
+  let isWaiting = true;
+  const tested = async () => {
+    const waited = await Promise.all([beside([realTime]), beside(clusters)]);
+    isWaiting = false;
+    // They cannot yield: a worker may then get too little time even to start, and vitest gives it up.
+    return [...waited.flat(), ...(await beside([slow]))];
+  };
+  const lanes = await Promise.all([tested(), beside(yielding(sources, () => isWaiting))]);
+  return [...results, ...lanes.flat()];
 }
 
 /** One step at a time, because tests have bounds on time. */

@@ -14,7 +14,7 @@ import { MAX_NAMED_FAILURES } from "../scripts/summary-reporter.mjs";
  *   `counts` when its output ends in a line `N passed, N failed`; otherwise it is one claim.
  *   `needsPassed` when `0 passed` is a failure: a test run that found no tests.
  * @typedef {{ passed: number, failed: number }} Tally
- * @typedef {{ step: Step, code: number | null, output: string, seconds: number }} Result
+ * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number }} Result
  */
 
 /** A step that names no failure is shown by its last lines. */
@@ -56,16 +56,31 @@ function plain(output) {
 }
 
 /**
+ * The sum of what the shell's `times` prints.
+ * @param {string} times
+ * @returns {number}
+ */
+export function cpuSecondsOf(times) {
+  let total = 0;
+  for (const [, minutes, seconds = ""] of times.matchAll(/(\d+)m([\d.,]+)s/gu)) {
+    total += 60 * Number(minutes) + Number(seconds.replace(",", "."));
+  }
+  return total;
+}
+
+const column = (/** @type {number} */ seconds) => `${Math.round(seconds)} s`.padStart(5);
+
+/**
  * The lines at the end of the log.
  * @param {readonly Result[]} results
  * @returns {string[]}
  */
 export function conclusion(results) {
   const tallies = results.map(tally);
-  const steps = results.map(({ step, seconds }, index) => {
+  const steps = results.map(({ step, seconds, cpuSeconds }, index) => {
     const { passed = 0, failed = 0 } = tallies[index] ?? {};
     const verdict = failed === 0 ? "ok    " : "FAILED";
-    const time = `${Math.round(seconds)} s`.padStart(5);
+    const time = `${column(seconds)}, CPU ${column(cpuSeconds)}`;
     return `${verdict} ${time}  ${step.name}: ${passed} passed, ${failed} failed`;
   });
   const { passed, failed } = sum(tallies);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { conclusion, sum, tally } from "./conclusion.mjs";
+import { conclusion, cpuSecondsOf, sum, tally } from "./conclusion.mjs";
 import type { Step } from "./conclusion.mjs";
 
 const counting = { name: "docs", command: [], counts: true };
@@ -59,7 +59,17 @@ test("the sum is over all steps", () => {
   expect(sum([])).toEqual({ passed: 0, failed: 0 });
 });
 
-const result = (step: Step, output: string, code = 1) => ({ step, code, output, seconds: 61.4 });
+test("a step's CPU time is that of the shell and its children, for users and the system", () => {
+  expect(cpuSecondsOf("0m0.250000s 0m0.000000s\n2m3.500s 0m1,250s\n")).toBe(125);
+});
+
+const result = (step: Step, output: string, code = 1) => ({
+  step,
+  code,
+  output,
+  seconds: 61.4,
+  cpuSeconds: 8.7,
+});
 const failing = (count: number) => {
   const names = Array.from({ length: count }, (_, index) => `FAILED  claim ${index + 1}\n`);
   return `${names.join("")}9 passed, ${count} failed\n`;
@@ -75,9 +85,9 @@ test("the log ends with the names of what failed, and the sum", () => {
       result(types, "a.ts(1,2): error\n\n"),
     ]),
   ).toEqual([
-    "FAILED  61 s  tests: 8 passed, 1 failed",
-    "ok      61 s  docs: 3 passed, 0 failed",
-    "FAILED  61 s  types: 0 passed, 1 failed",
+    "FAILED  61 s, CPU   9 s  tests: 8 passed, 1 failed",
+    "ok      61 s, CPU   9 s  docs: 3 passed, 0 failed",
+    "FAILED  61 s, CPU   9 s  types: 0 passed, 1 failed",
     "",
     "tests: a.test.ts > sends",
     "types: a.ts(1,2): error",
@@ -87,7 +97,7 @@ test("the log ends with the names of what failed, and the sum", () => {
 
 test("a log without a failure names none", () => {
   expect(conclusion([result(single, "FAILED  to be clever\n", 0)])).toEqual([
-    "ok      61 s  lint: 1 passed, 0 failed",
+    "ok      61 s, CPU   9 s  lint: 1 passed, 0 failed",
     "1 passed, 0 failed",
   ]);
 });
