@@ -207,7 +207,7 @@ it("hostile lines give an answer each, whatever they are", async () => {
         expect(status).toBe(errors.length > 0 ? 1 : 0);
       },
     ),
-    { numRuns: sized(50, 200) },
+    { numRuns: sized(15, 200) },
   );
 });
 

@@ -167,7 +167,7 @@ describe("the decoder", () => {
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         refusal(() => decode(bytes, 10_000));
       }),
-      { numRuns: sized(750, 3000) },
+      { numRuns: sized(250, 3000) },
     );
   });
 

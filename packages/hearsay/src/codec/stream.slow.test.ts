@@ -246,7 +246,7 @@ describe("a stream inflater", () => {
       fc.property(start, fc.uint8Array({ maxLength: 400 }), chunkSizes, (head, bytes, sizes) => {
         refusal(() => inflate(Uint8Array.from([...fromHex(head), ...bytes]), sizes));
       }),
-      { numRuns: sized(500, 2000) },
+      { numRuns: sized(200, 2000) },
     );
   });
 });

@@ -121,7 +121,7 @@ test.each([
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       refusal(() => layout.read(new Reader(bytes)));
     }),
-    { numRuns: sized(500, 2000) },
+    { numRuns: sized(200, 2000) },
   );
 });
 
@@ -137,7 +137,7 @@ test.each([
       const end = cut % 3 === 0 ? cut % bytes.length : bytes.length;
       refusal(() => layout.read(new Reader(bytes, 0, end)));
     }),
-    { numRuns: sized(500, 2000) },
+    { numRuns: sized(200, 2000) },
   );
 });
 

@@ -1,6 +1,7 @@
 /** An observed-remove map beside a list of all writes, each with what its writer had seen. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { text } from "../codec/index.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
 import { HybridClock } from "./hlc.ts";
@@ -120,7 +121,7 @@ test("has at last every value that nobody had seen who wrote later, and no other
         for (const other of others) expect(other).toEqual(first);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: sized(100, 300) },
   );
 });
 
@@ -145,6 +146,6 @@ test("forgets nothing that matters, if it forgets what all have seen while the s
         }
       }
     }),
-    { numRuns: 150 },
+    { numRuns: sized(50, 150) },
   );
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { text } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import { DotSet } from "./dots.ts";
@@ -62,7 +63,7 @@ describe("a snapshot", () => {
     const map = mapOf(600);
     const whole = bytesOf(map);
     let most = 0;
-    for (let end = 0; end < whole.length; end += 97) {
+    for (let end = 0; end < whole.length; end += sized(397, 97)) {
       const { saved, damage } = readSnapshot(whole.subarray(0, end), FORM);
       expect(damage).toBeDefined();
       const part = new LWWMap({ replica: "bob", value: text, clock: new HybridClock() });

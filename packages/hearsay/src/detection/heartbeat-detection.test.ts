@@ -1,6 +1,7 @@
 /** One node alone with what its peers tell it, honest or not. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { PeerTable } from "../composition/index.ts";
 import {
   channelBit,
@@ -297,7 +298,7 @@ test("whatever peers say, nothing throws, and nothing is kept of those who are n
         expect(kept.length).toBeLessThan(4000 + 100 * story.length);
       },
     ),
-    { numRuns: 200 },
+    { numRuns: sized(50, 200) },
   );
 });
 

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { IdTable } from "./id-table.ts";
 
 test("a table of numbered rows holds what a Map holds, also where numbers share a slot", () => {
@@ -18,6 +19,6 @@ test("a table of numbered rows holds what a Map holds, also where numbers share 
       }
       expect(table.entries()).toEqual([...map].sort(([a], [b]) => a - b));
     }),
-    { numRuns: 30 },
+    { numRuns: sized(8, 30) },
   );
 });

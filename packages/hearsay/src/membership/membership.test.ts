@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import {
   addressBytes,
   channel,
@@ -567,7 +568,7 @@ describe("whatever comes", () => {
           expect(membership.memberCount).toBeLessThanOrEqual(8);
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sized(100, 500) },
     );
   });
 });

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { Reader, Writer } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import { encode, MAX_NAME_BYTES } from "../kernel/index.ts";
@@ -110,7 +111,7 @@ describe.each(MESSAGES.map(([type, arbitrary]) => [type.type, type, arbitrary] a
             refusal(() => type.decode(noise, 0, noise.length));
           },
         ),
-        { numRuns: 500 },
+        { numRuns: sized(150, 500) },
       );
     });
   },

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { turnOf } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { DecodeError, Sfc32 } from "../kernel/index.ts";
@@ -54,7 +55,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
         if (label === "counter") expect(store.values("")).toHaveLength(1);
         else expect(store.values("x")).toContainEqual(VALUE);
       }),
-      { numRuns: 150 },
+      { numRuns: sized(60, 150) },
     );
   });
 

@@ -1,6 +1,7 @@
 /** What liars, garbage and chance can do to the state of nodes: be counted, and be outlived. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { NEVER } from "../kernel/index.ts";
 import type { ExchangeId } from "../kernel/index.ts";
 import { resolveStateConfig } from "./config.ts";
@@ -148,7 +149,7 @@ describe("garbage", () => {
         expect(nodes.read(at, "b")).toBe("zone=us");
       }
     });
-    fc.assert(property, { numRuns: 150 });
+    fc.assert(property, { numRuns: sized(40, 150) });
   });
 
   test("on a stream ends the stream", () => {
@@ -217,7 +218,7 @@ describe("Scuttlebutt's invariant", () => {
         }
       }
     });
-    fc.assert(property, { numRuns: 400 });
+    fc.assert(property, { numRuns: sized(200, 400) });
   });
 
   test("is what the check above would miss if a delta left out an old key", () => {

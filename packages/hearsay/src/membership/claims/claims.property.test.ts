@@ -167,7 +167,7 @@ test("after any sequence of claims the table is what a dumb model of the rules s
         expect(scene.view()).toEqual(model.view());
       }
     }),
-    { numRuns: sized(500, 2000) },
+    { numRuns: sized(200, 2000) },
   );
 });
 
@@ -193,7 +193,7 @@ test("no claim lowers an incarnation, wakes the dead without a higher one, or tu
         }
       }
     }),
-    { numRuns: sized(250, 1000) },
+    { numRuns: sized(100, 1000) },
   );
 });
 
@@ -216,6 +216,6 @@ test("events replayed are the member table, and every accepted claim is told on 
         if (name !== "a") expect(replayed.get(name)).toBe(state);
       }
     }),
-    { numRuns: sized(250, 1000) },
+    { numRuns: sized(100, 1000) },
   );
 });

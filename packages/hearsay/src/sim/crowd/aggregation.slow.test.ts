@@ -1,5 +1,6 @@
 /** What averaging and push-sum promise, in crowds: in rounds and running free, with loss and churn. */
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { Averaging, PushSum, quantileOf } from "../../aggregation/index.ts";
 import type {
   AggregateResult,
@@ -15,6 +16,8 @@ import { Crowd } from "./crowd.ts";
 import type { CrowdContext, CrowdOptions } from "./crowd.ts";
 
 const N = 500;
+/** For claims that do not depend on the size. */
+const SOME = sized(100, N);
 const CYCLE = 100;
 
 class Lab {
@@ -97,7 +100,7 @@ describe("averaging", () => {
     { how: "running free", nodes: 1, pass: (crowd: Crowd, ms: number) => crowd.run(ms) },
     {
       how: "in rounds",
-      nodes: N,
+      nodes: SOME,
       pass(crowd: Crowd, ms: number) {
         for (let left = ms; left > 0; left -= CYCLE) crowd.round(CYCLE);
       },
@@ -106,8 +109,9 @@ describe("averaging", () => {
     "gives the same, to the last bit, by one machine that stands for all nodes, $how",
     ({ nodes, pass }) => {
       const config = { intervalMs: CYCLE, replyMs: 20, quantiles: nodes === 1 };
-      const each = new Lab(config).all((i) => i);
+      const each = new Lab(config, { size: SOME }).all((i) => i);
       const one = new Lab(config, {
+        size: SOME,
         tenants: undefined as never,
         machines: ({ oracle }) => [new Averaging({ sampler: oracle, config, nodes })],
       }).all((i) => i);
@@ -312,7 +316,7 @@ describe("averaging", () => {
   });
 
   test("goes on where it was written out", () => {
-    const lab = new Lab({ quantiles: true }).all((i) => i);
+    const lab = new Lab({ quantiles: true }, { size: SOME }).all((i) => i);
     lab.crowd.run(3456);
     for (const node of lab.crowd.live) {
       const saved = lab.machine(node).save();

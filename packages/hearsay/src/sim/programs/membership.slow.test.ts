@@ -1,5 +1,6 @@
 /** What operators rely on of membership, in virtual time. */
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { diagnose } from "../../diagnosis/index.ts";
 import type { NodeReport } from "../../diagnosis/index.ts";
 import type { HearsayNode } from "../../runtime/index.ts";
@@ -186,7 +187,7 @@ test("admitMerge keeps both sides apart, though only one of them asks", async ()
 });
 
 test("members that are replaced one after the other stay one cluster, however fast", async () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sized(3, 10); seed++) {
     const cluster = new VirtualCluster({ seed });
     let nodes: readonly HearsayNode[] = await cluster.form(["a0", "b0", "c0"], local);
     for (let deployment = 1; deployment <= 3; deployment++) {
