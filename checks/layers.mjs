@@ -2,7 +2,7 @@
  * The import check: which folder may import which, in every package.
  *
  * A file imports from its own folder and from the layers below it. Folders of one layer do not import each other.
- * Every file is reachable from an entry. Run it: `node checks/layers.mjs`.
+ * Every file is reachable from an entry, and production code uses no research code (research.mjs). Run it: `node checks/layers.mjs`.
  *
  * oxlint refuses circles, and imports of packages, test support and research code (.oxlintrc.json). It cannot judge layers,
  * because it matches the text of an import: `../requests/` is a protocol in one place, and a part of `runtime/` in another.
@@ -10,6 +10,7 @@
  */
 import { join, posix } from "node:path";
 import { reportFindings, runsAs } from "./report.mjs";
+import { checkResearch } from "./research.mjs";
 import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
@@ -291,10 +292,12 @@ if (runsAs(import.meta.url)) {
   let files = 0;
   /** @type {Finding[]} */
   const findings = [];
+  const libraryTree = readTree(join(root, library.sources));
   for (const plan of plans) {
-    const tree = readTree(join(root, plan.sources));
+    const tree = plan === library ? libraryTree : readTree(join(root, plan.sources));
     files += tree.size;
-    for (const finding of checkLayers(tree, plan)) {
+    const research = plan === simulator || plan === lab ? [] : checkResearch(libraryTree, tree);
+    for (const finding of [...checkLayers(tree, plan), ...research]) {
       findings.push({ ...finding, file: `${plan.sources}/${finding.file}` });
     }
   }
