@@ -133,7 +133,8 @@ class Test {
       steps.push(() => ({ type: "topology", topology }));
     }
     for (const step of steps) {
-      const timeoutMs = 2 * this.#options.timeoutMs;
+      // Maelstrom waits 10 s for the reply to `init`, and 5 s for any other.
+      const timeoutMs = (step === steps[0] ? 2 : 1) * this.#options.timeoutMs;
       const replies = await Promise.all(
         ids.map((id) => this.#network.request(id, step(id), timeoutMs)),
       );

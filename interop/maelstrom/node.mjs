@@ -26,10 +26,13 @@ const [name = "", batch = "0"] = process.argv.slice(2);
 const workload = WORKLOADS.get(name) ?? refuse();
 const batchMs = /^\d{1,5}$/u.test(batch) ? Number(batch) : refuse();
 
-/** @type {{ id: string, ids: string[] } | undefined} */
-let identity;
 /** @type {ReturnType<typeof start> | undefined} */
 let running;
+/**
+ * Messages to other nodes wait here until a message after `init` has come. Maelstrom refuses one for a node that it has not started yet.
+ * @type {Message[] | undefined}
+ */
+let held = [];
 
 for await (const line of createInterface({ input: process.stdin })) void take(line);
 process.exit(0);
@@ -59,12 +62,13 @@ async function take(line) {
 /** @type {(message: Message) => Promise<Body | undefined>} */
 async function answer({ src, body }) {
   if (body.type === "init") {
-    identity = { id: body["node_id"], ids: body["node_ids"] };
+    await (running ??= start(body["node_id"], body["node_ids"]));
     return { type: "init_ok" };
   }
-  if (identity === undefined) return failure(ERROR_CODES.malformedRequest, "expected init first");
-  // Not at `init`: Maelstrom refuses a message for a node that it has not started yet.
-  const { transport, handlers } = await (running ??= start(identity));
+  if (running === undefined) return failure(ERROR_CODES.malformedRequest, "expected init first");
+  const { transport, handlers } = await running;
+  for (const waiting of held ?? []) write(waiting);
+  held = undefined;
   if (body.type === "packets") return void transport.receive(src, body["packets"]);
   const handler = Object.hasOwn(handlers, body.type) ? handlers[body.type] : undefined;
   if (handler === undefined) {
@@ -73,13 +77,20 @@ async function answer({ src, body }) {
   return { type: `${body.type}_ok`, ...(await handler(body)) };
 }
 
-/** @param {{ id: string, ids: string[] }} identity */
-async function start({ id, ids }) {
+/**
+ * @param {string} id
+ * @param {string[]} ids
+ */
+async function start(id, ids) {
   const transport = new MaelstromTransport({
     id,
     ids,
     batchMs,
-    send: (dest, packets) => write({ src: id, dest, body: { type: "packets", packets } }),
+    send: (dest, packets) => {
+      const message = { src: id, dest, body: { type: "packets", packets } };
+      if (held === undefined) write(message);
+      else held.push(message);
+    },
   });
   const options = resolveNodeOptions({
     name: id,

@@ -15,8 +15,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 /** @typedef {(node: import("hearsay").HearsayNode, size: number) => Handlers} Workload */
 
-/** Maelstrom's clients wait 5 s for a reply. */
-const MAX_FORMING_MS = 4000;
+/** Maelstrom's clients wait 5 s for a reply. The rest is our margin, so a slow cluster answers `topology` before it is ready. */
+const MAX_FORMING_MS = 4500;
 
 /** @type {Workload} */
 function broadcast(node, size) {
