@@ -1,6 +1,7 @@
 /**
  * Members of 9fb040c and earlier do not announce their topics, and read no streams. While there are
- * any, this node publishes as they do: to all nodes, on the overlay.
+ * any, this node publishes as they do: to all nodes, on the overlay
+ * (`runtime/topics/peers-of-9fb040c.ts`).
  * @module
  */
 import { HAS_DIRECTORY, later, NEVER, registeredChannel } from "../kernel/index.ts";

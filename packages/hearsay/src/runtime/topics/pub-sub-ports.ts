@@ -9,7 +9,7 @@ export interface PubSubPorts {
   /** Seconds since 1970 at the node's boot. */
   readonly epoch: number;
   /** Whether a member of 9fb040c is there, so that messages must be broadcast to all. */
-  hasMembersOf9fb040c(): boolean;
+  readonly hasMembersOf9fb040c: () => boolean;
   /** Whether this node knows the subscribers of all topics. */
   isComplete(): boolean;
   /** Whether, besides, all members know whether this node subscribes to a topic. */

@@ -2,7 +2,7 @@
  * Routes the publications of a node to a protocol, and tracks when others have received them.
  *
  *     `tree`                      a run of the topic's stream, to its subscribers
- *     `tree` beside 9fb040c         the tree on the overlay, to all nodes
+ *     `tree` beside 9fb040c       the tree on the overlay, to all nodes (peers-of-9fb040c.ts)
  *     `flood`, `rumor`, `mail`    their protocol, to all nodes; the stream names them, so that a loss is noticed
  *
  * @module
@@ -11,6 +11,7 @@ import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../broadcast/index.ts";
 import { checkPayload } from "../methods/payload.ts";
 import type { Delivery } from "./delivery-options.ts";
+import { streamOrBroadcast } from "./peers-of-9fb040c.ts";
 import { PublishQueue, ownedCopyOf } from "./publish-queue.ts";
 import type { PublishQueuePorts, TopicCarrier } from "./publish-queue.ts";
 import { RunBuilder } from "./run-builder.ts";
@@ -146,20 +147,17 @@ export class Publications {
   }
 
   #carrierOf(delivery: Delivery): TopicCarrier {
-    const broadcast = this.#ports.carrier(delivery);
-    const own = delivery === "tree" ? this.#ports.streams() : undefined;
-    const streams = (): PubSubPorts | undefined => (own?.hasMembersOf9fb040c() ? undefined : own);
-    return {
-      maxPayloadBytes: broadcast.maxPayloadBytes,
-      isCongested: (topic) => streams()?.mustWait(topic) ?? broadcast.isCongested(topic),
-      isReady: () => streams() !== undefined || broadcast.isReady(),
+    const carrier = this.#ports.carrier(delivery);
+    const broadcast: TopicCarrier = {
+      ...carrier,
       publish: (command) => {
-        const epoch = streams()?.epoch;
-        if (epoch !== undefined) return this.#stream(command, epoch);
         this.#broadcast++;
-        broadcast.publish(ownedCopyOf(command));
+        carrier.publish(ownedCopyOf(command));
       },
     };
+    const streams = delivery === "tree" ? this.#ports.streams() : undefined;
+    if (streams === undefined) return broadcast;
+    return streamOrBroadcast(streams, broadcast, (command) => this.#stream(command, streams.epoch));
   }
 
   #stream(command: PublishCommand, epoch: number): void {
