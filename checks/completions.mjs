@@ -22,7 +22,7 @@ import { root } from "./sources.mjs";
 
 const EVERYDAY = "close counter handle lock map members on ready request single start topic";
 const NOT_FOR_PROGRAMS =
-  "addEventListener command dispatchEvent examine heldMaps openRings overlay removeListener";
+  "addEventListener command dispatchEvent examine explain heldMaps maps openRings overlay removeListener topics";
 
 const NODE = 'import { createNode } from "hearsay";\nconst node = createNode();\n';
 

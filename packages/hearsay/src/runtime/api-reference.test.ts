@@ -22,6 +22,7 @@ const GROUPS: readonly Group[] = [
     intro: "`createNode(options)` returns a `HearsayNode`.",
     from: [
       ["runtime/cluster-member.ts", "ClusterMember"],
+      ["runtime/node-emitter.ts", "NodeEmitter"],
       ["runtime/node.ts", "HearsayNode"],
     ],
   },

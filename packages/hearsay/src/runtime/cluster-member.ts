@@ -1,5 +1,5 @@
 /**
- * A node as a member of a cluster: its start and end, the other members, messages to them, and events.
+ * A node as a member of a cluster: its start and end, the other members, and messages to them.
  *
  * This class is the interface and its documentation. The work is done in
  *
@@ -16,22 +16,23 @@ import { optionError, abortable } from "../kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../kernel/index.ts";
 import type { Explanation, MemberView } from "../membership/index.ts";
 import type { Ports } from "./host/clock.ts";
-import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
+import type { Unsubscribe } from "./events/emitter.ts";
 import type { Lifecycle } from "./lifecycle/lifecycle.ts";
-import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
+import type { ReadyBy } from "./events/node-events.ts";
 import { NodeKeys } from "./methods/node-keys.ts";
 import { NodeMembers } from "./methods/node-members.ts";
 import type { PingResult } from "./methods/node-members.ts";
 import { NodeMessages } from "./methods/node-messages.ts";
 import type { SendOptions } from "./methods/node-messages.ts";
-import { checkCloseTimeout, checkEventBuffer } from "./options/resolve-options.ts";
+import { NodeEmitter } from "./node-emitter.ts";
+import { checkCloseTimeout } from "./options/resolve-options.ts";
 import type { CheckedNodeOptions } from "./options/resolve-options.ts";
 import { statsOf } from "./methods/node-stats.ts";
 import type { HearsayStats } from "./methods/node-stats.ts";
 import type { JoinResult } from "./lifecycle/seeds.ts";
 
-/** The half of `HearsayNode` that concerns members, messages and events. */
-export class ClusterMember<Metadata> {
+/** The part of `HearsayNode` that concerns members and messages. */
+export class ClusterMember<Metadata> extends NodeEmitter {
   /** The encryption keys of this node. They can change while it runs. */
   readonly keys: NodeKeys;
   readonly #options: CheckedNodeOptions<Metadata>;
@@ -41,6 +42,7 @@ export class ClusterMember<Metadata> {
   readonly #messages: NodeMessages;
 
   constructor(options: CheckedNodeOptions<Metadata>, ports: Ports, life: Lifecycle) {
+    super(life.emitter, options.eventBuffer);
     this.#options = options;
     this.#clock = ports.clock;
     this.#life = life;
@@ -59,7 +61,10 @@ export class ClusterMember<Metadata> {
     return this.#life.need().machine.address;
   }
 
-  /** What `ready()` would resolve with now; `undefined` if it would wait. */
+  /**
+   * What `ready()` would resolve with now; `undefined` if it would wait.
+   * @advanced
+   */
   get readyBy(): ReadyBy | undefined {
     return this.#life.subsystems.readiness.by;
   }
@@ -162,6 +167,7 @@ export class ClusterMember<Metadata> {
    * reach it. If it is alive after all, it refutes that and stays. Rings no longer wait for it, no matter
    * how long ago it died. Resolves when the news is on its way.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_STATE` if the member is alive
+   * @advanced
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
     return abortable(() => this.#members.forceLeave(name), options);
@@ -170,12 +176,16 @@ export class ClusterMember<Metadata> {
   /**
    * Why a member has its state: its latest changes with reasons, a running suspicion, and whether
    * this node still tries to reach it. `undefined` for an unknown member.
+   * @advanced
    */
   explain(name: string): Explanation | undefined {
     return this.#members.explain(name);
   }
 
-  /** The same in plain sentences; an empty list for an unknown member. */
+  /**
+   * The same in plain sentences; an empty list for an unknown member.
+   * @advanced
+   */
   explainInWords(name: string): string[] {
     return this.#members.explainInWords(name);
   }
@@ -184,6 +194,7 @@ export class ClusterMember<Metadata> {
    * Pings a member once, now. The result never changes the member's state.
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_TIMEOUT` if no answer comes within
    * `probeTimeoutMs`, `ERR_QUEUE_FULL`, `ERR_OPTION` for the node's own name, `ERR_STATE`
+   * @advanced
    */
   ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
     return abortable(() => this.#members.ping(name), options);
@@ -293,83 +304,6 @@ export class ClusterMember<Metadata> {
       throw optionError("tenant", `the name of a protocol of your own (${names})`, tenant);
     }
     driver.command(tenant, command);
-  }
-
-  /** Calls `listener` for every event of a type, until you call the returned function. */
-  on<T extends HearsayEvent["type"]>(
-    type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
-  ): Unsubscribe {
-    return this.#life.emitter.on(type, listener);
-  }
-
-  /** Calls `listener` once, for the next event of a type. `events.once` and `events.on` of Node.js also accept a node. */
-  once<T extends HearsayEvent["type"]>(
-    type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
-  ): Unsubscribe {
-    return this.#life.emitter.once(type, listener);
-  }
-
-  /** Removes a listener. */
-  off<T extends HearsayEvent["type"]>(
-    type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
-  ): void {
-    this.#life.emitter.off(type, listener);
-  }
-
-  /**
-   * The same as `off`, under the name by which `events.once` of Node.js calls it.
-   * @advanced
-   */
-  removeListener<T extends HearsayEvent["type"]>(
-    type: T,
-    listener: (event: Extract<HearsayEvent, { type: T }>) => void,
-  ): void {
-    this.off(type, listener);
-  }
-
-  /**
-   * The same as `on`, for functions that take an `EventTarget`, such as `events.once` of Node.js. `on` knows the types of events.
-   * @advanced
-   */
-  addEventListener(type: string, listener: any, options?: any): void {
-    const isOnce = options?.once === true;
-    this.#life.emitter[isOnce ? "once" : "on"](type as HearsayEvent["type"], listener);
-  }
-
-  /**
-   * The same as `off`, for functions that take an `EventTarget`.
-   * @advanced
-   */
-  removeEventListener(type: string, listener: any): void {
-    this.#life.emitter.off(type as HearsayEvent["type"], listener);
-  }
-
-  /**
-   * Emits an event that you made up, for tests of your program.
-   * @advanced
-   */
-  dispatchEvent(event: any): boolean {
-    this.#life.emitter.emit(event);
-    return true;
-  }
-
-  /**
-   * All events from now on, for `for await`. Ends with `stop`. If the reader is slower than
-   * `buffer` allows, the oldest are dropped, and an event `missed` has their number, which also
-   * counts in `stats().missedEvents`.
-   * @param options with `isPassive`, the reader does not count as a listener, so `trouble` events still become warnings of the process
-   * @param buffer what differs from the option `eventBuffer`
-   * @throws HearsayError `ERR_OPTION`
-   */
-  events(
-    buffer: Partial<EventBuffer> = {},
-    { isPassive = false }: { readonly isPassive?: boolean } = {},
-  ): AsyncIterableIterator<HearsayEvent | MissedEvents> {
-    const limits = checkEventBuffer({ ...this.#options.eventBuffer, ...buffer });
-    return isPassive ? this.#life.emitter.observe(limits) : this.#life.emitter.events(limits);
   }
 
   /**

@@ -1,7 +1,8 @@
 /**
  * From machine to running node: the driver, the contracts of transport and platform, the application's view.
  *
- *     node.ts  cluster-member.ts      HearsayNode: all its methods, with their documentation
+ *     node.ts  cluster-member.ts  node-emitter.ts
+ *                                     HearsayNode: all its methods, with their documentation
  *     methods                         the work behind these methods
  *     topics  maps  aggregates  serf  ownership  singles
  *                                     parts of a node that start and stop with it; subsystems/ connects them

@@ -5,8 +5,8 @@
  * `HearsayError` `ERR_STATE` before `start` and after `stop`. A fault of a peer or of the network never makes
  * a method throw: it becomes an event, a counter or a rejected promise.
  *
- * The base class `ClusterMember` has the methods for members, messages and events. This class adds topics, requests, maps,
- * aggregates, state, rings and jobs. It is their interface and documentation; the work is done in `Subsystems`.
+ * The base classes have the methods for events (`NodeEmitter`), and for members and messages (`ClusterMember`). This class adds
+ * topics, requests, maps, aggregates, state, rings and jobs. It is their interface and documentation; the work is done in `Subsystems`.
  * @module
  */
 import type { Aggregate } from "./aggregates/aggregate.ts";
@@ -178,7 +178,10 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.need("topics").open(...nameAndOptions("topic", name, options));
   }
 
-  /** The topics that this node has opened or knows of, with their counters. */
+  /**
+   * The topics that this node has opened or knows of, with their counters.
+   * @advanced
+   */
   topics(): TopicView[] {
     return this.#life.subsystems.topics?.views() ?? [];
   }
@@ -203,7 +206,10 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.need("aggregates").define(name, value, options);
   }
 
-  /** The aggregates that are defined here. */
+  /**
+   * The aggregates that are defined here.
+   * @advanced
+   */
   aggregates(): Aggregate[] {
     return this.#life.subsystems.aggregates?.all() ?? [];
   }
@@ -290,7 +296,10 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.need("locks").run(name, fn, options);
   }
 
-  /** The rings that this node has open, also those of jobs and locks: their views, and why one has halted. */
+  /**
+   * The rings that this node has open, also those of jobs and locks: their views, and why one has halted.
+   * @advanced
+   */
   rings(): RingView[] {
     return this.#life.subsystems.need("rings").views();
   }
@@ -300,12 +309,18 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
     return this.#life.subsystems.need("rings");
   }
 
-  /** The jobs that this node takes part in, and who runs them. */
+  /**
+   * The jobs that this node takes part in, and who runs them.
+   * @advanced
+   */
   jobs(): JobView[] {
     return this.#life.subsystems.need("singles").views();
   }
 
-  /** The maps, sets and counters that this node has open. */
+  /**
+   * The maps, sets and counters that this node has open.
+   * @advanced
+   */
   maps(): MapView[] {
     return this.#life.subsystems.maps?.views() ?? [];
   }
@@ -319,6 +334,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
    * Whether a map, set or counter of this name exists: open on this node, in its snapshots, or open on another member. It opens
    * nothing, except with `maps.holdAll`.
    * @throws HearsayError `ERR_STATE` if the node does not run
+   * @advanced
    */
   async hasMap(name: string): Promise<boolean> {
     this.#life.need();

@@ -8,7 +8,7 @@ import type { Construct } from "../../node/process-nodes.ts";
 import { checkNodeOptions, HearsayNode } from "../../runtime/index.ts";
 import type { Engine, NodeOptions } from "../../runtime/index.ts";
 
-// Not from ../index.ts: Node would load that as a further file.
+// Not from ../index.ts: Node would load that as a further file. deferred.test.ts keeps the two lists equal.
 export { quantileOf } from "../../aggregation/index.ts";
 export { diagnose, FINDING_CODES } from "../../diagnosis/index.ts";
 export { HearsayError } from "../../kernel/index.ts";
