@@ -25,6 +25,7 @@ export { distributionOf } from "./network/distributions.ts";
 export type { Distribution, Latency } from "./network/distributions.ts";
 export { Roster } from "./world/roster.ts";
 export { runScenario, runScenarioWith } from "./scenario/scenario.ts";
+export type { Names, Share, Time } from "./scenario/scenario-arguments.ts";
 export * from "./scenario/scenario-builder.ts";
 export * from "./scenario/scenario-command.ts";
 export { parseCommand } from "./scenario/scenario-parser.ts";

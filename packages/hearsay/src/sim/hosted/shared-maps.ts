@@ -173,7 +173,7 @@ export class SharedMaps {
       now: () => world.clockOf(node),
       wallMs: () => world.wallMsOf(node),
       after,
-      nextTurn: (callback) => void after(0, callback),
+      nextTurn: after.bind(undefined, 0),
       machine: () => this.#machines.get(node),
       send,
       ask: (command, done) => {

@@ -18,27 +18,15 @@ import type { Address } from "../../kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Protocol } from "../network/place.ts";
+import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-arguments.ts";
+import type { Names, Share, Time } from "./scenario-arguments.ts";
 import type { ScenarioCommand } from "./scenario-command.ts";
 import { parseCommand } from "./scenario-parser.ts";
-import {
-  bandwidthText,
-  commandText,
-  durationText,
-  latencyWords,
-  mtuText,
-  shareText,
-} from "./scenario-print.ts";
+import { bandwidthText, commandText, latencyWords, mtuText } from "./scenario-print.ts";
 import { runBlocks, ScenarioRunner } from "./scenario-runner.ts";
 import type { ScenarioOptions } from "./scenario-runner.ts";
-import { formatScenario, ScenarioError } from "./scenario-text.ts";
-import type { ScenarioBlock, ScenarioLine } from "./scenario-text.ts";
-
-/** `"a b"`, `"n1..n8"`, or a list. */
-export type Names = string | readonly string[];
-/** Ms, or `"2s"`. */
-export type Time = number | string;
-/** In `0..1`, or `"5%"`. */
-export type Share = number | string;
+import { blocksOf, formatScenario, ScenarioError } from "./scenario-text.ts";
+import type { ScenarioLine } from "./scenario-text.ts";
 
 /** Options of `cluster`. Names that are not listed here are options of membership. */
 export interface ClusterSettings {
@@ -95,7 +83,7 @@ export class Scenario {
     return this.#append("cluster", namesText(names), [
       ...Object.entries(rest).map(([key, value]) => `${key}=${String(value)}`),
       latency === undefined ? "" : `latency=${latencyWords(latency).join(":")}`,
-      loss === undefined ? "" : `loss=${share(loss)}`,
+      loss === undefined ? "" : `loss=${shareWord(loss)}`,
       seeds === undefined ? "" : `seeds=${namesText(seeds).split(/\s+/).join(",")}`,
     ]);
   }
@@ -178,13 +166,12 @@ export class Scenario {
 
   /** Moves the wall clock, by ms or as in `"+1h"`. */
   clock(names: Names, jump: Time): this {
-    const text = typeof jump === "string" ? jump : signed(jump, durationText(Math.abs(jump)));
-    return this.#append("clock", namesText(names), text);
+    return this.#append("clock", namesText(names), jumpText(jump));
   }
 
   /** Makes the clocks of nodes run fast by this share. */
   drift(names: Names, fast: Share): this {
-    return this.#append("drift", namesText(names), share(fast));
+    return this.#append("drift", namesText(names), shareWord(fast));
   }
 
   /** Puts nodes behind an address translation. */
@@ -229,7 +216,7 @@ export class Scenario {
 
   /** Loses this share of the datagrams. */
   loss(lost: Share, place?: string): this {
-    return this.#append("loss", place, share(lost));
+    return this.#append("loss", place, shareWord(lost));
   }
 
   /** Sets the delay of packets. */
@@ -254,17 +241,17 @@ export class Scenario {
 
   /** Delivers this share of the datagrams twice. */
   duplicate(twice: Share): this {
-    return this.#append("duplicate", share(twice));
+    return this.#append("duplicate", shareWord(twice));
   }
 
   /** Delivers this share of the datagrams again later. */
   replay(again: Share): this {
-    return this.#append("replay", share(again));
+    return this.#append("replay", shareWord(again));
   }
 
   /** Damages this share of the datagrams. */
   corrupt(damaged: Share): this {
-    return this.#append("corrupt", share(damaged));
+    return this.#append("corrupt", shareWord(damaged));
   }
 
   /** Makes everything wait until `unclog`, or for a time. */
@@ -375,7 +362,7 @@ export class Scenario {
   /** Runs the scenario. @throws ScenarioError for a command that cannot be carried out */
   play(options: ScenarioOptions = {}): ScenarioStory {
     const runner = new ScenarioRunner(options);
-    const blocks = this.#blocks();
+    const blocks = blocksOf(this.#lines);
     const outputs = runBlocks(blocks, runner);
     const { cluster } = runner;
     if (cluster === undefined) throw new ScenarioError(1, "begin with a cluster");
@@ -384,47 +371,11 @@ export class Scenario {
 
   /** The text of a scenario file. */
   toString(): string {
-    return formatScenario(this.#blocks(), []);
+    return formatScenario(blocksOf(this.#lines), []);
   }
 
   #append(...words: readonly (string | false | undefined | readonly string[])[]): this {
     const texts = words.flatMap((word) => word || []).filter((word) => word !== "");
     return this.command(texts.join(" "));
   }
-
-  /** Commands that end a block: time passes, or something is shown. */
-  #blocks(): ScenarioBlock[] {
-    const blocks: ScenarioLine[][] = [[]];
-    for (const line of this.#lines) {
-      const last = blocks.at(-1) as ScenarioLine[];
-      const ended = last.some(({ text }) => ENDS_BLOCK.test(text)) && !IS_QUESTION.test(line.text);
-      if (ended) blocks.push([line]);
-      else last.push(line);
-    }
-    return blocks.map((lines) => ({ lines, expected: [] }));
-  }
-}
-
-const QUESTIONS = "members|agree|counts|topics|maps|state|judgements|aggregates";
-const ENDS_BLOCK = new RegExp(`^(cluster|run|${QUESTIONS})\\b`);
-const IS_QUESTION = new RegExp(`^(${QUESTIONS})\\b`);
-
-function namesText(names: Names): string {
-  return typeof names === "string" ? names : names.join(" ");
-}
-
-function timeText(time: Time): string {
-  return typeof time === "string" ? time : durationText(time);
-}
-
-function forTime(time: Time | undefined): string | undefined {
-  return time === undefined ? undefined : `for ${timeText(time)}`;
-}
-
-function share(value: Share): string {
-  return typeof value === "string" ? value : shareText(value);
-}
-
-function signed(value: number, text: string): string {
-  return `${value < 0 ? "-" : "+"}${text}`;
 }

@@ -80,3 +80,19 @@ export function formatScenario(
 export function isCommand({ text }: ScenarioLine): boolean {
   return !text.trimStart().startsWith("#");
 }
+
+const QUESTIONS = "members|agree|counts|topics|maps|state|judgements|aggregates";
+const ENDS_BLOCK = new RegExp(`^(cluster|run|${QUESTIONS})\\b`);
+const IS_QUESTION = new RegExp(`^(${QUESTIONS})\\b`);
+
+/** Divides lines that come from code into blocks. A block ends after time has passed, or after something was shown. */
+export function blocksOf(all: readonly ScenarioLine[]): ScenarioBlock[] {
+  const blocks: ScenarioLine[][] = [[]];
+  for (const line of all) {
+    const last = blocks.at(-1) as ScenarioLine[];
+    const ended = last.some(({ text }) => ENDS_BLOCK.test(text)) && !IS_QUESTION.test(line.text);
+    if (ended) blocks.push([line]);
+    else last.push(line);
+  }
+  return blocks.map((lines) => ({ lines, expected: [] }));
+}

@@ -13,6 +13,7 @@
  */
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
+import { noop } from "../../runtime/index.ts";
 import type { Clock } from "../../runtime/index.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
 import type { HostClock } from "./host-clock.ts";
@@ -101,7 +102,7 @@ export class EventLoop implements Clock {
   }
 
   wake(at: Instant, callback: () => void): () => void {
-    if (at === NEVER) return doNothing;
+    if (at === NEVER) return noop;
     if (this.isEnded) return this.#wakeAfterEnd(at, callback);
     const timer = new LoopTimer(this, at, callback);
     this.#timers.add(timer);
@@ -302,8 +303,6 @@ class LoopTimer implements Due {
 
   /** It stays on the timeline until it is due, and must not keep a process that has ended in memory. */
   release(): void {
-    this.callback = doNothing;
+    this.callback = noop;
   }
 }
-
-function doNothing(): void {}
