@@ -127,8 +127,8 @@ function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enr
   scheduleExtraRound(step, lead, follower);
 }
 
-function queueClaim({ now }: RingStep, { claims }: Follower, told: ReportedClaim): void {
-  const { id, key, ttlMs, replaces, rebalances, token, waitedMs } = told;
+function queueClaim({ now }: RingStep, { claims }: Follower, reported: ReportedClaim): void {
+  const { id, key, ttlMs, replaces, rebalances, token, waitedMs } = reported;
   claims.set(id, { id, key, ttlMs, replaces, rebalances, token, since: later(now, -waitedMs) });
 }
 

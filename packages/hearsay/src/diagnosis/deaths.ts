@@ -185,7 +185,7 @@ function clusterSplit(
 ): Finding {
   const about = names(lost).toSorted();
   const trait = traitOf(lost, rest);
-  const common = trait?.count === lost.length ? ` They all have ${trait.words}.` : "";
+  const common = trait?.count === lost.length ? ` They all have ${trait.label}.` : "";
   return {
     code: lost.every(isLiving) ? "unreachable" : "cluster-split",
     about: [observer, ...about],
@@ -218,15 +218,15 @@ function evidenceOf(group: readonly Lost[]): [string, string] {
 function shared(group: readonly Lost[], rest: readonly ReportedMember[]): string {
   const trait = traitOf(group, rest);
   if (trait === undefined) return "are";
-  const { words, count } = trait;
-  return count === group.length ? `all have ${words}:` : `(${count} of them have ${words}) are`;
+  const { label, count } = trait;
+  return count === group.length ? `all have ${label}:` : `(${count} of them have ${label}) are`;
 }
 
 /** Seen from inside a zone that is cut off, the lost have nothing in common, but the others do. */
 function sideOf(observer: string, lost: readonly Lost[], rest: readonly ReportedMember[]): string {
   const trait = lost.length < rest.length ? undefined : traitOf(rest, lost);
   return trait?.count === rest.length
-    ? ` The ${rest.length} members on the side of ${observer} all have ${trait.words}.`
+    ? ` The ${rest.length} members on the side of ${observer} all have ${trait.label}.`
     : "";
 }
 

@@ -33,13 +33,13 @@ export function hostOf({ address }: { readonly address: string }): string {
 export function traitOf(
   some: readonly ReportedMember[],
   others: readonly ReportedMember[],
-): { readonly words: string; readonly count: number } | undefined {
+): { readonly label: string; readonly count: number } | undefined {
   const common = [...counted(some)].filter(([, count]) => count > 1 && 2 * count > some.length);
   if (common.length === 0) return undefined;
   const elsewhere = counted(others);
   // If others have the trait too, it may be chance. Our choice: it then needs five members, and less than a third of the others.
   const [best] = common
-    .map(([words, count]) => ({ words, count, also: elsewhere.get(words) ?? 0 }))
+    .map(([label, count]) => ({ label, count, also: elsewhere.get(label) ?? 0 }))
     .filter(({ count, also }) => also === 0 || (count > 4 && 3 * also < others.length))
     .toSorted((a, b) => b.count - a.count || a.also - b.also);
   return best;

@@ -142,7 +142,7 @@ export function pathFindings(
       report.members.filter(({ name }) => name === report.name || well.has(name)),
     );
     const common =
-      trait?.count === them.length ? ` These ${them.length} all have ${trait.words}.` : "";
+      trait?.count === them.length ? ` These ${them.length} all have ${trait.label}.` : "";
     const isTheirs = fault === "process-stuck" || fault === "duplicate-address";
     return {
       code: fault === "udp-out" ? "udp-one-way" : fault,

@@ -1,5 +1,5 @@
 /**
- * Waits as `cluster.until` does. Its error has words in place of the condition's code, which the bundler makes unreadable.
+ * Waits as `cluster.until` does. Its error has a description in place of the condition's code, which the bundler makes unreadable.
  * @module
  */
 import type { VirtualCluster } from "hearsay/sim";
@@ -7,13 +7,13 @@ import type { VirtualCluster } from "hearsay/sim";
 export async function expectWithin(
   cluster: VirtualCluster,
   within: string,
-  words: string,
+  description: string,
   holds: () => boolean,
 ): Promise<void> {
   try {
     await cluster.until(holds, { within });
   } catch (error) {
     if ((error as { readonly code?: unknown }).code !== "ERR_TIMEOUT") throw error;
-    throw new Error(`not within ${within}: ${words}`, { cause: error });
+    throw new Error(`not within ${within}: ${description}`, { cause: error });
   }
 }

@@ -12,15 +12,15 @@ import { expected } from "@hearsay/terminal";
 
 export type Parts = Required<Omit<CampaignOptions, "nodes" | "wire" | "maxTries">>;
 
-const WORDS = ["topics", "maps", "state", "detector", "aggregates"] as const;
+const PARTS = ["topics", "maps", "state", "detector", "aggregates"] as const;
 
 /** @throws UsageError */
 export function partsOf(text: string | undefined): Partial<Parts> {
   if (text === undefined) return {};
   const words = text === "none" ? [] : text.split(",");
-  const strange = words.find((word) => !(WORDS as readonly string[]).includes(word));
+  const strange = words.find((word) => !(PARTS as readonly string[]).includes(word));
   if (strange !== undefined) {
-    throw expected("--with", `none, or some of ${WORDS.join(",")}`, text);
+    throw expected("--with", `none, or some of ${PARTS.join(",")}`, text);
   }
-  return Object.fromEntries(WORDS.map((word) => [word, words.includes(word)]));
+  return Object.fromEntries(PARTS.map((word) => [word, words.includes(word)]));
 }

@@ -44,21 +44,21 @@ export function runScenarioCommand(file: string, flags: RunFlags, terminal: Term
     const runner = new ScenarioRunner({ wire, ...(flags.trace !== undefined && traced) });
     return runScenarioWith(text, progress?.runner(runner) ?? runner);
   };
-  const told = carriedOut(() => progress?.first(play) ?? play(), file);
+  const played = carriedOut(() => progress?.first(play) ?? play(), file);
   if (flags.trace !== undefined) write(flags.trace, trace.join(""));
   const check = (): StoryReport => checkStory(text, { wire });
   const { violation } = isCrowd ? {} : carriedOut(() => progress?.second(check) ?? check(), file);
-  const isExpected = tidy(told) === tidy(text);
+  const isExpected = tidy(played) === tidy(text);
   // A scenario without expected results is only printed.
   const isFirst = !text.split("\n").includes(RULE);
-  if (flags.update === true && !isExpected) write(file, told);
+  if (flags.update === true && !isExpected) write(file, played);
   if (flags.json === true) {
-    const result = { file, asExpected: isExpected, told, violation };
+    const result = { file, asExpected: isExpected, told: played, violation };
     terminal.stdout.write(`${JSON.stringify(result, undefined, 2)}\n`);
   } else if (flags.update === true) {
     terminal.stdout.write(`${file}: ${isExpected ? "as it was" : "rewritten"}\n`);
   } else {
-    terminal.stdout.write(isFirst || isExpected ? told : `${difference(text, told)}\n`);
+    terminal.stdout.write(isFirst || isExpected ? played : `${difference(text, played)}\n`);
   }
   if (violation !== undefined && flags.json !== true) {
     const { checker, at, node, message } = violation;
@@ -77,9 +77,9 @@ function tidy(text: string): string {
 }
 
 /** Marks lines that are expected but missing, and those that came instead. */
-function difference(expected: string, told: string): string {
+function difference(expected: string, played: string): string {
   const left = expected.split("\n");
-  const right = told.split("\n");
+  const right = played.split("\n");
   let start = 0;
   while (start < left.length && left[start] === right[start]) start++;
   let end = 0;

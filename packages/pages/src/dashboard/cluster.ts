@@ -5,7 +5,7 @@
 import type { EventJson } from "../../../agent/src/http/event-json.ts";
 import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
 import type { MemberJson } from "../../../agent/src/http/member-json.ts";
-import { isTold } from "./event-entry.ts";
+import { isShown } from "./event-entry.ts";
 
 /** Events that the page keeps: enough for a suspicion and a death of 1,000 members. */
 const LATEST = 2000;
@@ -42,7 +42,7 @@ export class Cluster {
       return;
     }
     if ("member" in event) this.#change(event);
-    if (!isTold(event)) return;
+    if (!isShown(event)) return;
     this.hasAllEvents &&= this.latest.length < LATEST;
     this.latest = [event, ...this.latest.slice(0, LATEST - 1)];
   }
@@ -61,7 +61,7 @@ export class Cluster {
     this.history = history;
     if (!this.#hasGap) return;
     this.#hasGap = false;
-    const known = history.events.filter(isTold).toReversed();
+    const known = history.events.filter(isShown).toReversed();
     // The stream may have been faster than this answer.
     const until = known[0]?.at ?? history.since;
     this.latest = [...this.latest.filter(({ at }) => at > until), ...known];

@@ -31,7 +31,7 @@ const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> 
 };
 
 /** Whether the event is shown among the latest. */
-export function isTold(event: EventJson): boolean {
+export function isShown(event: EventJson): boolean {
   return event.type === "trouble" || (event.type !== "update" && event.type in LABELS);
 }
 

@@ -15,7 +15,7 @@ export interface ActionsProps {
   onCommand(command: string): void;
 }
 
-type Action = readonly [words: string, command: string];
+type Action = readonly [label: string, command: string];
 
 export function Actions({ run, at, chosen, onChoose, onCommand }: ActionsProps) {
   const names = namesOf(run);
@@ -61,9 +61,9 @@ function Buttons({
   readonly actions: readonly Action[];
   onCommand(command: string): void;
 }) {
-  return actions.map(([words, command]) => (
-    <button type="button" key={words} title={command} onClick={() => onCommand(command)}>
-      {words}
+  return actions.map(([label, command]) => (
+    <button type="button" key={label} title={command} onClick={() => onCommand(command)}>
+      {label}
     </button>
   ));
 }

@@ -77,9 +77,9 @@ function stateLines(moments: readonly CrowdMoment[]): PlotLine[] {
       line("smallest", "soft", (moment) => rangeOf(moment)[0]),
     ];
   }
-  const line = (state: NodeState, colour: string, words: string): PlotLine => {
+  const line = (state: NodeState, colour: string, label: string): PlotLine => {
     const values = moments.map((moment) => countOf(moment, state));
-    return { name: words, colour, values, text: (value) => `${value} ${words}` };
+    return { name: label, colour, values, text: (value) => `${value} ${label}` };
   };
   return first.protocol === "anti-entropy"
     ? [line("susceptible", "soft", "without it"), line("infective", "well", "have it")]

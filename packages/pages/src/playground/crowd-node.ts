@@ -13,7 +13,7 @@ export function explainNode({ moments }: CrowdRun, round: number, node: number):
   if (moment === undefined || state === undefined) return [];
   const changes = changesOf(moments, round, node);
   if (state === "dead") return [`It died in round ${changes.at(-1)?.round ?? 0}.`];
-  if (moment.values !== undefined) return valueWords(moments, moment, node);
+  if (moment.values !== undefined) return valueLines(moments, moment, node);
   const [received, stopped] = (["infective", "removed"] as const).map(
     (wanted) => changes.findLast(({ to }) => to === wanted)?.round,
   );
@@ -26,7 +26,7 @@ export function explainNode({ moments }: CrowdRun, round: number, node: number):
   if (moment.protocol === "rumor" && state === "removed") {
     lines.push(`It stopped spreading it in round ${stopped ?? 0}.`);
   }
-  return [...lines, ...linkWords(moment, node)];
+  return [...lines, ...linkLines(moment, node)];
 }
 
 interface Change {
@@ -45,7 +45,7 @@ function changesOf(moments: readonly CrowdMoment[], until: number, node: number)
   return changes;
 }
 
-function valueWords(moments: readonly CrowdMoment[], moment: CrowdMoment, node: number): string[] {
+function valueLines(moments: readonly CrowdMoment[], moment: CrowdMoment, node: number): string[] {
   const [first, value] = [moments[0]?.values?.[node] ?? 0, moment.values?.[node] ?? 0];
   const off = value - meanOf(moment);
   const side = off < 0 ? "below" : "above";
@@ -57,7 +57,7 @@ function valueWords(moments: readonly CrowdMoment[], moment: CrowdMoment, node: 
   ];
 }
 
-function linkWords({ links }: CrowdMoment, node: number): string[] {
+function linkLines({ links }: CrowdMoment, node: number): string[] {
   if (links === undefined) return [];
   const peers = (wanted: boolean): string =>
     links

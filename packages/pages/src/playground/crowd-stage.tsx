@@ -14,10 +14,10 @@ const [HEIGHT, MARGIN, NODE] = [524, 24, 17];
 /** While the time stands still, a message is drawn at this part of its way. */
 const REST = 0.4;
 
-type Words = readonly (readonly [state: NodeState, words: string])[];
+type Labels = readonly (readonly [state: NodeState, label: string])[];
 
 /** Names of the states in the picture of each protocol. Protocols without names show numbers. */
-const WORDS: Partial<Record<CrowdProtocolName, Words>> = {
+const LABELS: Partial<Record<CrowdProtocolName, Labels>> = {
   rumor: [
     ["susceptible", "without it"],
     ["infective", "spreading it"],
@@ -56,23 +56,23 @@ export function CrowdStage({ run, at, chosen }: CrowdStageProps) {
         <Tree {...{ run, moment, chosen }} passed={at - Math.floor(at)} />
       )}
       <figcaption aria-live="polite">
-        {moment.values === undefined ? <Legend moment={moment} /> : valuesWords(moment)}
+        {moment.values === undefined ? <Legend moment={moment} /> : valuesText(moment)}
       </figcaption>
     </figure>
   );
 }
 
-function valuesWords(moment: CrowdMoment): string {
+function valuesText(moment: CrowdMoment): string {
   const [least, most] = rangeOf(moment).map((value) => value.toFixed(1));
   return `Values from ${least} to ${most}, on average ${meanOf(moment).toFixed(1)}`;
 }
 
 function Legend({ moment }: { moment: CrowdMoment }) {
-  const words = WORDS[moment.protocol] ?? [];
+  const labels = LABELS[moment.protocol] ?? [];
   const dead = countOf(moment, "dead");
   return (
     <ul>
-      {words.map(([state, text]) => (
+      {labels.map(([state, text]) => (
         <li key={state}>
           <i class={state} aria-hidden="true" /> {countOf(moment, state)} {text}
         </li>

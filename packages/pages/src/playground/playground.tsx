@@ -5,7 +5,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Choices } from "./choices.tsx";
 import { CrowdStage } from "./crowd-stage.tsx";
-import { FrameWords } from "./frame-words.tsx";
+import { FrameCaption } from "./frame-caption.tsx";
 import { FreePlay } from "./free-play.tsx";
 import { LoadChapter } from "./load-chapter.tsx";
 import { momentOf, viewsOf } from "./moment.ts";
@@ -179,7 +179,12 @@ export function Playground() {
       {isFree && time}
       {chapterId !== LOAD && (
         <div class="words">
-          <FrameWords frames={frames} frame={shown} onFrame={go} onNextChapter={() => open(next)} />
+          <FrameCaption
+            frames={frames}
+            frame={shown}
+            onFrame={go}
+            onNextChapter={() => open(next)}
+          />
           {chapter && (
             <Choices
               chapter={chapter}

@@ -7,7 +7,7 @@ import { optionOf, sizeOf, withOption, withSize } from "./story-edit.ts";
 
 interface NumberField {
   readonly name: string;
-  readonly words: string;
+  readonly label: string;
   readonly least: number;
   readonly most: number;
   /** Written behind the number, such as `ms`. */
@@ -17,23 +17,23 @@ interface NumberField {
 }
 
 /** The ranges of all fields are our choice: what a browser can run and draw without a long wait. */
-const LOSS = { name: "loss", words: "Loss, %", least: 0, most: 90, unit: "%", usual: 0 };
-const SEED = { name: "seed", words: "Seed", least: 0, most: 9999, usual: 1 };
+const LOSS = { name: "loss", label: "Loss, %", least: 0, most: 90, unit: "%", usual: 0 };
+const SEED = { name: "seed", label: "Seed", least: 0, most: 9999, usual: 1 };
 
 /** By the protocol's name in `STARTS`. */
 const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
   Membership: [
     LOSS,
-    { name: "latency", words: "Delay, ms", least: 0, most: 2000, unit: "ms", usual: 1 },
+    { name: "latency", label: "Delay, ms", least: 0, most: 2000, unit: "ms", usual: 1 },
     SEED,
   ],
   Rumor: [
-    { name: "k", words: "Useless contacts until it stops", least: 1, most: 9, usual: 1 },
+    { name: "k", label: "Useless contacts until it stops", least: 1, most: 9, usual: 1 },
     LOSS,
     SEED,
   ],
   "Anti-entropy": [LOSS, SEED],
-  Plumtree: [{ name: "degree", words: "Links of a node", least: 2, most: 8, usual: 4 }, SEED],
+  Plumtree: [{ name: "degree", label: "Links of a node", least: 2, most: 8, usual: 4 }, SEED],
   Average: [LOSS, SEED],
 };
 const DIRECTIONS = ["push", "pull", "pushPull"];
@@ -51,7 +51,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
     <div class="settings" role="group" aria-label="Settings">
       {size !== undefined && (
         <Field
-          words="Nodes"
+          label="Nodes"
           least={protocol === "Plumtree" ? 10 : 2}
           most={protocol === "Membership" ? 500 : 1000}
           value={size}
@@ -73,7 +73,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
           </select>
         </label>
       )}
-      {(FIELDS[protocol] ?? []).map(({ name, words, least, most, unit = "", usual }) => {
+      {(FIELDS[protocol] ?? []).map(({ name, label, least, most, unit = "", usual }) => {
         const written = optionOf(story, name) ?? `${usual}${unit}`;
         const value = written.endsWith(unit)
           ? Number(written.slice(0, -unit.length || undefined))
@@ -83,7 +83,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
         return (
           <Field
             key={name}
-            {...{ words, least, most, value }}
+            {...{ label, least, most, value }}
             onValue={(chosen) => onStory(withOption(story, name, `${chosen}${unit}`))}
           />
         );
@@ -93,19 +93,19 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
 }
 
 interface FieldProps {
-  readonly words: string;
+  readonly label: string;
   readonly least: number;
   readonly most: number;
   readonly value: number;
   onValue(value: number): void;
 }
 
-function Field({ words, least, most, value, onValue }: FieldProps) {
+function Field({ label, least, most, value, onValue }: FieldProps) {
   // While a story plays, the page is drawn all the time, and must leave what the user types.
   const [typed, type] = useState<string>();
   return (
     <label>
-      {words}
+      {label}
       <input
         type="number"
         min={least}

@@ -74,9 +74,9 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
       </svg>
       <figcaption>
         <ul>
-          {LINES.map(([type, words]) => (
+          {LINES.map(([type, text]) => (
             <li key={type}>
-              <i class={type} aria-hidden="true" /> {words}
+              <i class={type} aria-hidden="true" /> {text}
             </li>
           ))}
         </ul>

@@ -82,7 +82,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   #answers = 0;
   /** When the wait for the first neighbour's digest ends. */
   #handshakeEndsAt: Instant = NEVER;
-  #isGreeted = false;
+  #hasHandshake = false;
   readonly #deltas: DeltaSender;
 
   constructor(inner: Broadcaster<M>, options: RepairOptions) {
@@ -106,13 +106,13 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   }
 
   get deadline(): Instant {
-    const handshakeEndsAt = this.#isGreeted ? NEVER : this.#handshakeEndsAt;
+    const handshakeEndsAt = this.#hasHandshake ? NEVER : this.#handshakeEndsAt;
     return earlier(this.#inner.deadline, earlier(this.#at, handshakeEndsAt));
   }
 
   /** Whether the node knows which numbers an earlier run of it has used: it publishes from then on. */
   get isGreeted(): boolean {
-    return this.#isGreeted;
+    return this.#hasHandshake;
   }
 
   /** The latest delivered publications. */
@@ -123,7 +123,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   save(): SavedRepaired {
     const inner = this.#inner.save?.();
     const queued = this.#deltas.save();
-    const handshake = { handshakeEndsAt: this.#handshakeEndsAt, isGreeted: this.#isGreeted };
+    const handshake = { handshakeEndsAt: this.#handshakeEndsAt, isGreeted: this.#hasHandshake };
     const log = this.#log.save();
     return { inner, log, at: this.#at, answers: this.#answers, queued, ...handshake };
   }
@@ -131,7 +131,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   restore(saved: Saved): void {
     const { inner, log, at, answers, queued, ...handshake } = saved as SavedRepaired;
     this.#handshakeEndsAt = handshake.handshakeEndsAt;
-    this.#isGreeted = handshake.isGreeted;
+    this.#hasHandshake = handshake.isGreeted;
     this.#inner.restore?.(inner);
     this.#log.restore(log);
     this.#at = at;
@@ -203,8 +203,8 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   }
 
   #endHandshake(effects: TenantEffects<RepairMessage>): void {
-    if (this.#isGreeted) return;
-    this.#isGreeted = true;
+    if (this.#hasHandshake) return;
+    this.#hasHandshake = true;
     effects.notify({ type: "greeted" });
   }
 

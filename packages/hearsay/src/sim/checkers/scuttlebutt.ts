@@ -84,17 +84,18 @@ export class Scuttlebutt implements Checker {
 
   #violation({ machine }: NodeState, owner: string, at: Instant): string | undefined {
     const written = this.#written.get(owner);
-    const told = machine.standing(owner);
-    if (written === undefined || told === undefined || this.#contested.has(owner)) return undefined;
-    if (told.generation !== written.generation) return undefined;
+    const known = machine.standing(owner);
+    if (written === undefined || known === undefined || this.#contested.has(owner))
+      return undefined;
+    if (known.generation !== written.generation) return undefined;
     this.looks++;
     const held = new Map(machine.of(owner, at).map((row) => [row.key, row]));
     for (const { key, version, value } of written.rows) {
-      if (version > told.version) break;
+      if (version > known.version) break;
       const own = held.get(key);
       if (own?.version !== version) {
         const what = own === undefined ? "not at all" : `as of ${own.version}`;
-        return `has ${key} of ${owner} ${what}, was told all up to ${told.version}, and it was written at ${version}`;
+        return `has ${key} of ${owner} ${what}, was told all up to ${known.version}, and it was written at ${version}`;
       }
       if (own.value.join() !== value.join()) {
         return `has ${key} of ${owner}, written at ${version}, with other bytes than it was written with`;

@@ -67,10 +67,10 @@ export class Stories implements Checker {
       | undefined;
     if (transition === undefined) return undefined;
     this.looks++;
-    const told = this.#lastEventsOf(node);
+    const reported = this.#lastEventsOf(node);
     const { name, incarnation } = member;
-    const before = told.get(name);
-    told.set(name, { state: transition.to, incarnation });
+    const before = reported.get(name);
+    reported.set(name, { state: transition.to, incarnation });
     const what = `says ${type} of ${name}, incarnation ${incarnation}`;
     const isItself = name === (this.#cluster as Cluster).memberNameOf(node);
     if (isItself) return this.#ofItself(type, what);
@@ -92,9 +92,9 @@ export class Stories implements Checker {
   }
 
   #lastEventsOf(node: string): Map<string, LastEvent> {
-    let told = this.#lastEvents.get(node);
-    if (told === undefined) this.#lastEvents.set(node, (told = new Map()));
-    return told;
+    let reported = this.#lastEvents.get(node);
+    if (reported === undefined) this.#lastEvents.set(node, (reported = new Map()));
+    return reported;
   }
 }
 
@@ -152,10 +152,10 @@ export class Replay implements Checker {
     const table = this.#tables.get(node) as Map<string, string>;
     for (const member of members) {
       if (member === undefined || member.name === own) continue;
-      const told = table.get(member.name);
+      const reported = table.get(member.name);
       const is = describe(member);
-      if (told !== is) {
-        return `holds ${member.name} for ${is}, but has told ${told ?? "nothing of it"}`;
+      if (reported !== is) {
+        return `holds ${member.name} for ${is}, but has told ${reported ?? "nothing of it"}`;
       }
     }
     return undefined;

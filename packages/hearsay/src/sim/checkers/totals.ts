@@ -61,7 +61,7 @@ export class Totals {
           `count ${count}, not ${live.length}`,
         result.min !== min && `min ${result.min}, not ${min}`,
         result.max !== max && `max ${result.max}, not ${max}`,
-      ].filter((words) => words !== false);
+      ].filter((text) => text !== false);
       return off.length === 0 ? [] : [`${node} in epoch ${result.epoch}: ${off.join(", ")}`];
     });
   }

@@ -67,10 +67,10 @@ class TwoReplicas {
       conversations++;
       converse(this.#comparisons[0], this.#comparisons[1], {
         ...this.#options,
-        onWords: (words) => {
-          const { sums, listed, asked, entries } = this.#comparisons[0].look(words);
+        onWords: (message) => {
+          const { sums, listed, asked, entries } = this.#comparisons[0].look(message);
           of.messages++;
-          of.bytes += words.length;
+          of.bytes += message.length;
           of.sums += sums;
           of.listed += listed;
           of.asked += asked;

@@ -4,14 +4,14 @@
  */
 import type { Frame } from "./chapter.ts";
 
-export interface FrameWordsProps {
+export interface FrameCaptionProps {
   readonly frames: readonly Frame[];
   readonly frame: number;
   onFrame(frame: number): void;
   onNextChapter(): void;
 }
 
-export function FrameWords({ frames, frame, onFrame, onNextChapter }: FrameWordsProps) {
+export function FrameCaption({ frames, frame, onFrame, onNextChapter }: FrameCaptionProps) {
   const shown = frames[frame];
   if (shown === undefined) return null;
   const isLast = frame === frames.length - 1;
