@@ -28,8 +28,30 @@ const MUTATIONS = NIGHTLY === undefined ? 128 : 8192;
 /** A busy machine makes the same input several times as slow, so the gate looks only for inputs that take seconds. */
 const TRIED = NIGHTLY === undefined ? TARGETS.map((one) => ({ ...one, maxMs: 5000 })) : TARGETS;
 
+/**
+ * These targets play a whole story for each input. The gate gives them one seed in so many, and the first of each type of message.
+ * With the mutations, that fills one batch of a campaign.
+ */
+const STRIDES: Readonly<Record<string, number>> = {
+  agreement: 4,
+  "node-packets": 13,
+  "node-links": 13,
+};
+/** The first byte of hearsay's own messages. A letter and a kind follow. */
+const OWN = 8;
+
+async function thinned(target: Target): Promise<Target> {
+  const stride = STRIDES[target.name];
+  if (NIGHTLY !== undefined || stride === undefined) return target;
+  const all = await target.seeds();
+  const types = all.map((seed) => seed.subarray(0, seed[0] === OWN ? 3 : 1).join());
+  const seeds = all.filter((_, i) => i % stride === 0 || types.indexOf(types[i] ?? "") === i);
+  return { ...target, seeds: () => seeds };
+}
+
 describe("hostile input", () => {
-  test.each(TRIED)("$name: $reads", async (target) => {
+  test.each(TRIED)("$name: $reads", async (whole) => {
+    const target = await thinned(whole);
     const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED) });
     const inputs = (await target.seeds()).length + MUTATIONS;
     const { findings } = await campaign.run((so) => so.executions >= inputs);

@@ -8,13 +8,16 @@ import { STARTS } from "./starts.ts";
 import { editTime, withCommand } from "./story-edit.ts";
 
 const ACTIONS = 8;
+/** The pages are checked without Node's types, so they cannot import `scripts/gate.mjs`. */
+declare const process: { readonly env: Readonly<Record<string, string | undefined>> };
+const CROWD = process.env["HEARSAY_NIGHTLY"] ? 400 : 60;
 
 it.each(STARTS)(
   "saves a story with actions at any time, which hearsay sim runs to the same trace: %s",
   (_, start) => {
     const rng = new Sfc32(7);
     const pick = (below: number): number => rng.below(below);
-    let story = start;
+    let story = start.replace("crowd 400", `crowd ${CROWD}`);
     for (let i = 0; i < ACTIONS; i++) {
       const run = runText(story);
       const at = editTime(run, rng.unit() * run.endsAt);

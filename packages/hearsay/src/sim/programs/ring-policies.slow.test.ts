@@ -122,7 +122,7 @@ test("lost packets alone stop no side", async () => {
   const { cluster, acting } = await startAgreed("majority", 4);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
-  for (let i = 0; i < 60; i++) {
+  for (let i = 0; i < sized(20, 60); i++) {
     await cluster.sleep("1s");
     expect(acting()).toBe("abcde");
   }
@@ -189,7 +189,7 @@ test("under random faults, no policy lets two nodes own a key", async () => {
   const ofProcesses = ["pause", "resume", "crash", "restart", "leave", "newcomer"];
   const faults = [...ofTheNetwork, ...ofProcesses];
   const report = await runCampaign(trial, {
-    seeds: sized(8, 30),
+    seeds: sized(3, 30),
     firstSeed: SEED,
     nodes: [3, 5],
     faults,

@@ -1,8 +1,9 @@
 /** Many short-lived nodes write and stop, without a leave, beside one node that stays. Most members have then ended unnoticed. */
 import { expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
-const JOBS = 100;
+const JOBS = sized(40, 100);
 
 const CASES = [
   { atOnce: 1, copies: 0, lifeMs: 0 },

@@ -31,13 +31,13 @@ function meter() {
 }
 
 describe("a message of 1 kB", () => {
-  const SIZE = sized(40, 150);
   const text = "x".repeat(998);
 
   test.each([1, 3, 30])("for %i subscribers costs at most 1.3 copies each", async (count) => {
+    const size = sized(count + 10, 150);
     const cluster = new VirtualCluster({ seed: count });
     await cluster.run(async () => {
-      const nodes = await cluster.form(named(SIZE));
+      const nodes = await cluster.form(named(size));
       const subscribers = nodes.slice(1, 1 + count);
       const heard = subscribers.map((node) => listen(node, "t"));
       // Those that only publish get nothing either.
@@ -54,7 +54,7 @@ describe("a message of 1 kB", () => {
       expect(theirs).toBeLessThan(1.3 * count * 50 * 1000);
       // What the others get is the members' own traffic.
       const others = bytes((_, to) => to > count);
-      expect(others / (SIZE - count - 1)).toBeLessThan(1000);
+      expect(others / (size - count - 1)).toBeLessThan(1000);
     });
   });
 

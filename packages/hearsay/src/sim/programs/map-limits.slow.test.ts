@@ -1,5 +1,6 @@
 /** What happens when shared maps are full, in virtual time. */
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../runtime/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
@@ -66,7 +67,7 @@ describe("a map with a limit", () => {
         maps: { limits: { maxEntries: 50 } },
       });
       for (const node of nodes) await node.map("m").ready();
-      for (let i = 0; i < 500; i++) {
+      for (let i = 0; i < sized(200, 500); i++) {
         await nodes[0].map("m").set(`${i}`, i);
         await cluster.sleep(250);
         await nodes[i % 2 === 0 ? 0 : 1].map("m").delete(`${i}`);
