@@ -32,6 +32,7 @@ import {
   record,
   text,
   uint32,
+  writeArrayHeader,
 } from "../codec/index.ts";
 import type { Reader, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, registeredChannel, Slab } from "../kernel/index.ts";
@@ -210,11 +211,29 @@ export const OFFER: WireMessage<Offer> = channelMessage<Offer>(ANTI_ENTROPY_CHAN
   ticket: TICKET,
 });
 
+const HOLDER = text(MAX_CONFIRMER_BYTES);
+
 export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
   ANTI_ENTROPY_CHANNEL,
   4,
   "confirmed",
-  { store: NAME, ticket: TICKET, holder: text(MAX_CONFIRMER_BYTES) },
+  { store: NAME, ticket: TICKET, holder: HOLDER },
+  // By hand, like `change`: a program waits for both, and all messages share the slower code of tables.
+  (table) => ({
+    read(reader) {
+      if (!readsHead(reader, 3)) return table.read(reader);
+      const store = NAME.read(reader);
+      return { type: "confirmed", store, ticket: TICKET.read(reader), holder: HOLDER.read(reader) };
+    },
+    write(writer, { store, ticket, holder }) {
+      writeArrayHeader(writer, 3);
+      NAME.write(writer, store);
+      TICKET.write(writer, ticket);
+      HOLDER.write(writer, holder);
+    },
+    sizeOf: ({ store, ticket, holder }) =>
+      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + HOLDER.sizeOf(holder),
+  }),
 );
 
 const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
@@ -225,11 +244,46 @@ const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
 );
 
 const COUNT = int(0, Number.MAX_SAFE_INTEGER);
-const SPREAD = {
-  store: NAME,
-  delta: bytes(MAX_BYTES, /* @__PURE__ */ new Slab()),
-  reach: int(0, WHOLE_RING),
-};
+const DELTA = bytes(MAX_BYTES, /* @__PURE__ */ new Slab());
+const REACH = int(0, WHOLE_RING);
+const SPREAD = { store: NAME, delta: DELTA, reach: REACH };
+
+const CHANGE = channelMessage<Change>(
+  ANTI_ENTROPY_CHANNEL,
+  6,
+  "change",
+  { ...SPREAD, ticket: TICKET },
+  (table) => ({
+    read(reader) {
+      if (!readsHead(reader, 4)) return table.read(reader);
+      const store = NAME.read(reader);
+      const delta = DELTA.read(reader);
+      return {
+        type: "change",
+        store,
+        delta,
+        reach: REACH.read(reader),
+        ticket: TICKET.read(reader),
+      };
+    },
+    write(writer, { store, delta, reach, ticket }) {
+      writeArrayHeader(writer, 4);
+      NAME.write(writer, store);
+      DELTA.write(writer, delta);
+      REACH.write(writer, reach);
+      TICKET.write(writer, ticket);
+    },
+    sizeOf: ({ store, delta, reach, ticket }) =>
+      1 + NAME.sizeOf(store) + DELTA.sizeOf(delta) + REACH.sizeOf(reach) + TICKET.sizeOf(ticket),
+  }),
+);
+
+/** Reads the short header of a record, if it has so many fields. */
+function readsHead(reader: Reader, fields: number): boolean {
+  const isSo = reader.at < reader.end && reader.bytes[reader.at] === 0x90 + fields;
+  if (isSo) reader.at++;
+  return isSo;
+}
 
 /** By kind − 1. */
 const TYPES = [
@@ -238,7 +292,7 @@ const TYPES = [
   OFFER,
   CONFIRMED,
   DECLINED,
-  channelMessage<Change>(ANTI_ENTROPY_CHANNEL, 6, "change", { ...SPREAD, ticket: TICKET }),
+  CHANGE,
   channelMessage<ChangeWave>(ANTI_ENTROPY_CHANNEL, 7, "changeWave", { ...SPREAD, id: COUNT }),
   channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", {
     id: COUNT,

@@ -18,31 +18,32 @@ class LazyField<T> implements Field<T> {
     this.#make = make;
   }
 
-  get #field(): Field<T> {
+  // No getter: V8 calls its runtime for a private one, which costs more than reading a short message.
+  #field(): Field<T> {
     return (this.#made ??= this.#make());
   }
 
   get zero(): T {
-    return this.#field.zero;
+    return this.#field().zero;
   }
 
   get mandatory(): boolean {
-    return this.#field.mandatory;
+    return this.#field().mandatory;
   }
 
   read(reader: Reader): T {
-    return this.#field.read(reader);
+    return this.#field().read(reader);
   }
 
   write(writer: Writer, value: T): void {
-    this.#field.write(writer, value);
+    this.#field().write(writer, value);
   }
 
   sizeOf(value: T): number {
-    return this.#field.sizeOf(value);
+    return this.#field().sizeOf(value);
   }
 
   isEmpty(value: T): boolean {
-    return this.#field.isEmpty(value);
+    return this.#field().isEmpty(value);
   }
 }

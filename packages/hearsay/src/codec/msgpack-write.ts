@@ -108,7 +108,8 @@ function writeNegative(writer: Writer, value: number): void {
 
 /** Eight bytes, two's complement. */
 function writeLong(writer: Writer, head: number, value: number): void {
-  invariant(Number.isSafeInteger(value), `${value} is not an integer that can be written`);
+  if (!Number.isSafeInteger(value))
+    invariant(false, `${value} is not an integer that can be written`);
   const high = Math.floor(value / TWO_32);
   writer.uint8(head);
   writer.uint32(high);

@@ -39,6 +39,8 @@ export class CurrentNodeCall implements NodeCall {
   rng!: Rng;
   host!: NodeEffects;
   readonly drops: Drops = new Drops();
+  /** The earliest deadline of all tenants. A field, because every input reads it and few change it. */
+  deadline: Instant;
   /** Index: tenant. */
   readonly effects: BoundEffects[] = [];
   readonly #tenants: readonly Tenant[];
@@ -52,13 +54,7 @@ export class CurrentNodeCall implements NodeCall {
   constructor(tenants: readonly Tenant[]) {
     this.#tenants = tenants;
     this.#deadlines = Float64Array.from(tenants, ({ deadline }) => deadline);
-  }
-
-  /** The earliest deadline of all tenants. */
-  get deadline(): Instant {
-    let earliest: number = NEVER;
-    for (const at of this.#deadlines) if (at < earliest) earliest = at;
-    return earliest as Instant;
+    this.deadline = this.#earliest();
   }
 
   deadlineOf(tenant: number): Instant {
@@ -68,6 +64,7 @@ export class CurrentNodeCall implements NodeCall {
   /** Reads the deadlines of restored tenants. */
   restored(): void {
     for (const [i, { deadline }] of this.#tenants.entries()) this.#deadlines[i] = deadline;
+    this.deadline = this.#earliest();
   }
 
   begin(now: Instant, rng: Rng, host: NodeEffects): void {
@@ -142,7 +139,20 @@ export class CurrentNodeCall implements NodeCall {
       else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
       else machine.handle(input, now, rng, effects);
     } finally {
-      this.#deadlines[tenant] = machine.deadline;
+      const { deadline } = machine;
+      if (deadline !== this.#deadlines[tenant]) {
+        this.#deadlines[tenant] = deadline;
+        this.deadline = this.#earliest();
+      }
     }
+  }
+
+  #earliest(): Instant {
+    const deadlines = this.#deadlines;
+    let earliest: number = NEVER;
+    for (let i = 0; i < deadlines.length; i++) {
+      if ((deadlines[i] as number) < earliest) earliest = deadlines[i] as number;
+    }
+    return earliest as Instant;
   }
 }

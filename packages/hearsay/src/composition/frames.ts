@@ -67,11 +67,11 @@ export class FrameReader {
         this.#begin(chunk.length - at);
       }
       const body = this.#body as unknown as Uint8Array;
-      const part = chunk.subarray(at, at + this.#length - this.#bodyLength);
+      const part = chunk.subarray(at, at + this.#length() - this.#bodyLength);
       this.#store(body, part);
       at += part.length;
-      if (this.#bodyLength < this.#length) continue;
-      const whole = (this.#body as unknown as Uint8Array).subarray(0, this.#length);
+      if (this.#bodyLength < this.#length()) continue;
+      const whole = (this.#body as unknown as Uint8Array).subarray(0, this.#length());
       this.#body = undefined;
       this.#headerLength = 0;
       if (!each(whole)) return;
@@ -90,20 +90,22 @@ export class FrameReader {
     this.#bodyLength = body?.length ?? 0;
   }
 
-  get #length(): number {
-    const [a = 0, b = 0, c = 0, d = 0] = this.#header;
-    return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+  #length(): number {
+    const header = this.#header;
+    let length = 0;
+    for (let i = 0; i < HEADER_BYTES; i++) length = 256 * length + (header[i] as number);
+    return length;
   }
 
   #checkedLength(): number {
-    const length = this.#length;
+    const length = this.#length();
     if (length > this.#maxBytes) throw new DecodeError("tooLarge", `a frame of ${length} bytes`);
     if (length === 0) throw new DecodeError("empty", "a frame of no bytes");
     return length;
   }
 
   #begin(available: number): void {
-    const length = this.#length;
+    const length = this.#length();
     // The length is untrusted, so memory grows only as data arrives.
     this.#body = new Uint8Array(Math.min(length, Math.max(available, 1024)));
     this.#bodyLength = 0;
@@ -112,7 +114,7 @@ export class FrameReader {
   #store(body: Uint8Array, part: Uint8Array): void {
     if (this.#bodyLength + part.length > body.length) {
       const grown = new Uint8Array(
-        Math.min(this.#length, Math.max(2 * body.length, this.#bodyLength + part.length)),
+        Math.min(this.#length(), Math.max(2 * body.length, this.#bodyLength + part.length)),
       );
       grown.set(body.subarray(0, this.#bodyLength));
       this.#body = grown;

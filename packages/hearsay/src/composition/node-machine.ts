@@ -77,6 +77,7 @@ export class NodeMachine {
   readonly channels: ChannelSet;
   readonly #peers: PeerTable;
   readonly #tenants: readonly Tenant[];
+  readonly #names: readonly string[];
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
   readonly #streams: Streams;
@@ -122,6 +123,7 @@ export class NodeMachine {
     this.channels = channels;
     this.#peers = peers;
     this.#tenants = tenants;
+    this.#names = tenants.map((tenant) => tenant.name);
     this.#inbox = new Inbox({ tenants, peers, registry, fallback, call });
     this.#outbox = outbox;
     this.#streams = new Streams(config, registry, { exchanges, links }, () => {
@@ -244,8 +246,8 @@ export class NodeMachine {
         this.#streams.handle(input, call);
         break;
       case "command": {
-        const index = this.#tenants.findIndex((tenant) => tenant.name === input.tenant);
-        invariant(index >= 0, `no tenant named ${input.tenant}`);
+        const index = this.#names.indexOf(input.tenant);
+        if (index < 0) invariant(false, `no tenant named ${input.tenant}`);
         call.deliver(index, { type: "command", command: input.command });
         break;
       }

@@ -213,6 +213,7 @@ export class DotSet {
   #union(replica: string, runs: readonly number[]): void {
     const own = this.#runs.get(replica);
     if (own === undefined) this.#put(replica, [...runs]);
+    else if (at(own, 0) <= at(runs, 0) && at(runs, runs.length - 1) <= at(own, 1)) return;
     else if (runs.length > 2) this.#put(replica, unite(own, runs));
     else {
       const before = own.length;

@@ -140,6 +140,8 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   }
 
   protected join(fresh: readonly Row<V>[]): string[] {
+    const only = fresh.length === 1 ? fresh[0] : undefined;
+    if (only !== undefined) return this.#take(only) ? [only.key] : [];
     const changed = new Set<string>();
     for (const row of fresh) if (this.#take(row)) changed.add(row.key);
     return [...changed];

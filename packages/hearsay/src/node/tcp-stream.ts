@@ -44,7 +44,7 @@ export class TcpStream implements TransportStream {
   #connected: boolean;
   #pendingWrites = 0;
   /** Data written in one turn of the event loop is sent with one call of the system. */
-  #corked = false;
+  #isFlushDue = false;
   /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
   #hasSentEarly = false;
   /** Small writes of this turn. */
@@ -91,16 +91,17 @@ export class TcpStream implements TransportStream {
       process.nextTick(() => this.#fail("overLimit"));
       return;
     }
-    if (!this.#corked) {
-      this.#corked = true;
-      socket.cork();
-      process.nextTick(this.#uncork);
+    if (!this.#isFlushDue) {
+      this.#isFlushDue = true;
+      process.nextTick(this.#flush);
     }
     if (bytes.length <= SMALL_BYTES) {
       this.#small.push(bytes);
       this.#smallBytes += bytes.length;
       return;
     }
+    // Only large writes wait in the socket: its queue costs more than that of the small ones.
+    if (socket.writableCorked === 0) socket.cork();
     this.#writeSmall();
     this.#pendingWrites++;
     socket.write(bytes, this.#onWritten);
@@ -144,8 +145,8 @@ export class TcpStream implements TransportStream {
     return this.#closed;
   }
 
-  readonly #uncork = (): void => {
-    this.#corked = false;
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
     this.#hasSentEarly = false;
     if (!this.#silent) this.#writeSmall();
     this.#socket.uncork();

@@ -136,7 +136,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       forgetAfterMs,
       clusterMs,
       changed,
-      isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom,
+      isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom(),
     });
     this.folding = folding;
     const parts = { name, map, forgetting, folding, room, clusterMs };
@@ -146,7 +146,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         kind,
         codec,
         heardAt: () => this.heardAt,
-        isInStep: () => this.isInStep && !this.#lacksRoom,
+        isInStep: () => this.isInStep && !this.#lacksRoom(),
         changed: (keys, turn) => this.#notifyChanges(keys, true, turn),
       },
       holder,
@@ -270,11 +270,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
   rests({ now }: StoreTurn): boolean {
-    return (this.map.isFull || this.#lacksRoom) && now % FULL_EVERY_MS >= FULL_FOR_MS;
+    return (this.map.isFull || this.#lacksRoom()) && now % FULL_EVERY_MS >= FULL_FOR_MS;
   }
 
   /** Whether other nodes have rows for which there are no bytes left here. */
-  get #lacksRoom(): boolean {
+  #lacksRoom(): boolean {
     return this.room.shortage !== undefined;
   }
 
@@ -293,7 +293,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
-    if (this.#lacksRoom) return;
+    if (this.#lacksRoom()) return;
     this.folding?.handle({ type: "peerHas", peer: holder }, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {

@@ -142,7 +142,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     this.checkOpen();
     let result: V | undefined;
     const change: ChangeValues = async (all) => {
-      const values = all.map((bytes) => this.#encoding.decode(bytes));
+      const values = all.map((bytes) => this.#encoding().decode(bytes));
       const { merge } = this.#form;
       // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
       result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
@@ -244,7 +244,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     return { type: "set", map, key, value: this.#settled(values, key) as V, values, isLocal };
   }
 
-  get #encoding(): TopicEncoding<V> {
+  #encoding(): TopicEncoding<V> {
     return this.#form.encoding ?? (JSON_VALUES as TopicEncoding<V>);
   }
 
@@ -270,7 +270,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     const values: V[] = [];
     for (const bytes of all) {
       try {
-        values.push(this.#encoding.decode(bytes));
+        values.push(this.#encoding().decode(bytes));
       } catch (error) {
         this.ports.undecodable(key, error);
       }
@@ -281,7 +281,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   #encode(value: V): Uint8Array {
     let bytes: unknown;
     try {
-      bytes = this.#encoding.encode(value);
+      bytes = this.#encoding().encode(value);
     } catch (error) {
       if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
       const why = error instanceof Error ? `: ${error.message}` : "";
