@@ -43,10 +43,12 @@ export class TcpStream implements TransportStream {
   #listener: StreamListener = DEAF_LISTENER;
   #connected: boolean;
   #pendingWrites = 0;
-  /** Data written in one turn of the event loop is sent with one call of the system. */
-  #isFlushDue = false;
   /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
   #hasSentEarly = false;
+  /** Data written in one turn of the event loop is sent with one call of the system, at its end. */
+  #writesInTurn = 0;
+  /** After a turn with a single write, the next one goes at once: the peer wakes while this process ends its turn. */
+  #wasLone = false;
   /** Small writes of this turn. */
   #small: Uint8Array[] = [];
   #smallBytes = 0;
@@ -91,13 +93,11 @@ export class TcpStream implements TransportStream {
       process.nextTick(() => this.#fail("overLimit"));
       return;
     }
-    if (!this.#isFlushDue) {
-      this.#isFlushDue = true;
-      process.nextTick(this.#flush);
-    }
+    if (this.#writesInTurn++ === 0) process.nextTick(this.#flush);
     if (bytes.length <= SMALL_BYTES) {
       this.#small.push(bytes);
       this.#smallBytes += bytes.length;
+      if (this.#wasLone && this.#writesInTurn === 1) this.#writeSmall();
       return;
     }
     // Only large writes wait in the socket: its queue costs more than that of the small ones.
@@ -146,7 +146,8 @@ export class TcpStream implements TransportStream {
   }
 
   readonly #flush = (): void => {
-    this.#isFlushDue = false;
+    this.#wasLone = this.#writesInTurn === 1;
+    this.#writesInTurn = 0;
     this.#hasSentEarly = false;
     if (!this.#silent) this.#writeSmall();
     this.#socket.uncork();

@@ -1,5 +1,5 @@
-import { connect, createServer } from "node:net";
-import type { AddressInfo, Socket } from "node:net";
+import { connect, createServer, Socket } from "node:net";
+import type { AddressInfo } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { addressPort, parseAddress } from "../kernel/index.ts";
@@ -75,6 +75,30 @@ async function stranger(onSocket: (socket: Socket) => void): Promise<Address> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return parseAddress(`127.0.0.1:${(server.address() as AddressInfo).port}`);
 }
+
+test("small writes of a turn go together, but after a lone write the first goes at once", async () => {
+  const { transport, door, address } = await bound();
+  const near = dial(transport, address);
+  await vi.waitFor(() => expect(near.events).toEqual(["opened"]));
+  const write = vi.spyOn(Socket.prototype, "write");
+  onTestFinished(() => write.mockRestore());
+  const sizes = () => write.mock.calls.splice(0).map(([bytes]) => bytes.length);
+  const turns: number[][][] = [];
+  for (const count of [3, 1, 1, 3, 3]) {
+    for (let i = 0; i < count; i++) near.stream?.write(Uint8Array.of(i));
+    const atOnce = sizes();
+    await new Promise((resolve) => process.nextTick(resolve));
+    turns.push([atOnce, sizes()]);
+  }
+  expect(turns.map((one) => one.join(" then "))).toEqual([
+    " then 3",
+    " then 1",
+    "1 then ",
+    "1 then 2",
+    " then 3",
+  ]);
+  await vi.waitFor(() => expect(door.accepted[0]?.received).toBe(11));
+});
 
 describe("limits", () => {
   test("streams beyond maxAcceptedStreams are reset and counted, and accepted again later", async () => {
