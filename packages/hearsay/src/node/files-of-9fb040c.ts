@@ -4,11 +4,11 @@
  */
 import { join } from "node:path";
 import { disk } from "./builtins.ts";
-import { fileOf, mapOf, previousOf } from "./snapshot-names.ts";
+import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 
 /** Renames such a file for a file system that folds case. It may also come from one that does not. */
 export async function escapeCapitals(directory: string, file: string): Promise<void> {
-  const map = mapOf(file);
+  const map = mapOfFile(file);
   if (map === undefined) return;
   const present = fileOf(map, true);
   const renamed = file.endsWith(".map") ? present : previousOf(present);

@@ -20,7 +20,7 @@ import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { escapeCapitals } from "./files-of-9fb040c.ts";
 import { PipeLock } from "./pipe-lock.ts";
-import { fileOf, mapOf, previousOf } from "./snapshot-names.ts";
+import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 
 const OWNER_ONLY = 0o600;
 /**
@@ -63,7 +63,7 @@ export class SnapshotFiles implements SnapshotStore {
   async maps(): Promise<string[]> {
     await this.#prepare();
     const files = await disk().readdir(this.directory);
-    return [...new Set(files.flatMap((file) => mapOf(file) ?? []))].toSorted();
+    return [...new Set(files.flatMap((file) => mapOfFile(file) ?? []))].toSorted();
   }
 
   async read(map: string): Promise<Uint8Array | undefined> {

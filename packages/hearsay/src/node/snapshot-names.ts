@@ -17,7 +17,7 @@ export function previousOf(file: string): string {
 }
 
 /** The map whose present or previous snapshot a file is. */
-export function mapOf(file: string): string | undefined {
+export function mapOfFile(file: string): string | undefined {
   const name = /^(.*)\.map(?:\.previous)?$/su.exec(file)?.[1];
   try {
     return name && decodeURIComponent(name);
