@@ -14,13 +14,12 @@ export const JOBS = Array.from({ length: 50 }, (_, i) => `job-${i}`);
 const PADDING = "x".repeat(70);
 
 export class Instance {
-  subscriptions = [];
   maps = [];
   /** Whether all that it has opened is ready, and it is not closing. */
   isWorking = false;
   #place;
   #size;
-  #ledger;
+  #note;
   #stage;
   #faults;
   /** The topics that it publishes on, in turn. It opens each with its first publication, and so never receives it. */
@@ -29,26 +28,30 @@ export class Instance {
   #sent = 0;
   #rounds = 0;
 
-  /** `faults` are those that are still to be planted. */
-  constructor(node, place, { size, ledger, stage, faults }) {
+  /** `note` makes an entry for the ledger. `faults` are those that are still to be planted. */
+  constructor(node, place, { size, note, stage, faults }) {
     this.node = node;
     this.#place = place;
     this.#size = size;
-    this.#ledger = ledger;
+    this.#note = note;
     this.#stage = stage;
     this.#faults = faults;
   }
 
-  async start(runsJobs) {
+  async join() {
     const { node } = this;
     // The ledger judges what comes of troubles.
     node.on("trouble", () => {});
     node.handle("work", ({ id }) => {
-      this.#ledger.handled(id);
+      this.#note("handled", id);
       return id;
     });
     await node.start();
     await node.ready();
+  }
+
+  async open(runsJobs) {
+    const { node } = this;
     const policy = this.#faults.has("job") ? "all" : "majority";
     for (const job of runsJobs ? JOBS : []) {
       node.single(job, ({ signal }) => this.#run(job, signal), { ring: "jobs", policy });
@@ -65,7 +68,7 @@ export class Instance {
     if (round % 2 === 0) this.#write(this.maps[1]);
     this.#call("request", async (id) => {
       const key = `${this.#place}/${round % REQUEST_KEYS}`;
-      this.#ledger.answered(id, await this.node.request("work", key, { id, padding: PADDING }));
+      this.#note("answered", id, await this.node.request("work", key, { id, padding: PADDING }));
     });
   }
 
@@ -107,43 +110,43 @@ export class Instance {
   }
 
   async #subscribe(name) {
-    const subscription = this.#ledger.subscription(this.node.name, name);
-    this.subscriptions.push(subscription);
     const topic = this.node.topic(name);
     topic.subscribe(({ value: { id } }) => {
       const isPlanted = (fault) => this.#rounds > 1 && this.#faults.delete(fault);
       if (isPlanted("loss")) return;
-      if (isPlanted("repeat")) this.#ledger.delivered(subscription, id);
-      this.#ledger.delivered(subscription, id);
+      if (isPlanted("repeat")) this.#note("delivered", this.node.name, name, id);
+      this.#note("delivered", this.node.name, name, id);
     });
     await topic.ready();
-    subscription.readyAt = this.#stage.now();
+    this.#note("subscribed", this.node.name, name);
   }
 
   #publish(topic) {
     this.#call("publish", async (id) => {
       const at = this.#stage.now();
       await this.node.topic(topic).publish({ id, padding: PADDING });
-      this.#ledger.published(topic, id, at);
+      this.#note("published", topic, id, at);
     });
   }
 
   #write(map) {
     this.#call("write", async (id) => {
       if (!this.#faults.delete("write")) await map.set(id, PADDING, { copies: 1 });
-      this.#ledger.written(map.name, id);
+      this.#note("written", map.name, id);
     });
   }
 
   #call(what, act) {
     const id = `${this.node.name}/${++this.#sent}`;
-    const call = this.#ledger.call(`${what} ${id}`, () => act(id));
+    const at = this.#stage.now();
+    const call = act(id).catch(({ message }) => this.#note("failed", `${what} ${id}`, at, message));
     this.#calls.add(call);
     void call.then(() => this.#calls.delete(call));
   }
 
   #run(job, signal) {
-    const end = this.#ledger.runs(job, this.node.name);
+    this.#note("began", job, this.node.name);
+    const end = () => this.#note("ended", job, this.node.name);
     return new Promise((resolve) => signal.addEventListener("abort", () => resolve(end())));
   }
 }

@@ -8,13 +8,18 @@ const CLOSING_MS = 5000;
 const EXAMPLES = 3;
 
 export class Ledger {
-  /** Whether calls may fail: from the cut until all nodes see each other again. */
-  isCut = false;
   /** How much was checked. */
   counts = { deliveries: 0, writes: 0, requests: 0, "job runs": 0, "calls failed by the cut": 0 };
+  /** The time of the entry at hand, and of the first. */
   #now;
+  #startedAt;
+  /** Calls may fail from the cut until all nodes see each other again. */
+  #cutEndsAt = -Infinity;
   /** By topic: `{ id, at }` of each publication that was accepted. */
   #published = new Map();
+  /** By node and topic. */
+  #subscriptions = new Map();
+  #closedAt = new Map();
   /** By map: the keys of acknowledged writes. */
   #written = new Map();
   #handled = new Set();
@@ -23,8 +28,25 @@ export class Ledger {
   /** By kind: how many, and the first examples. */
   #violations = new Map();
 
-  constructor(now) {
-    this.#now = now;
+  /**
+   * Judges a run as if it ended now.
+   * @param entries of all processes, which share one clock: `[time, method, ...arguments]`
+   * @param holdings the keys of each map at each node
+   */
+  constructor(entries, holdings, jobs) {
+    for (const [at, method, ...args] of entries.toSorted(([a], [b]) => a - b)) {
+      this.#now = at;
+      this.#startedAt ??= at;
+      this[method](...args);
+    }
+    const before = this.#count();
+    for (const subscription of this.#subscriptions.values()) this.#checkSubscription(subscription);
+    for (const holding of holdings) this.#checkHolder(holding);
+    for (const job of jobs) {
+      if (listOf(this.#runners, job).length === 0) this.violate("jobs without a runner", job);
+    }
+    /** Whether nothing is missing that could still come. */
+    this.isComplete = this.#count() === before;
   }
 
   /** Lines for all that went wrong. */
@@ -40,60 +62,40 @@ export class Ledger {
     this.#violations.set(kind, known);
   }
 
-  /** Never rejects. */
-  async call(what, act) {
-    const wasCut = this.isCut;
-    try {
-      await act();
-    } catch (error) {
-      if (wasCut || this.isCut) this.counts["calls failed by the cut"]++;
-      else this.violate("failed calls", `${what} at ${secondsOf(this.#now())}: ${error.message}`);
-    }
+  cut() {
+    this.#cutEndsAt = Infinity;
   }
 
-  /** `readyAt` is set when the topic is ready. */
-  subscription(name, topic) {
-    return { name, topic, readyAt: Infinity, got: new Set() };
+  whole() {
+    this.#cutEndsAt = this.#now;
+  }
+
+  failed(what, calledAt, message) {
+    if (calledAt <= this.#cutEndsAt) this.counts["calls failed by the cut"]++;
+    else this.violate("failed calls", `${what} at ${this.#timeOf(this.#now)}: ${message}`);
+  }
+
+  subscribed(name, topic) {
+    this.#subscription(name, topic).readyAt = this.#now;
+  }
+
+  closing(name) {
+    this.#closedAt.set(name, this.#now);
   }
 
   published(topic, id, at) {
     listOf(this.#published, topic).push({ id, at });
   }
 
-  delivered({ name, topic, got }, id) {
+  delivered(name, topic, id) {
+    const { got } = this.#subscription(name, topic);
     if (got.has(id)) this.violate("repeated publications", `${id} on ${topic} at ${name}`);
     got.add(id);
-  }
-
-  /** Publications that a subscriber still lacks. */
-  missing({ topic, readyAt, got }, until = Infinity) {
-    return this.#due(topic, readyAt, until).filter(({ id }) => !got.has(id));
-  }
-
-  /** `closedAt` is the time at which the subscriber began to close, if it has. */
-  checkSubscription(subscription, closedAt = Infinity) {
-    const { name, topic, readyAt } = subscription;
-    const until = closedAt - CLOSING_MS;
-    this.counts.deliveries += this.#due(topic, readyAt, until).length;
-    for (const { id, at } of this.missing(subscription, until)) {
-      this.violate("lost publications", `${id} on ${topic} of ${secondsOf(at)} at ${name}`);
-    }
   }
 
   written(map, key) {
     this.counts.writes++;
     listOf(this.#written, map).push(key);
-  }
-
-  /** Acknowledged writes that a holder still lacks. */
-  missingKeys(map) {
-    return listOf(this.#written, map.name).filter((key) => !map.has(key));
-  }
-
-  checkHolder(name, map) {
-    for (const key of this.missingKeys(map)) {
-      this.violate("lost writes", `${key} in ${map.name} at ${name}`);
-    }
   }
 
   handled(id) {
@@ -106,25 +108,48 @@ export class Ledger {
     if (answer !== id || !this.#handled.has(id)) this.violate("wrong answers", id);
   }
 
-  /** Returns the function that ends the run. */
-  runs(job, name) {
+  began(job, name) {
     const runners = listOf(this.#runners, job);
     this.counts["job runs"]++;
-    if (runners.push(name) > 1) {
-      this.violate(
-        "two runners",
-        `${job} on ${runners.join(" and ")} at ${secondsOf(this.#now())}`,
-      );
+    if (runners.push(name) === 1) return;
+    this.violate("two runners", `${job} on ${runners.join(" and ")} at ${this.#timeOf(this.#now)}`);
+  }
+
+  ended(job, name) {
+    const runners = listOf(this.#runners, job);
+    runners.splice(runners.indexOf(name), 1);
+  }
+
+  #subscription(name, topic) {
+    const key = `${name} ${topic}`;
+    if (!this.#subscriptions.has(key)) {
+      this.#subscriptions.set(key, { name, topic, readyAt: Infinity, got: new Set() });
     }
-    return () => runners.splice(runners.indexOf(name), 1);
+    return this.#subscriptions.get(key);
   }
 
-  hasRunner(job) {
-    return listOf(this.#runners, job).length > 0;
+  #checkSubscription({ name, topic, readyAt, got }) {
+    const until = (this.#closedAt.get(name) ?? Infinity) - CLOSING_MS;
+    for (const { id, at } of listOf(this.#published, topic)) {
+      if (at <= readyAt || at >= until) continue;
+      this.counts.deliveries++;
+      if (got.has(id)) continue;
+      this.violate("lost publications", `${id} on ${topic} of ${this.#timeOf(at)} at ${name}`);
+    }
   }
 
-  #due(topic, from, until) {
-    return listOf(this.#published, topic).filter(({ at }) => at > from && at < until);
+  #checkHolder({ name, map, keys }) {
+    for (const key of listOf(this.#written, map)) {
+      if (!keys.has(key)) this.violate("lost writes", `${key} in ${map} at ${name}`);
+    }
+  }
+
+  #count() {
+    return [...this.#violations.values()].reduce((total, { count }) => total + count, 0);
+  }
+
+  #timeOf(at) {
+    return `${((at - this.#startedAt) / 1000).toFixed(1)} s`;
   }
 }
 
@@ -132,5 +157,3 @@ function listOf(lists, name) {
   if (!lists.has(name)) lists.set(name, []);
   return lists.get(name);
 }
-
-const secondsOf = (ms) => `${(ms / 1000).toFixed(1)} s`;

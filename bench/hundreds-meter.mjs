@@ -1,96 +1,75 @@
 /**
- * What a node of `hundreds.mjs` costs in one phase. Traffic and connections are those of `stats()`. CPU time and memory are those of
- * the process, divided by the number of nodes.
+ * What a node of `hundreds.mjs` costs in one phase. CPU time and memory are those of the processes, divided by the number of nodes.
  * @module
  */
+import { sum } from "./children.mjs";
+import { NO_TRAFFIC, tapMachines } from "./hundreds-traffic.mjs";
 import { digits } from "./measure.mjs";
-
-export const COLUMNS = [
-  "s",
-  "kB/s",
-  "busiest kB/s",
-  "packets/s",
-  "sockets",
-  "most sockets",
-  "CPU ms/s",
-  "memory MB",
-];
 
 /** A node has one socket for UDP, and one that listens. */
 const BOUND_SOCKETS = 2;
 
+/** Measures the nodes of one process. */
 export class Meter {
-  #size;
-  #now;
   #emptyBytes = memoryBytes();
-  /** By name: the counters at the last reading. */
-  #last = new Map();
-  #phase;
+  #sent = tapMachines();
+  /** By name: the traffic at the end of the last phase. */
+  #before = new Map();
+  /** By name: the sockets at each sample of this phase. */
+  #sockets = new Map();
+  #cpu = process.cpuUsage();
 
-  constructor(size, now) {
-    this.#size = size;
-    this.#now = now;
-    this.#begin();
-  }
-
-  /** Adds what a node has sent since the last reading. */
-  read(node) {
-    let stats;
-    try {
-      stats = node.stats();
-    } catch (error) {
-      // It has not started yet, or has stopped.
-      if (error.code === "ERR_STATE") return undefined;
-      throw error;
-    }
-    const { totalBytesSent: bytes, packetsSent: packets } = stats;
-    const last = this.#last.get(node.name) ?? { bytes: 0, packets: 0 };
-    this.#last.set(node.name, { bytes, packets });
-    const phase = this.#phase;
-    phase.bytes.set(node.name, (phase.bytes.get(node.name) ?? 0) + bytes - last.bytes);
-    phase.packets += packets - last.packets;
-    return stats;
-  }
-
-  /** Reads these nodes, and counts their sockets. */
+  /** Counts the sockets of these nodes. Returns those whose `stats()` disagree with the traffic that was seen. */
   sample(nodes) {
-    const phase = this.#phase;
-    for (const node of nodes) {
-      const stats = this.read(node);
-      if (stats === undefined) continue;
-      const sockets = BOUND_SOCKETS + stats.streams;
-      phase.samples++;
-      phase.sockets += sockets;
-      phase.mostSockets = Math.max(phase.mostSockets, sockets);
-    }
+    return nodes.filter((node) => {
+      const { streams, totalBytesSent } = node.stats();
+      if (!this.#sockets.has(node.name)) this.#sockets.set(node.name, []);
+      this.#sockets.get(node.name).push(BOUND_SOCKETS + streams);
+      const { work, membership, directory } = this.#sent.get(node.name);
+      return work + membership + directory !== totalBytesSent;
+    });
   }
 
-  /** Returns the cells of the phase that ends now, and begins the next. */
-  endPhase(nodes) {
-    this.sample(nodes);
-    const { at, cpu, bytes, packets, samples, sockets, mostSockets } = this.#phase;
-    const seconds = (this.#now() - at) / 1000;
-    const { user, system } = process.cpuUsage(cpu);
-    const rate = (total) => total / this.#size / seconds;
-    const sent = [...bytes.values()];
-    const figures = [
-      rate(sent.reduce((sum, one) => sum + one, 0)) / 1000,
-      Math.max(...sent) / seconds / 1000,
-      rate(packets),
-      sockets / samples,
-    ];
-    const costs = [
-      rate(user + system) / 1000,
-      (memoryBytes() - this.#emptyBytes) / this.#size / 1e6,
-    ];
-    this.#begin();
-    return [seconds.toFixed(0), ...figures.map(digits), `${mostSockets}`, ...costs.map(digits)];
+  /** Returns the reading of the phase that ends now, and begins the next. */
+  endPhase() {
+    const { user, system } = process.cpuUsage(this.#cpu);
+    const nodes = Array.from(this.#sent, ([name, sent]) => {
+      const before = this.#before.get(name) ?? NO_TRAFFIC;
+      this.#before.set(name, { ...sent });
+      const traffic = Object.entries(sent).map(([key, count]) => [key, count - before[key]]);
+      return { ...Object.fromEntries(traffic), sockets: this.#sockets.get(name) ?? [] };
+    });
+    const bytes = memoryBytes() - this.#emptyBytes;
+    this.#sockets = new Map();
+    this.#cpu = process.cpuUsage();
+    return { nodes, cpuMs: (user + system) / 1000, bytes };
   }
+}
 
-  #begin() {
-    const [at, cpu] = [this.#now(), process.cpuUsage()];
-    this.#phase = { at, cpu, bytes: new Map(), packets: 0, samples: 0, sockets: 0, mostSockets: 0 };
-  }
+/** The cells of one phase by their titles, from the readings of all processes. */
+export function cellsOf(readings, size, seconds) {
+  const nodes = readings.flatMap((reading) => reading.nodes);
+  const rate = (field, unit = 1) => digits(sum(nodes, field) / size / seconds / unit);
+  const busiest = (bytesOf) => digits(Math.max(...nodes.map(bytesOf)) / seconds / 1000);
+  const sockets = nodes.flatMap((node) => node.sockets).toSorted((a, b) => a - b);
+  return {
+    work: {
+      s: seconds.toFixed(0),
+      "kB/s": rate("work", 1000),
+      "busiest kB/s": busiest(({ work }) => work),
+      "packets/s": rate("workPackets"),
+      sockets: digits(sockets.reduce((total, count) => total + count, 0) / sockets.length),
+    },
+    members: {
+      "membership kB/s": rate("membership", 1000),
+      "its packets/s": rate("membershipPackets"),
+      "directory kB/s": rate("directory", 1000),
+      "busiest kB/s": busiest(({ membership, directory }) => membership + directory),
+      "most sockets": `${sockets.at(-1)}`,
+      "CPU ms/s": digits(sum(readings, "cpuMs") / size / seconds),
+      "memory MB": digits(sum(readings, "bytes") / size / 1e6),
+    },
+  };
 }
 
 function memoryBytes() {

@@ -6,10 +6,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 import { udpTcp } from "hearsay/node";
 import { VirtualCluster } from "hearsay/sim";
+import { milliseconds } from "./children.mjs";
 
 export class VirtualStage {
   startsAtOnce = 50;
   #cluster;
+  /** By name. */
+  #nodes = new Map();
 
   constructor(seed) {
     this.#cluster = new VirtualCluster({ seed });
@@ -28,16 +31,18 @@ export class VirtualStage {
   }
 
   createNode(name, seeds) {
-    return this.#cluster.createNode({ name, seeds });
+    this.#nodes.set(name, this.#cluster.createNode({ name, seeds }));
+    return this.#nodes.get(name);
   }
 
   /** The cluster keeps the last node of each name. One that never starts frees the memory of the one that has ended. */
   forget({ name }) {
-    this.#cluster.createNode({ name });
+    this.createNode(name);
   }
 
   partition(some, others) {
-    this.#cluster.partition(some, others);
+    const nodesOf = (side) => side.map(({ name }) => this.#nodes.get(name));
+    this.#cluster.partition(nodesOf(some), nodesOf(others));
   }
 
   repair() {
@@ -47,7 +52,7 @@ export class VirtualStage {
 
 /** A cut loses datagrams. Streams deliver nothing until the repair, and then all that they have held back, as TCP does. */
 export class SocketStage {
-  /** All nodes share one event loop. With more, it would be so late that they suspect each other. */
+  /** The nodes share few cores. With more, they would be so late that they suspect each other. */
   startsAtOnce = 4;
   /** Addresses of one side of the cut. */
   #side = new Set();
@@ -58,7 +63,7 @@ export class SocketStage {
   }
 
   now() {
-    return performance.now();
+    return milliseconds();
   }
 
   sleep(ms) {

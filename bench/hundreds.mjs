@@ -3,10 +3,10 @@
  * node costs, and ends with 1 if anything was lost or repeated.
  *
  *     npm run build && node bench/hundreds.mjs [--virtual 10,100,500] [--sockets 200] [--seed 1]
- *         [--every 5] [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
+ *         [--every 5] [--rest 90] [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
  *
- * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has a process of its own. Each node works
- * once in `--every` seconds. `--replaced` nodes
+ * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has processes of its own. Each node works
+ * once in `--every` seconds. The calm begins `--rest` seconds after the start. `--replaced` nodes
  * are deployed anew, and `--workers` nodes take part in the jobs; both can be `all`. `--plant` puts faults into the application,
  * which the ledger must find.
  * @see docs/results/hundreds.md for the application, the phases and the columns
@@ -15,19 +15,22 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { option } from "./children.mjs";
-import { Instance, JOBS } from "./hundreds-instance.mjs";
+import { JOBS } from "./hundreds-instance.mjs";
 import { Ledger } from "./hundreds-ledger.mjs";
-import { COLUMNS, Meter } from "./hundreds-meter.mjs";
+import { cellsOf } from "./hundreds-meter.mjs";
+import { remoteSite, Site } from "./hundreds-site.mjs";
 import { SocketStage, VirtualStage } from "./hundreds-stages.mjs";
 import { printMachine, table, variantAsked } from "./measure.mjs";
 
 const FAULTS = ["loss", "repeat", "write", "job"];
 const LEAST_NODES = 10;
 const SEEDS = 3;
+/** Nodes on sockets in one process. With a link to each of 200 members, they need 10,000 file descriptors. */
+const SITE_NODES = 50;
 /** Nodes are replaced in so many groups. */
 const WAVES = 10;
 const WAVE_PAUSE_MS = 2000;
-/** From the last start until calm begins: gossip about the start is over by then. */
+/** The start and the repair go on for this time after all nodes see each other: their gossip is over by then. */
 const SETTLING_MS = 10_000;
 const CALM_MS = 15_000;
 const CUT_MS = 30_000;
@@ -35,40 +38,42 @@ const CUT_MS = 30_000;
 const PATIENCE_MS = 120_000;
 /** Work is spread over so many moments of a round. */
 const BEATS = 10;
+/** Many nodes share one heap, so it is larger than that of one. */
+const HEAP_FLAGS = ["--expose-gc", "--max-old-space-size=4096", "--min-semi-space-size=64"];
 
 class Trial {
   #stage;
+  /** The processes. A place is always in the same one. */
+  #sites;
   #size;
-  #faults;
   /** Places that the deployment replaces, and those that run jobs. */
   #replaced;
   #workers;
   #roundMs;
-  #ledger;
-  #meter;
-  /** By place: the latest instance that is ready. */
+  #restMs;
+  /** For the ledger. */
+  #entries = [];
+  /** By place: name and address of the latest instance that is ready. */
   #placed = [];
-  /** Also those that start or close. */
-  #running = new Set();
   #names = 0;
   #hasStarted = false;
   #isOver = false;
 
-  constructor(stage, size, { faults, replaced, workers, roundMs }) {
-    this.#roundMs = roundMs;
+  constructor(stage, sites, size, { replaced, workers, roundMs, restMs }) {
     this.#stage = stage;
+    this.#sites = sites;
     this.#size = size;
-    this.#faults = new Set(faults);
     this.#replaced = scattered(replaced, size);
     this.#workers = scattered(workers, size);
-    this.#ledger = new Ledger(() => stage.now());
-    this.#meter = new Meter(size, () => stage.now());
+    this.#roundMs = roundMs;
+    this.#restMs = restMs;
   }
 
   async run() {
     const working = this.#work();
     const phases = {
       start: () => this.#start(),
+      rest: () => this.#stage.sleep(this.#restMs),
       calm: () => this.#stage.sleep(CALM_MS),
       deployment: () => this.#deploy(),
       partition: () => this.#cut(),
@@ -76,42 +81,46 @@ class Trial {
     };
     const rows = [];
     for (const [name, phase] of Object.entries(phases)) {
+      if (name === "rest" && this.#restMs === 0) continue;
+      const since = this.#stage.now();
       await phase();
-      rows.push([name, ...this.#meter.endPhase(this.#nodes())]);
-      console.error(`${this.#size} nodes: ${name} is over after ${rows.at(-1)[1]} s`);
+      const seconds = (this.#stage.now() - since) / 1000;
+      await this.#takeEntries();
+      const readings = await this.#atAll((site) => site.endPhase());
+      rows.push({ phase: name, ...cellsOf(readings, this.#size, seconds) });
+      // A large run takes long, so each phase is shown at once.
+      console.error(`${this.#size} nodes: ${JSON.stringify(rows.at(-1))}`);
     }
     this.#isOver = true;
     await working;
-    await this.#check();
-    return { rows, counts: this.#ledger.counts, violations: this.#ledger.violations };
+    const { counts, violations } = await this.#check();
+    return { rows, counts, violations };
   }
 
+  /** It does not wait for the sites, so that a late one does not slow the work down. */
   async #work() {
     for (let beat = 0; !this.#isOver; beat++) {
       await this.#stage.sleep(this.#roundMs / BEATS);
+      const isRound = beat % BEATS === 0;
+      if (isRound) void this.#atAll((site) => site.sample());
       if (!this.#hasStarted) continue;
-      const working = this.#placed.filter(({ isWorking }) => isWorking);
-      for (let place = beat % BEATS; place < this.#size; place += BEATS) {
-        if (this.#placed[place]?.isWorking) this.#placed[place].work();
-      }
-      if (beat % BEATS !== 0) continue;
-      working[((beat / BEATS) * 37) % working.length]?.workForAll();
-      for (const instance of working) instance.workForFew();
-      this.#meter.sample(this.#nodes());
+      const names = this.#placed.map(({ name }) => name);
+      const each = names.filter((_, place) => place % BEATS === beat % BEATS);
+      const forAll = isRound ? [names[((beat / BEATS) * 37) % names.length]] : [];
+      void this.#atAll((site) => site.work({ each, forAll, forFew: isRound ? names : [] }));
     }
   }
 
   async #start() {
-    const first = this.#launch(0, []);
-    const [node] = this.#nodes();
-    await node.ready();
+    const seed = await this.#join(0, []);
+    const first = this.#open(seed);
     const others = scattered("all", this.#size).slice(1);
+    const launch = async (place) => this.#open(await this.#join(place, [seed.address]));
     while (others.length > 0) {
-      const places = others.splice(0, this.#stage.startsAtOnce);
-      await Promise.all(places.map((place) => this.#launch(place, [node.address])));
+      await Promise.all(others.splice(0, this.#stage.startsAtOnce).map(launch));
     }
     await first;
-    await this.#until("all nodes see each other after the start", () => this.#isWhole());
+    await this.#untilWhole("the start");
     this.#hasStarted = true;
     await this.#stage.sleep(SETTLING_MS);
   }
@@ -119,94 +128,96 @@ class Trial {
   /** New instances are ready before the old ones of their places close. */
   async #deploy() {
     for (const places of wavesOf(this.#replaced)) {
-      const seeds = this.#seedsBeside(places);
+      const staying = this.#placed.filter(({ place }) => !places.includes(place));
+      const seeds = staying.slice(0, SEEDS).map(({ address }) => address);
       const replace = async (place) => {
         const old = this.#placed[place];
-        await this.#launch(place, seeds);
-        await this.#close(old);
+        await this.#open(await this.#join(place, seeds));
+        await this.#siteOf(place).close(old.name);
       };
       await Promise.all(places.map(replace));
       await this.#stage.sleep(WAVE_PAUSE_MS);
     }
-    await this.#until("all nodes see each other after the deployment", () => this.#isWhole());
+    await this.#untilWhole("the deployment");
   }
 
   async #cut() {
-    const nodes = this.#placed.map(({ node }) => node);
     const third = Math.floor(this.#size / 3);
-    this.#ledger.isCut = true;
-    this.#stage.partition(nodes.slice(0, third), nodes.slice(third));
+    const [some, others] = [this.#placed.slice(0, third), this.#placed.slice(third)];
+    this.#note("cut");
+    await this.#atAll((site) => site.partition(some, others));
     await this.#stage.sleep(CUT_MS);
   }
 
   async #repair() {
-    this.#stage.repair();
-    await this.#until("all nodes see each other after the repair", () => this.#isWhole());
-    this.#ledger.isCut = false;
+    await this.#atAll((site) => site.repair());
+    await this.#untilWhole("the repair");
+    this.#note("whole");
     await this.#stage.sleep(SETTLING_MS);
   }
 
+  /** Returns the ledger when nothing is missing, or when the patience is over. */
   async #check() {
-    const ledger = this.#ledger;
-    await Promise.all(this.#placed.map((instance) => instance.rest()));
-    const isComplete = ({ subscriptions, maps }) =>
-      subscriptions.every((one) => ledger.missing(one).length === 0) &&
-      maps.every((map) => ledger.missingKeys(map).length === 0);
-    await this.#until("all has arrived", () => this.#placed.every(isComplete));
-    await this.#until("each job has a runner", () => JOBS.every((job) => ledger.hasRunner(job)));
-    for (const { node, subscriptions, maps } of this.#placed) {
-      for (const subscription of subscriptions) ledger.checkSubscription(subscription);
-      for (const map of maps) ledger.checkHolder(node.name, map);
-    }
+    await this.#atAll((site) => site.rest());
+    let ledger;
+    await this.#until(async () => {
+      await this.#takeEntries();
+      const holdings = await this.#atAll((site) => site.holdings());
+      ledger = new Ledger(this.#entries, holdings.flat(), JOBS);
+      return ledger.isComplete;
+    });
+    return ledger;
   }
 
-  async #launch(place, seeds) {
-    const node = this.#stage.createNode(`node-${this.#names++}`, seeds);
-    const [size, ledger, stage, faults] = [this.#size, this.#ledger, this.#stage, this.#faults];
-    const instance = new Instance(node, place, { size, ledger, stage, faults });
-    this.#running.add(instance);
+  async #join(place, seeds) {
+    const name = `node-${this.#names++}`;
+    const joining = this.#siteOf(place).join(name, place, seeds);
+    let address;
+    void joining.then((given) => (address = given));
+    await Promise.race([joining, this.#until(() => address !== undefined)]);
+    if (address === undefined) throw new Error(`${name} has not joined`);
+    return { name, place, address };
+  }
+
+  async #open(instance) {
+    const { name, place } = instance;
     let isReady = false;
-    const starting = instance.start(this.#workers.includes(place)).then(() => (isReady = true));
-    await Promise.race([starting, this.#until(`${node.name} is ready`, () => isReady)]);
+    const opening = this.#siteOf(place).open(name, this.#workers.includes(place));
+    await Promise.race([opening.then(() => (isReady = true)), this.#until(() => isReady)]);
+    if (!isReady) this.#note("violate", "waited in vain", `${name} is ready`);
     this.#placed[place] = instance;
   }
 
-  async #close(instance) {
-    const { node, subscriptions } = instance;
-    await instance.rest();
-    const closedAt = this.#stage.now();
-    const closing = node.close().then(() => true);
-    // A node that has stopped has no counters.
-    do this.#meter.read(node);
-    while (!(await Promise.race([closing, this.#stage.sleep(50)])));
-    for (const subscription of subscriptions)
-      this.#ledger.checkSubscription(subscription, closedAt);
-    this.#running.delete(instance);
-    this.#stage.forget(node);
+  async #untilWhole(after) {
+    const isWhole = async () => (await this.#atAll((site) => site.isWhole())).every(Boolean);
+    if (await this.#until(isWhole)) return;
+    this.#note("violate", "waited in vain", `all nodes see each other after ${after}`);
   }
 
-  #seedsBeside(places) {
-    const staying = this.#placed.filter((_, place) => !places.includes(place));
-    return staying.slice(0, SEEDS).map(({ node }) => node.address);
-  }
-
-  #nodes() {
-    return Array.from(this.#running, ({ node }) => node);
-  }
-
-  #isWhole() {
-    return this.#nodes().every((node) => {
-      const { alive, suspect } = node.stats().members;
-      return alive === this.#size && suspect === 0;
-    });
-  }
-
-  async #until(what, holds) {
+  /** Returns whether it holds. */
+  async #until(holds) {
     const end = this.#stage.now() + PATIENCE_MS;
-    while (!holds()) {
-      if (this.#stage.now() > end) return this.#ledger.violate("waited in vain", what);
+    while (!(await holds())) {
+      if (this.#stage.now() > end) return false;
       await this.#stage.sleep(500);
     }
+    return true;
+  }
+
+  async #takeEntries() {
+    this.#entries = this.#entries.concat(...(await this.#atAll((site) => site.takeEntries())));
+  }
+
+  #note(...entry) {
+    this.#entries.push([this.#stage.now(), ...entry]);
+  }
+
+  #siteOf(place) {
+    return this.#sites[place % this.#sites.length];
+  }
+
+  #atAll(ask) {
+    return Promise.all(this.#sites.map(ask));
   }
 }
 
@@ -228,14 +239,21 @@ const [virtual, sockets, faults = []] = ["virtual", "sockets", "plant"].map(list
 const seed = Number(option(args, "seed", 1));
 const [replaced, workers] = [option(args, "replaced", "50"), option(args, "workers", "10")];
 const roundMs = 1000 * Number(option(args, "every", 5));
+// Links of the start stay for up to 90 s, and so do its extra state exchanges.
+const restMs = 1000 * Number(option(args, "rest", 90));
 
 if (variantAsked() === undefined) lead();
 else await runVariant(variantAsked());
 
 async function runVariant(variant) {
-  const [size, where] = variant.split(" ");
-  const stage = where === "virtual" ? new VirtualStage(seed) : new SocketStage();
-  const trial = new Trial(stage, Number(size), { faults, replaced, workers, roundMs });
+  const [size, isVirtual] = [Number.parseInt(variant), variant.endsWith("virtual")];
+  const stage = isVirtual ? new VirtualStage(seed) : new SocketStage();
+  // At least two, so that a small run also has what a large one has.
+  const length = Math.max(2, Math.ceil(size / SITE_NODES));
+  const sites = isVirtual
+    ? [new Site(stage, size, faults)]
+    : Array.from({ length }, () => remoteSite(size, faults));
+  const trial = new Trial(stage, sites, size, { replaced, workers, roundMs, restMs });
   const outcome = await stage.run(() => trial.run());
   process.stdout.write(JSON.stringify(outcome), () => process.exit(0));
 }
@@ -249,26 +267,22 @@ function lead() {
   const isSize = (variant) => /^\d+ /u.test(variant) && Number.parseInt(variant) >= LEAST_NODES;
   const areCounts = [replaced, workers].every((count) => /^(all|[1-9]\d*)$/u.test(count));
   const areFaults = faults.every((one) => FAULTS.includes(one));
-  if (args.length > 0 || !variants.every(isSize) || !areCounts || !areFaults || !(roundMs > 0)) {
+  const areTimes = roundMs > 0 && restMs >= 0;
+  if (args.length > 0 || !variants.every(isSize) || !areCounts || !areFaults || !areTimes) {
     console.error(
-      `expected --virtual or --sockets with sizes of at least ${LEAST_NODES}, --replaced or --workers with a number or all, --every with seconds, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
+      `expected --virtual or --sockets with sizes of at least ${LEAST_NODES}, --replaced or --workers with a number or all, --every or --rest with seconds, --seed, or --plant with ${FAULTS.join(",")}; got ${process.argv.slice(2).join(" ")}`,
     );
     process.exit(2);
   }
   printMachine();
-  const own = ["--expose-gc", "--max-old-space-size=4096", fileURLToPath(import.meta.url)];
+  const own = [...HEAP_FLAGS, fileURLToPath(import.meta.url)];
   const outcomes = variants.map((variant) => {
     const all = [...own, ...process.argv.slice(2), "--variant", variant];
     const output = execFileSync(process.execPath, all, { stdio: ["ignore", "pipe", "inherit"] });
     return Object.assign(JSON.parse(output), { variant });
   });
-  const rows = outcomes[0].rows.flatMap(([phase], i) => {
-    return outcomes.map(({ variant, rows: phases }) => [phase, variant, ...phases[i].slice(1)]);
-  });
-  table(["phase", "nodes", ...COLUMNS], rows);
-  console.log(
-    "Per node. These list members: memory, the busiest node, and traffic and CPU time while members come or go.\n",
-  );
+  printCosts("Per node, for the work:", "work", outcomes);
+  printCosts("Per node, what lists members:", "members", outcomes);
   table(
     ["nodes", ...Object.keys(outcomes[0].counts), "violations"],
     outcomes.map(({ variant, counts, violations }) => {
@@ -279,4 +293,13 @@ function lead() {
     for (const line of violations) console.log(`FAILED  ${variant}: ${line}`);
     if (violations.length > 0) process.exitCode = 1;
   }
+}
+
+function printCosts(title, part, outcomes) {
+  const [{ rows: phases }] = outcomes;
+  const rows = phases.flatMap(({ phase }, i) => {
+    return outcomes.map((one) => [phase, one.variant, ...Object.values(one.rows[i][part])]);
+  });
+  console.log(`${title}\n`);
+  table(["phase", "nodes", ...Object.keys(phases[0][part])], rows);
 }

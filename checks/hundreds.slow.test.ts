@@ -6,14 +6,18 @@ import { seeds } from "../scripts/gate.mjs";
 
 const BENCH = fileURLToPath(new URL("../bench/hundreds.mjs", import.meta.url));
 
-function run(...args: string[]): { status: number | null; failures: string[] } {
-  const all = [BENCH, "--virtual", "10", "--every", "2", ...args];
+function run(...args: string[]): { status: number | null; failures: string[]; start: string[] } {
+  const all = [BENCH, "--virtual", "10", "--every", "2", "--rest", "0", ...args];
   const { status, stdout } = spawnSync(process.execPath, all, { encoding: "utf8" });
-  return { status, failures: stdout.split("\n").filter((line) => line.startsWith("FAILED")) };
+  const linesOf = (head: string) => stdout.split("\n").filter((line) => line.startsWith(head));
+  return { status, failures: linesOf("FAILED"), start: linesOf("| start") };
 }
 
 test.each(seeds(1, 5))("a deployment and a partition lose and repeat nothing (seed %i)", (seed) => {
-  expect(run("--seed", `${seed}`)).toEqual({ status: 0, failures: [] });
+  const { status, failures, start } = run("--seed", `${seed}`);
+  expect({ status, failures }).toEqual({ status: 0, failures: [] });
+  // Each protocol sends in the start, so an empty column shows that the bench misreads the wire.
+  expect(start.map((row) => row.includes("| 0 "))).toEqual([false, false]);
 });
 
 test("the ledger finds planted faults", () => {
