@@ -8,6 +8,7 @@
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { isNightly } from "../scripts/gate.mjs";
 import { describe, each, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
@@ -23,6 +24,9 @@ const pages = [
   "packages/agent/README.md",
 ];
 
+/** Examples have short time limits, such as the second in which the preset `local` must join. Only the nightly run counts real time. */
+const FLAGS = isNightly ? [] : [`--import=${new URL("own-clock.mjs", import.meta.url).href}`];
+
 /**
  * @param {string} top The repository's root, or a test's stand-in for it.
  * @param {Assertions} assertions
@@ -31,7 +35,11 @@ const pages = [
  */
 export async function checkExamples(top, assertions, timeoutMs = 180_000, width = 1) {
   await each(programs(top), width, async ({ name, args, stdin, expected }) => {
-    const outcome = await run(process.execPath, args, { cwd: top, timeoutMs, stdin });
+    const outcome = await run(process.execPath, [...FLAGS, ...args], {
+      cwd: top,
+      timeoutMs,
+      stdin,
+    });
     const claim = `${name} runs to its end`;
     assertions.that(outcome.code === 0 && !outcome.timedOut, claim, describe(outcome));
     if (expected === undefined) return;
@@ -95,6 +103,6 @@ function lines(text) {
 
 if (runsAs(import.meta.url)) {
   const assertions = new Assertions();
-  await checkExamples(root, assertions);
+  await checkExamples(root, assertions, undefined, 2);
   assertions.conclude("examples");
 }

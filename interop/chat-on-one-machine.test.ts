@@ -9,12 +9,23 @@ import { discoveryConformance } from "hearsay/conformance";
 import { postgresDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
-import { call, CHAT, CHAT_ENV, fileOfChat, playChat, START_MS, ticksIn } from "./test/chat.ts";
+import { sized } from "../scripts/gate.mjs";
+import {
+  call,
+  CHAT,
+  CHAT_ENV,
+  fileOfChat,
+  mute,
+  playChat,
+  START_MS,
+  ticksIn,
+} from "./test/chat.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
 const PM2 = createRequire(import.meta.url).resolve("pm2/bin/pm2");
+const WORKERS = sized(2, 4);
 
 test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   const lines = fileOfChat("chat.mjs").split("\n");
@@ -22,7 +33,7 @@ test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   expect(lines.filter((line) => !line.startsWith("//") && ofHearsay.test(line))).toHaveLength(12);
 });
 
-test("four workers of PM2 are one cluster, through a reload", async () => {
+test("workers of PM2 are one cluster, through a reload", async () => {
   const home = mkdtempSync(join(tmpdir(), "hearsay-pm2-"));
   const door = { port: await freePort() };
   // Without the last two, PM2 asks its makers' server for its latest version.
@@ -44,9 +55,10 @@ test("four workers of PM2 are one cluster, through a reload", async () => {
     until(output, START_MS, () => output().match(/^listening/gmu)?.length === count);
   try {
     const patience = ["--kill-timeout", `${START_MS}`, "--listen-timeout", `${START_MS}`];
-    await pm2("start", CHAT, "-i", "4", ...patience);
-    await started(4);
-    expect(await call(door, "PUT", "true")).toBe("204");
+    await pm2("start", CHAT, "-i", `${WORKERS}`, ...patience);
+    await started(WORKERS);
+    // PM2 gives connections to its workers in turn.
+    await mute([door, ...Array.from({ length: WORKERS }, () => door)]);
     let isReloaded = false;
     const reload = pm2("reload", "chat").finally(() => (isReloaded = true));
     const answers = new Set<string>();
@@ -55,7 +67,7 @@ test("four workers of PM2 are one cluster, through a reload", async () => {
       return isReloaded;
     });
     await reload;
-    await started(8);
+    await started(2 * WORKERS);
     const before = ticksIn(output()).length;
     await until("the task runs", START_MS, () => ticksIn(output()).length > before + 1);
     expect([...answers]).toEqual(["200 true"]);

@@ -1,4 +1,4 @@
-/** examples/chat on eight instances, which are replaced one by one while users are logged in and online. */
+/** examples/chat on eight instances, or three in the gate, which are replaced one by one while users are logged in and online. */
 import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
 import { request } from "node:http";
@@ -9,12 +9,13 @@ import { text } from "node:stream/consumers";
 import type { Present, PresenceDiff } from "hearsay";
 import type { Socket } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
-import { isNightly } from "../scripts/gate.mjs";
+import { isNightly, sized } from "../scripts/gate.mjs";
 import { connectTo, Instance, START_MS } from "./test/chat.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
-const USERS = ["ann", "bob", "cyd", "dan"];
+const INSTANCES = sized(3, 8);
+const USERS = sized(["ann", "bob"], ["ann", "bob", "cyd", "dan"]);
 
 async function ask({ door }: Instance, route: string, cookie = "", body?: object) {
   const [method, path] = route.split(" ");
@@ -92,7 +93,7 @@ test("no user is logged out or listed twice in a rolling deployment", async () =
     });
 
   await start();
-  await Promise.all(Array.from({ length: 7 }, start));
+  await Promise.all(Array.from({ length: INSTANCES - 1 }, start));
   for (const name of USERS) {
     await until(`${name} logs in`, START_MS, async () => {
       const { status, cookie } = await ask(next(), "POST /login", "", { name });
@@ -104,7 +105,7 @@ test("no user is logged out or listed twice in a rolling deployment", async () =
   const twoTabsEach = USERS.map((user) => `${user} 2`).join();
   await allShow(twoTabsEach);
 
-  for (let i = 0; i < 8; i++) {
+  for (let i = 0; i < INSTANCES; i++) {
     await browseDuring(start());
     const old = serving.shift() as Instance;
     old.child.kill("SIGTERM");

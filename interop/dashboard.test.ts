@@ -12,7 +12,7 @@ import { createNode } from "hearsay";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { LOOPBACK, promptly } from "../scripts/gate.mjs";
-import { lacksChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { SmallAgent, zonedMembers } from "./test/small-agent.ts";
 import type { SmallMember } from "./test/small-agent.ts";
@@ -34,19 +34,21 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
 
   beforeAll(async () => {
     browser = await openChromium();
+    // One for all tests: each new page costs a process.
+    page = await openPage(browser);
   });
 
   afterAll(() => browser.close());
 
   afterEach(async () => {
-    await page.close();
+    await page.goto("about:blank");
     for (const { command } of agents) command.child.kill("SIGKILL");
     await Promise.all(agents.splice(0).map(({ command }) => command.ended));
   });
 
   async function start(name: string, ...more: string[]): Promise<Agent> {
     const join = agents.slice(0, 1).flatMap(({ address }) => ["--join", address]);
-    const own = ["--name", name, "--bind", "127.0.0.1:0", "--preset", "local", "--ready-json"];
+    const own = ["--name", name, "--bind", "127.0.0.1:0", "--ready-json"];
     const at = more.includes("--http") ? [] : ["--http", "127.0.0.1:0"];
     const command = new Command(["agent", ...own, ...at, ...join, ...more]);
     await command.shows(/\n/);
@@ -57,7 +59,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
   }
 
   async function open(url: string, width = 1280): Promise<void> {
-    page = await browser.newPage({ viewport: { width, height: 800 } });
+    await page.setViewportSize({ width, height: 800 });
     await page.goto(url);
   }
 
@@ -67,7 +69,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
       .allInnerTexts()
       .then((lines) => lines.join("\n"));
 
-  const says = (pattern: RegExp, boundMs = 30_000): Promise<void> =>
+  const says = (pattern: RegExp, boundMs?: number): Promise<void> =>
     until(async () => expect(await heading()).toMatch(pattern), boundMs);
 
   async function stateOf(agent: Agent, name: string): Promise<string> {
@@ -115,8 +117,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
   });
 
   it("says that its agent does not answer, and finds it again", async () => {
-    const a = await start("a");
-    await start("b");
+    // With this preset, b soon forgets the first address of a.
+    const a = await start("a", "--preset", "local");
+    await start("b", "--preset", "local");
     await open(`http://${a.http}/`);
     await says(/^Both members are alive/);
     a.command.child.kill("SIGKILL");
@@ -124,7 +127,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     expect(await page.title()).toBe("No answer from a");
     await a.command.ended;
     agents.splice(0, 1);
-    await start("a", "--http", a.http);
+    await start("a", "--preset", "local", "--http", a.http);
     await says(/^Both members are alive/);
   });
 

@@ -3,7 +3,7 @@
  */
 import { Command, until, watchDemo } from "@hearsay/terminal/test/processes";
 import { describe, expect, it } from "vitest";
-import { lacksChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 
 describe.skipIf(lacksChromium)("the page of the demo", () => {
   it("cuts the network, heals it, pauses and kills, and the demo goes on while it is open", async () => {
@@ -13,7 +13,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
       // Without a watcher the demo ends after its story, which can be before the browser has loaded the page.
       const watcher = await watchDemo(demo);
       await demo.shows(/That was the story/);
-      const page = await browser.newPage();
+      const page = await openPage(browser);
       await page.goto(watcher.url);
       const says = (pattern: RegExp): Promise<void> =>
         until(async () => expect(await page.locator("header").innerText()).toMatch(pattern));

@@ -4,6 +4,7 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { LOOPBACK } from "../scripts/gate.mjs";
+import { SILENCE } from "./test/chance.ts";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
@@ -39,7 +40,7 @@ class Ward {
 
   /** With Node's options before the command. */
   async agentWith(engine: readonly string[], ...more: string[]): Promise<HearsayCommand> {
-    const own = ["--name", "a", "--bind", this.#bind(0), "--preset", "local"];
+    const own = ["--name", "a", "--bind", this.#bind(0)];
     const agent = this.#hearsay(...engine, "agent", ...own, "--log-level", "silent", ...more);
     await until("the agent has started", 10_000, () => agent.stdout.includes("7946"));
     return agent;
@@ -93,9 +94,8 @@ afterEach(() => {
 
 /** Two members, `a` and `b`, that see each other. */
 async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingProcess }> {
-  ward = new Ward(3);
-  // With `local` it forgets a silent member after 20 s, and the doctor no longer tries the path.
-  const agent = await ward.agent("--preset", "lan");
+  ward = new Ward(2);
+  const agent = await ward.agent();
   // The doctor tells a cut of one way by the probes of `b`, which must go on however late it starts.
   const probing = { suspicionMult: 64, awarenessMaxMultiplier: 1, probeIntervalMs: 1000 };
   const b = await ward.node("b", 1, { membership: { ...LOOPBACK.membership, ...probing } });
@@ -103,38 +103,51 @@ async function pair(): Promise<{ ward: Ward; agent: HearsayCommand; b: TellingPr
   return { ward, agent, b };
 }
 
+/** What the doctor finds under these rules of the firewall. */
+async function foundUnder(sick: Ward, ...rules: string[]): ReturnType<Ward["diagnosis"]> {
+  sick.network.rules(...rules);
+  const { codes, sentences } = await sick.diagnosis();
+  if (rules.length > 0) expect(sick.network.counted()).toBeGreaterThan(0);
+  // On a machine that runs many tests, every process pauses from time to time.
+  return { codes: codes.filter((code) => code !== "loop-blocked a"), sentences };
+}
+
+const FROM_A = "ip saddr 10.77.0.1 ip daddr 10.77.0.2";
+const FROM_B = "ip saddr 10.77.0.2 ip daddr 10.77.0.1";
+
 test.skipIf(lacksNamespaces)(
-  "what a firewall drops is found: UDP, TCP, one way, large packets, all; and nothing where nothing is dropped",
+  "what a firewall drops is found: UDP, UDP one way, TCP, large packets; and nothing where nothing is dropped",
+  SILENCE,
   async () => {
     const { ward: sick } = await pair();
-    const { network } = sick;
-    const [a, b] = [network.address(0), network.address(1)];
-    const found = async (...rules: string[]): Promise<string[]> => {
-      network.rules(...rules);
-      // On a machine that runs many tests, every process pauses from time to time.
-      const codes = (await sick.diagnosis()).codes.filter((code) => code !== "loop-blocked a");
-      if (rules.length > 0) expect(network.counted()).toBeGreaterThan(0);
-      return codes;
-    };
+    const found = async (...rules: string[]) => (await foundUnder(sick, ...rules)).codes;
     expect(await found()).toEqual([]);
     expect(await found("ip protocol udp counter drop")).toEqual(["udp-blocked a b"]);
-    expect(await found(`ip saddr ${a} ip daddr ${b} ip protocol udp counter drop`)).toEqual([
-      "udp-one-way a b",
-    ]);
-    expect((await sick.diagnosis()).sentences).toContain(
-      "UDP packets of b reach a, but those of a do not reach b. TCP gets through.",
-    );
+    expect(await foundUnder(sick, `${FROM_A} ip protocol udp counter drop`)).toEqual({
+      codes: ["udp-one-way a b"],
+      sentences: expect.stringContaining(
+        "UDP packets of b reach a, but those of a do not reach b. TCP gets through.",
+      ),
+    });
     expect(await found("ip protocol tcp counter drop")).toEqual(["tcp-blocked a b"]);
     expect(await found("ip protocol udp meta length > 1200 counter drop")).toEqual([
       "packets-cut a b",
     ]);
-    expect(await found(`ip saddr ${a} ip daddr ${b} counter drop`)).toEqual(["one-way a b"]);
-    expect(await found(`ip saddr ${b} ip daddr ${a} counter drop`)).toEqual(["unreachable a b"]);
   },
 );
 
+// Each with a new pair: half a minute after a death the agent forgets the member, and the doctor no longer tries the path.
+test.skipIf(lacksNamespaces).each([
+  [FROM_A, "one-way a b"],
+  [FROM_B, "unreachable a b"],
+])("a firewall that drops all with %s is found as %s", SILENCE, async (way, code) => {
+  const { ward: sick } = await pair();
+  expect((await foundUnder(sick, `${way} counter drop`)).codes).toEqual([code]);
+});
+
 test.skipIf(lacksNamespaces)(
   "a process that is stopped is told from one whose machine is gone, and has stood still when it goes on",
+  SILENCE,
   async () => {
     const { ward: sick, agent, b } = await pair();
     b.kill("SIGSTOP");
@@ -152,7 +165,7 @@ test.skipIf(lacksNamespaces)(
  * An application in the same process that blocks the event loop for a second and a half, again and
  * again.
  */
-const BUSY = `setInterval(() => { for (const end = Date.now() + 1500; Date.now() < end;); }, 2200).unref()`;
+const BUSY = `setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500), 2200).unref()`;
 
 test.skipIf(lacksNamespaces)(
   "an agent whose event loop something blocks again and again says so itself",
@@ -162,7 +175,7 @@ test.skipIf(lacksNamespaces)(
     await until("it has been found", 60_000, async () => {
       const { codes, sentences } = await (ward as Ward).diagnosis();
       const isFound = codes.includes("loop-blocked a");
-      if (isFound) expect(sentences).toMatch(/1\.[5-9] s|1[5-9]\d\d ms|[2-9](?:\.\d)? s/u);
+      if (isFound) expect(sentences).toMatch(/1\.[5-9] s|1[5-9]\d\d ms|(?:[2-9]|\d\d)(?:\.\d)? s/u);
       return isFound;
     });
   },

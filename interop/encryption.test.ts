@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { afterEach, describe, expect, test } from "vitest";
 import { isNightly } from "../scripts/gate.mjs";
-import { listed, MixedCluster } from "./test/mixed-cluster.ts";
+import { listed, lists, MixedCluster } from "./test/mixed-cluster.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { probing } from "./test/chance.ts";
 import { until } from "./test/until.ts";
@@ -52,7 +52,7 @@ describe.skipIf(lacksSerf)("encrypted, beside serf agents", () => {
       });
       await first.probed("ours");
       await probing([ours], 4000);
-      expect(await listed(first)).toEqual(all);
+      await lists(first, all);
       if (isNightly) expect(events).toEqual([]);
       expect(ours.stats().envelopeDrops).toEqual({});
       expect([...first.alarms, ...second.alarms]).toEqual([]);
@@ -76,7 +76,7 @@ describe.skipIf(lacksSerf)("encrypted, beside serf agents", () => {
       return (await agent.member("ours"))?.tags["after"] === "rotation";
     });
     await probing([ours], 3000);
-    expect(await listed(agent)).toEqual(["ours alive", "serf-1 alive"]);
+    await lists(agent, ["ours alive", "serf-1 alive"]);
     await expect.poll(() => ours.member("serf-1")?.state).toBe("alive");
     expect(ours.stats().envelopeDrops).toEqual({});
   });

@@ -1,11 +1,12 @@
 /**
- * Four Serf agents and four hearsay nodes in namespaces. Each fault hits one agent and one node.
+ * Four Serf agents and four hearsay nodes in namespaces, or two of each in the gate. Each fault hits one agent and one node.
  * `npm run soak` does the same for hours, beside a cluster of Serf agents only.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isNightly } from "../scripts/gate.mjs";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { isNightly, sized } from "../scripts/gate.mjs";
 import { Eight, MIXED } from "./test/eight.ts";
+import type { Kind } from "./test/eight.ts";
 import { lacksNamespaces } from "./test/namespaces.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
@@ -13,10 +14,12 @@ import { isUsual } from "./test/usual-complaints.ts";
 
 const isMissing = lacksNamespaces || lacksSerf;
 
+const KINDS = sized<readonly Kind[]>(["serf", "serf", "ours", "ours"], MIXED);
+const PLACES = [...KINDS.keys()];
 /** One Serf agent and one hearsay node. The others have joined the first member, which stays. */
-const SERF = 3;
-const OURS = 7;
-const REST = [0, 1, 2, 4, 5, 6];
+const SERF = KINDS.lastIndexOf("serf");
+const OURS = KINDS.lastIndexOf("ours");
+const REST = PLACES.filter((place) => place !== SERF && place !== OURS);
 
 /** A round of probes, the longest suspicion of eight (3 · 6 s at Serf's, without confirmations), gossip. */
 const DETECTED_MS = 35_000;
@@ -29,16 +32,39 @@ function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-describe.skipIf(isMissing)("four of Serf and four of ours", () => {
+/** Waits until each member sees so many alive. */
+function allSee(eight: Eight, count: number): Promise<number> {
+  return until(`all see ${count}`, AGREED_MS, async () => {
+    const seen = await Promise.all(eight.names.map((_, place) => eight.alive(place)));
+    return seen.every(({ length }) => length === count);
+  });
+}
+
+// The further members refute nothing, so one late answer would be a death for good.
+test.skipIf(isMissing)("each kind hears of three hundred members from the other", async () => {
+  const pair = await Eight.start(["serf", "ours"], { isPatient: true });
+  onTestFinished(() => pair.end());
+  await pair.agreed(AGREED_MS);
+  await pair.inject(300);
+  await allSee(pair, 302);
+  for (const place of [0, 1]) {
+    pair.signal(place, "SIGKILL");
+    await pair.restart(place, 1 - place);
+    await allSee(pair, 302);
+  }
+  expect(await pair.unopened()).toEqual([]);
+});
+
+describe.skipIf(isMissing)("as many of Serf as of ours", () => {
   let eight!: Eight;
 
   beforeAll(async () => {
-    eight = await Eight.start(MIXED);
+    eight = await Eight.start(KINDS);
   });
 
   afterAll(() => eight?.end());
 
-  test("all eight agree", async () => {
+  test("all agree", async () => {
     console.log(`agreed after ${seconds(await eight.agreed(AGREED_MS))}`);
   });
 
@@ -80,11 +106,9 @@ describe.skipIf(isMissing)("four of Serf and four of ours", () => {
   });
 
   test("a partition longer than any suspicion heals", async () => {
-    const [one, other] = [
-      [0, 1, 4, 5],
-      [2, 3, 6, 7],
-    ];
-    eight.partition(one as number[]);
+    const one = PLACES.filter((place) => place % 2 === 0);
+    const other = PLACES.filter((place) => place % 2 === 1);
+    eight.partition(one);
     const both = [one, other].map((side) => eight.agreed(DETECTED_MS, side));
     for (const ms of await Promise.all(both)) console.log(`one side alone after ${seconds(ms)}`);
     eight.heal();
@@ -105,18 +129,17 @@ describe.skipIf(isMissing)("four of Serf and four of ours", () => {
     console.log(`at another address after ${seconds(await eight.agreed(AGREED_MS))}`);
   });
 
-  test("three hundred members more are known to all, and whoever joins hears of all of them from the other kind", async () => {
-    await eight.inject(300);
-    for (const place of [SERF, OURS]) eight.signal(place, "SIGKILL");
-    await eight.restart(SERF, OURS - 1);
-    await eight.restart(OURS, SERF - 1);
-    const ms = await until("all see 308", AGREED_MS, async () => {
-      const seen = await Promise.all(eight.names.map((_, place) => eight.alive(place)));
-      return seen.every(({ length }) => length === 308);
-    });
-    console.log(`308 at all after ${seconds(ms)}`);
-    expect(await eight.unopened()).toEqual([]);
-  });
+  test.runIf(isNightly)(
+    "three hundred members more are known to all, and whoever joins hears of all of them from the other kind",
+    async () => {
+      await eight.inject(300);
+      for (const place of [SERF, OURS]) eight.signal(place, "SIGKILL");
+      await eight.restart(SERF, OURS - 1);
+      await eight.restart(OURS, SERF - 1);
+      console.log(`308 at all after ${seconds(await allSee(eight, 308))}`);
+      expect(await eight.unopened()).toEqual([]);
+    },
+  );
 
   test.runIf(isNightly)(
     "Serf's operators are told of nothing that its own kind would not tell them",

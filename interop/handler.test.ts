@@ -17,7 +17,7 @@ import * as prom from "prom-client";
 import * as v from "valibot";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { LOOPBACK } from "../scripts/gate.mjs";
-import { lacksChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 
 const nodes: HearsayNode[] = [];
 const servers: Server[] = [];
@@ -146,8 +146,12 @@ describe("the handler", () => {
     const url = await listen(express().use("/admin/hearsay", createHandler(node)));
     const browser = await openChromium();
     try {
-      const page = await browser.newPage();
+      const page = await openPage(browser);
       await page.goto(`${url}/admin/hearsay`);
+      await page
+        .getByTitle(/: alive/u)
+        .nth(1)
+        .waitFor();
       await expect.poll(() => page.getByTitle(/: alive/u).count()).toBe(2);
     } finally {
       await browser.close();

@@ -7,6 +7,7 @@ import { kubernetesArbiter } from "hearsay/arbiters";
 import type { Arbiter, KubernetesArbiterOptions } from "hearsay/arbiters";
 import { arbiterConformance } from "hearsay/conformance";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { isNightly, sized } from "../scripts/gate.mjs";
 import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { writeCertificate } from "./test/certificate.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
@@ -126,11 +127,13 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
       kubernetes: { server: kubernetes.url, serviceAccountDirectory: account },
     });
 
-    test.concurrent.for(NODE_STORIES)("%s", async ([, story]) => {
+    // They depend little on the kind of arbiter, and the gate plays all on PostgreSQL.
+    test.concurrent.for(sized(NODE_STORIES.slice(0, 1), NODE_STORIES))("%s", async ([, story]) => {
       expect(await play(story, store())).toEqual([]);
     });
 
-    test.for(SERVER_STORIES)("%s", async ([, story]) => {
+    // A second start of the API server costs more than all other tests here.
+    test.runIf(isNightly).for(SERVER_STORIES)("%s", async ([, story]) => {
       expect(await play(story, store(), [kubernetes.etcd, kubernetes.apiServer])).toEqual([]);
     });
   });

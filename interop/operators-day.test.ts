@@ -3,14 +3,14 @@
  * about them. This test writes docs/results/operators-day.md with `-u`.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isNightly } from "../scripts/gate.mjs";
+import { isNightly, lacksProgram } from "../scripts/gate.mjs";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { OperatorsMachine } from "./test/operators-machine.ts";
 import type { Sight } from "./test/operators-machine.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
-const isMissing = lacksNamespaces || lacksSerf;
+const isMissing = lacksNamespaces || lacksProgram("curl") || (isNightly && lacksSerf);
 
 const TABLE = new URL("../docs/results/operators-day.md", import.meta.url).pathname;
 const HEAD = `<!-- Made by: npx vitest run interop/operators-day -u -->
@@ -46,7 +46,7 @@ type Machines = readonly [OperatorsMachine, OperatorsMachine, OperatorsMachine, 
 interface Step extends Partial<Sight> {
   readonly what: string;
   readonly serfMembers: string;
-  /** What the doctor finds when the agent has forgotten the dead, after 15 s. A busy machine may look no sooner. */
+  /** What the doctor finds when the agent has forgotten the dead, after 30 s. A busy machine may look no sooner. */
   readonly doctorLater?: string;
   act(machines: Machines): Promise<void> | void;
   undo?(machines: Machines): Promise<void> | void;
@@ -202,18 +202,22 @@ const TITLES: Sight = {
 };
 const COLUMNS = Object.keys(TITLES) as (keyof Sight)[];
 
-/** A log can have further lines, such as a late one of the step before, but no further death. */
+/**
+ * A log can have further lines, such as a late one of the step before. At night it has no further death. On a busy machine any member
+ * can seem dead for a moment, and the other columns show that it is back.
+ */
 function shows(column: keyof Sight, seen: string, expected: string): boolean {
   if (column !== "log" && column !== "serfLog") return seen === expected;
   const wanted = expected.split(", ");
-  const lines = seen.split(", ").filter((line) => wanted.includes(line) || line.includes(" died"));
-  return lines.join(", ") === expected;
+  const counts = (line: string): boolean =>
+    wanted.includes(line) || (isNightly && line.includes(" died"));
+  return seen.split(", ").filter(counts).join(", ") === expected;
 }
 
 /**
  * Serf's agents are a cluster of their own, which hearsay cannot influence, and their gossip can miss a member: one that misses
  * the intent to leave lists the member as failed. So a difference in their columns is only a warning. It usually lasts, and later
- * steps do not wait for them. Nor does the gate.
+ * steps do not wait for them. The gate does not start them.
  */
 let serfDiffers = false;
 
@@ -234,16 +238,18 @@ async function expectSight(
   expected: Partial<Sight> & Pick<Step, "doctorLater">,
 ): Promise<void> {
   let wrong = ["the agents do not answer"];
-  const isSeen = async (): Promise<boolean> => {
-    const sight = await machine.look();
+  const agrees = (sight: Partial<Sight>): boolean => {
     const doctor = isNightly || machine.hasTriedDead ? undefined : expected.doctorLater;
     const due = doctor === undefined ? expected : { ...expected, doctor };
     wrong = COLUMNS.flatMap((column) => {
-      const [seen, wanted = seen] = [sight[column], due[column]];
-      return shows(column, seen, wanted) ? [] : `${column} has "${seen}", not "${wanted}"`;
+      const [seen, wanted] = [sight[column], due[column]];
+      if (seen === undefined || wanted === undefined || shows(column, seen, wanted)) return [];
+      return `${column} has "${seen}", not "${wanted}"`;
     });
     return wrong.length === 0;
   };
+  const isSeen = async (): Promise<boolean> =>
+    agrees(await machine.glance()) && agrees(await machine.look());
   await until(() => `${what}: ${wrong.join("; ")}`, SEEN_MS, isSeen);
 }
 

@@ -101,7 +101,7 @@ describe.skipIf(isMissing)("serf agent and hearsay agent with the same flags", (
     if (status !== undefined) return { isRefused: status !== 0 };
     const printed = await new Promise<string>((resolve) => {
       const [serf, ...words] = network.within(at)("serf", ...(row.ask ?? "members").split(" "));
-      execFile(serf, words, { timeout: 20_000 }, (error, stdout, stderr) => {
+      execFile(serf, words, { timeout: 120_000 }, (error, stdout, stderr) => {
         resolve(`${error === null ? 0 : String(error.code)} ${stdout}${stderr}`);
       });
     });

@@ -127,7 +127,7 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
   const print = (address: string, line: readonly string[]): Promise<Printed> => {
     return new Promise((resolve) => {
       const env = { ...process.env, SERF_RPC_ADDR: address };
-      execFile("serf", line, { timeout: 20_000, env }, (error, stdout, stderr) => {
+      execFile("serf", line, { timeout: 120_000, env }, (error, stdout, stderr) => {
         resolve({ status: error === null ? 0 : Number(error.code ?? -1), text: stdout + stderr });
       });
     });
@@ -210,7 +210,8 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
   });
 
   for (const words of TABLE) {
-    const isQuery = words[0] === "query" || words[0] === "reachability";
+    // `keys` is a query too, and the others depend on gossip or on a time limit.
+    const isQuery = /^(?:query|reachability|keys|members|join)$/u.test(words[0] ?? "");
     test(`serf ${words.join(" ").slice(0, 60)}`, isQuery ? QUERY : {}, async () => {
       const line = words.map((word) => (word === "MEMBER" ? theirs.address : word));
       // One after another, because some change the cluster.

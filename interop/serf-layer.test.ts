@@ -4,7 +4,7 @@
  */
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isNightly } from "../scripts/gate.mjs";
+import { isNightly, promptly } from "../scripts/gate.mjs";
 import { listed, MixedCluster } from "./test/mixed-cluster.ts";
 import { lacksSerf } from "./test/serf.ts";
 import type { SerfAgent } from "./test/serf.ts";
@@ -80,14 +80,14 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
   });
 
   test("a query of ours ends when all have answered", QUERY, async () => {
-    const query = ours[0]!.serf.query("load", "", { timeoutMs: 10_000, acks: true });
+    const query = ours[0]!.serf.query("load", "", { timeoutMs: promptly(10_000), acks: true });
     const startedAt = performance.now();
     const answers = await query.all();
     expect(answers.map(({ from }) => from).toSorted()).toHaveLength(6);
     expect(answers.every(({ from, text }) => text.trim() === from)).toBe(true);
     expect(query.unanswered).toEqual([]);
     expect(query.acks).toHaveLength(6);
-    expect(performance.now() - startedAt).toBeLessThan(9000);
+    expect(performance.now() - startedAt).toBeLessThan(promptly(10_000) - 1000);
   });
 
   test("filters choose by name and by tag, on both sides", QUERY, async () => {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { LOOPBACK, isNightly } from "../scripts/gate.mjs";
 import { startMember } from "./test/member-process.ts";
 import type { MemberProcess } from "./test/member-process.ts";
+import { lists } from "./test/mixed-cluster.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
 import { probing } from "./test/chance.ts";
 import { until } from "./test/until.ts";
@@ -128,8 +129,7 @@ describe.skipIf(lacksSerf)("beside serf agents", () => {
     for (const { name } of [first, second])
       await until(`${name} answers`, 5000, () => ours.ping(name).then(() => true));
     await probing([ours], 15_000);
-    const statuses = (await first.members()).map(({ name, status }) => `${name} ${status}`).sort();
-    expect(statuses).toEqual(["ours-1 alive", "ours-2 alive", "serf-1 alive", "serf-2 alive"]);
+    await lists(first, ["ours-1 alive", "ours-2 alive", "serf-1 alive", "serf-2 alive"]);
     if (isNightly)
       expect(events.filter((event) => /^(suspect|fail|leave)/.test(event))).toEqual([]);
     expect([...first.alarms, ...second.alarms]).toEqual([]);

@@ -61,7 +61,9 @@ describe("nodes without UDP beside Serf agents", () => {
   test.skipIf(lacksSerf)(
     "all agree; tags go both ways; nobody is suspected; a leave and a death are told",
     async () => {
-      const serfs = [await cluster.agent("s1"), await cluster.agent("s2")] as const;
+      // News comes by state exchanges, of which this profile has twice as many.
+      const start = (name: string) => cluster.agent(name, {}, "-profile=local");
+      const serfs = [await start("s1"), await start("s2")] as const;
       const [s1, s2] = serfs;
       await s2.join(s1.address);
       const ours = [

@@ -5,7 +5,7 @@
 import { bytesEncoding } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { listed, MixedCluster } from "./test/mixed-cluster.ts";
+import { listed, lists, MixedCluster } from "./test/mixed-cluster.ts";
 import { lacksSerf } from "./test/serf.ts";
 import type { SerfAgent } from "./test/serf.ts";
 import { probing } from "./test/chance.ts";
@@ -60,7 +60,10 @@ describe.skipIf(lacksSerf).each(["randomLinks", "hyparview"] as const)(
       await probing(ours, 3000);
       for (const agent of theirs) {
         expect(agent.alarms).toEqual([]);
-        expect((await listed(agent)).every((line) => line.endsWith(" alive"))).toBe(true);
+        await lists(
+          agent,
+          [...ours, ...theirs].map(({ name }) => `${name} alive`),
+        );
       }
     });
   },

@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { isNightly, sized } from "../scripts/gate.mjs";
+import { SILENCE } from "./test/chance.ts";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
@@ -17,6 +18,7 @@ const ROUNDS_MS = 2000;
 
 test.skipIf(lacksNamespaces)(
   "where packets are dropped and streams are not, streams keep members alive, and it is told, until packets pass",
+  SILENCE,
   async () => {
     const network = new Namespaces(2);
     const running: { kill(signal: "SIGKILL"): void }[] = [];

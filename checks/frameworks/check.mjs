@@ -2,11 +2,12 @@
  * Promise: each adapter works with the oldest and the newest version of its framework that it claims, and with those in wide use.
  *
  * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
- * Run it: `node checks/frameworks/check.mjs [SET…] [PROGRAM…]`.
+ * Run it: `node checks/frameworks/check.mjs [SET…] [PROGRAM…]`. Without arguments, only the nightly run has all pairs.
  * @module
  */
 import { readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
+import { isNightly } from "../../scripts/gate.mjs";
 import { describe, each, run } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { root } from "../sources.mjs";
@@ -29,11 +30,22 @@ function chosen(names) {
   return some.length > 0 ? some : names;
 }
 
+/**
+ * The gate runs each adapter with its newest framework, and the suites that only the set `common` has.
+ * @type {(set: string, program: string) => boolean}
+ */
+function isInGate(set, program) {
+  return set === "newest" || (set === "common" && ["keyv", "bentocache"].includes(program));
+}
+
+const isFull = isNightly || asked.length > 0;
 const assertions = new Assertions();
 for (const set of chosen(SETS)) {
+  const programs = chosen(PROGRAMS).filter((program) => isFull || isInGate(set, program));
+  if (programs.length === 0) continue;
   const project = await makeProject(set, FOLDER);
   try {
-    await each(chosen(PROGRAMS), 3, async (program) => {
+    await each(programs, 2, async (program) => {
       const started = performance.now();
       const options = { cwd: project, timeoutMs: 900_000, env: { ...process.env, SET: set } };
       const outcome = await run(nodeFor(set), [`${program}.mjs`], options);

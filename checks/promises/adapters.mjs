@@ -56,14 +56,19 @@ export async function checkAdapters(comparison, assertions) {
     const old = await story.start(comparison.old, "old");
     const one = await story.start(comparison.today, "one");
     const two = await story.start(comparison.today, "two");
-    await story.all(({ call }) => call("openAdapters"));
+    // A process stands still while it loads a framework, and a question to it may time out.
+    await story.all(({ call }) => call("loadAdapters"));
+    // The old instance greets the first, and the second asks it.
+    for (const { call } of [one, old, two]) await call("openAdapters");
     await story.claim("each of the four adapters names the old instance once", async () => {
-      const count = async () => {
-        /** @type {string[]} */
-        const troubles = await one.call("troubles");
-        return troubles.filter((words) => words.startsWith("old runs the adapter")).length;
-      };
-      await eventually(4, count, "the troubles");
+      for (const { name, call } of [one, two]) {
+        const count = async () => {
+          /** @type {string[]} */
+          const troubles = await call("troubles");
+          return troubles.filter((words) => words.startsWith("old runs the adapter")).length;
+        };
+        await eventually(4, count, `the troubles of ${name}`);
+      }
     });
     await story.claim("the old instance goes on alone", async () => {
       await old.call("hit", "alone");

@@ -27,7 +27,7 @@ import { commandOf } from "./baseline.mjs";
  */
 export async function startAgent(project, name, options = [], cwd = project.folder) {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-json"];
-  const args = [commandOf(project), "agent", ...own, "--preset", "local", ...options];
+  const args = [commandOf(project), "agent", ...own, ...options];
   const child = spawn(process.execPath, args, {
     cwd,
     stdio: ["ignore", "pipe", "pipe"],
@@ -57,8 +57,10 @@ export async function startAgent(project, name, options = [], cwd = project.fold
  * @param {string} method
  */
 async function ask(url, body, method) {
-  const content = { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
-  const answer = await fetch(url, { method, ...(body === undefined ? {} : content) });
+  // A connection that stays open could time out just when it is used again.
+  const type = body === undefined ? {} : { "Content-Type": "application/json" };
+  const headers = { Connection: "close", ...type };
+  const answer = await fetch(url, { method, headers, body: JSON.stringify(body) });
   const text = await answer.text();
   if (!answer.ok) throw new Error(`${method} ${url}: ${answer.status} ${text}`);
   return answer.headers.get("content-type")?.includes("json") === true ? JSON.parse(text) : text;

@@ -102,13 +102,19 @@ export function offers({ folder }, specifier) {
  * @param {Pick<Comparison, "folder" | "later">} comparison
  * @param {readonly string[]} paths In the folder of a baseline. A file may be missing in both.
  * @param {readonly string[]} [others] More folders whose files are checked.
+ * @param {(text: string) => string} [checked] The part of a file that the check depends on.
  */
-export function isRepeated({ folder, later }, paths, others = []) {
+export function isRepeated({ folder, later }, paths, others = [], checked = withoutComments) {
   const read = (/** @type {string} */ file) =>
-    existsSync(file) && readFileSync(file, "utf8").replaceAll(/^ *\/\/.*\n/gmu, "");
+    existsSync(file) && checked(readFileSync(file, "utf8"));
   return [...Array.from(later.keys(), (name) => join(baselinesFolder, name)), ...others].some(
     (other) => paths.every((path) => read(join(folder, path)) === read(join(other, path))),
   );
+}
+
+/** @param {string} program */
+function withoutComments(program) {
+  return program.replaceAll(/^ *\/\/.*\n/gmu, "");
 }
 
 /**

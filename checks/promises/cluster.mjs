@@ -7,6 +7,7 @@
  */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { isNightly, sized } from "../../scripts/gate.mjs";
 import { startAgent } from "./agent.mjs";
 import { until } from "./programs/shared.mjs";
 
@@ -15,10 +16,11 @@ import { until } from "./programs/shared.mjs";
  * @typedef {import("./baseline.mjs").Comparison} Comparison
  * @typedef {(agent: Agent) => Promise<boolean>} Condition
  * @typedef {(claim: string, agents: readonly Agent[], holds: Condition) => Promise<void>} Expect
- *   Waits until a condition holds at every agent.
+ *   Waits until a condition has held at every agent.
  */
 
-const BOUND_MS = 45_000;
+/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+const BOUND_MS = 120_000;
 const clusterKey = Buffer.alloc(32, 7).toString("base64");
 
 /**
@@ -33,8 +35,8 @@ export async function checkCluster(comparison, assertions) {
       await story(async (claim, agents, holds) => {
         // An agent that does not have the value yet answers with an error.
         const ask = (/** @type {Agent} */ agent) => holds(agent).catch(() => false);
-        const hold = async () => (await Promise.all(agents.map(ask))).every(Boolean);
-        await until(claim, hold, BOUND_MS);
+        // Not at one moment: one agent can forget a dead member before another one has heard of it.
+        await Promise.all(agents.map((agent) => until(claim, () => ask(agent), BOUND_MS)));
         assertions.that(true, `${where}: ${claim}`);
       });
     } catch (error) {
@@ -44,9 +46,11 @@ export async function checkCluster(comparison, assertions) {
   };
   const encrypt = ["--encrypt", clusterKey];
   await Promise.all([
-    tell(`agents of ${name} and of today in one cluster`, (expect) =>
-      shareEverything(comparison, [], expect),
-    ),
+    // In the gate, the upgrade is the cluster without encryption.
+    isNightly &&
+      tell(`agents of ${name} and of today in one cluster`, (expect) =>
+        shareEverything(comparison, [], expect),
+      ),
     tell(`agents of ${name} and of today in one encrypted cluster`, (expect) =>
       shareEverything(comparison, encrypt, expect),
     ),
@@ -171,7 +175,7 @@ async function upgrade({ old, today, work }, expect) {
   };
   const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`).toSorted();
   try {
-    for (const name of ["a", "b", "c"]) await start(old, name);
+    for (const name of sized(["a", "b"], ["a", "b", "c"])) await start(old, name);
     for (const { ask } of agents.slice(0, 1)) {
       for (const key of [...keys, "gone"]) await ask(`/v1/maps/flags/keys/${key}`, key, "PUT");
       await ask("/v1/maps/flags/keys/gone", undefined, "DELETE");

@@ -10,7 +10,8 @@ import { readJson } from "./baseline.mjs";
 
 /** @typedef {import("./exported.mjs").Exports} Exports */
 
-const minute = 60_000;
+/** For a program that hangs. */
+const BOUND_MS = 300_000;
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
@@ -24,7 +25,7 @@ export async function checkExports({ name, folder, work }, assertions) {
     ["require", "values.cjs", "require"],
   ])) {
     writeFileSync(join(work, file), valuesProgram(promised, load));
-    const outcome = await run(process.execPath, [file], { cwd: work, timeoutMs: minute });
+    const outcome = await run(process.execPath, [file], { cwd: work, timeoutMs: BOUND_MS });
     /** @type {Record<string, string[]>} */
     const missing = outcome.code === 0 ? JSON.parse(outcome.stdout) : {};
     for (const specifier of Object.keys(promised)) {
@@ -92,7 +93,7 @@ async function checkTypes(name, promised, work, assertions) {
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
   const outcome = await run(process.execPath, [compiler, "-p", "."], {
     cwd: work,
-    timeoutMs: minute,
+    timeoutMs: BOUND_MS,
   });
   const errors = outcome.stdout.split("\n").filter((line) => line.includes("error TS"));
   const isSilent = outcome.code !== 0 && errors.length === 0;

@@ -4,6 +4,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { isNightly } from "../../scripts/gate.mjs";
 import { offers } from "./baseline.mjs";
 import { Story, same } from "./member.mjs";
 import { askEachOther, passOverMembers } from "./requests.mjs";
@@ -20,10 +21,9 @@ const LARGE = 50_000;
 export async function checkNodes(comparison, assertions) {
   const title = `nodes of ${comparison.name} and of today`;
   const encryption = { keys: [Buffer.alloc(32, 7).toString("base64")] };
-  const stories = [
-    new Story(title, assertions),
-    new Story(`${title}, encrypted`, assertions, { encryption }),
-  ];
+  const stories = [new Story(`${title}, encrypted`, assertions, { encryption })];
+  // In the gate, the other parts are the clusters without encryption.
+  if (isNightly) stories.push(new Story(title, assertions));
   /** @param {Story} story */
   const steps = async (story) => {
     await shareEverything(story, comparison);

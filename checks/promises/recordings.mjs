@@ -18,14 +18,26 @@ export const RECORDINGS = ["node.recording", "world.recording"];
 /** The version that the baseline c5a98ea has, whose own recordings are among its files. */
 const BASELINE_VERSION = 8;
 
+/** @type {Promise<{ version: number }> | undefined} */
+let asked;
+
+/**
+ * The version of the format that today's packages write. They are asked once.
+ * @param {string} folder In today's project.
+ */
+async function versionToday(folder) {
+  if (asked === undefined) copyPrograms(folder);
+  asked ??= runProgram(folder, "recording-version.mjs", []);
+  return (await asked).version;
+}
+
 /**
  * @param {Project} today
  * @param {string} work An empty folder in `today`.
  * @param {Assertions} assertions
  */
 export async function checkRecordings(today, work, assertions) {
-  copyPrograms(work);
-  const { version } = await runProgram(work, "recording-version.mjs", []);
+  const version = await versionToday(work);
   const samples = readdirSync(recordingsFolder);
   for (let old = BASELINE_VERSION + 1; old < version; old++) {
     assertions.that(
@@ -38,7 +50,6 @@ export async function checkRecordings(today, work, assertions) {
     const folder = join(work, name);
     mkdirSync(folder);
     cpSync(join(recordingsFolder, name), folder, { recursive: true });
-    copyPrograms(folder);
     for (const file of RECORDINGS) {
       await checkRecording(`version ${name}`, commandOf(today), folder, file, assertions);
     }
@@ -66,8 +77,7 @@ export async function checkRecording(name, command, cwd, file, assertions) {
     `${shown.length} of ${inputs} inputs; ${describe({ ...outcome, stdout: "" })}`,
   );
   const { version, kind } = JSON.parse(written.slice(9, written.indexOf("\n")));
-  const { version: today } = await runProgram(cwd, "recording-version.mjs", []);
-  if (!isWhole || kind !== "node" || version !== today) return;
+  if (!isWhole || kind !== "node" || version !== (await versionToday(cwd))) return;
   const different = shown.find((line) => line.includes('"difference":{'));
   assertions.that(
     outcome.code === 0,

@@ -3,6 +3,7 @@
  * confirmed write is lost, and each addition counts once.
  * @module
  */
+import { isNightly, sized } from "../../scripts/gate.mjs";
 import { offers } from "./baseline.mjs";
 import { Story, eventually, same } from "./member.mjs";
 
@@ -14,6 +15,8 @@ import { Story, eventually, same } from "./member.mjs";
 
 /** Calls of each kind that each member makes between two changes: one for each key that is added to. */
 const CALLS = 8;
+/** Between two calls of a kind. */
+const PAUSE_MS = sized(250, 20);
 
 /**
  * @param {Comparison} comparison
@@ -37,29 +40,48 @@ async function replaceAll(story, { old, today }) {
     results.push(await member.call("endTraffic"));
     await story.leave(member);
   };
-  const begin = async (/** @type {Member} */ { call }) => {
-    await Promise.all([call("open", "sums"), call("open", "written")]);
-    await call("beginTraffic");
+  const open = (/** @type {Member} */ { call }) =>
+    Promise.all([call("open", "sums"), call("open", "written")]);
+  /**
+   * Beside members of 9fb040c, a newcomer takes a map for empty if they are silent for 3 s, as in that commit (docs/maps.md). A busy
+   * machine can make them so, and the newcomer would count from 1. So in the gate only additions wait until it has the sums.
+   * `map-owners.slow.test.ts` adds through a join, in virtual time.
+   * @param {() => Promise<Member>} start
+   */
+  const admit = async (start) => {
+    const adders = isNightly ? [] : story.members;
+    const given = await Promise.all(adders.map(({ call }) => call("holdAdditions")));
+    const member = await start();
+    await open(member);
+    if (!isNightly) {
+      const totals = totalsOf([...given, ...results.map(({ sums }) => sums)].flat());
+      await story.everywhere(totals, ({ call }) => call("entries", "sums"));
+    }
+    await Promise.all(adders.map(({ call }) => call("releaseAdditions")));
+    await member.call("beginTraffic", PAUSE_MS);
   };
   const a = await story.start(old, "a");
   const b = await story.start(old, "b");
   const c = await story.start(old, "c");
-  await story.all(begin);
+  await story.all(open);
+  await story.all(({ call }) => call("beginTraffic", PAUSE_MS));
+  await flow(story);
 
   // Under another name, before the old one goes.
-  await begin(await story.start(today, "d"));
+  await admit(() => story.start(today, "d"));
   await retire(a);
   // Under the same name at the same address, so that what others know of its build is out of date.
   await retire(b);
-  const again = await story.start(today, "b", { bind: b.address }).catch((error) => {
-    // Any process can have taken the port meanwhile.
-    if (error.code !== "ERR_ADDRESS_IN_USE") throw error;
-    return story.start(today, "b");
-  });
-  await begin(again);
+  await admit(() =>
+    story.start(today, "b", { bind: b.address }).catch((error) => {
+      // Any process can have taken the port meanwhile.
+      if (error.code !== "ERR_ADDRESS_IN_USE") throw error;
+      return story.start(today, "b");
+    }),
+  );
   // Under the same name at another address.
   await retire(c);
-  await begin(await story.start(today, "c"));
+  await admit(() => story.start(today, "c"));
 
   await flow(story);
   results.push(...(await story.all(({ call }) => call("endTraffic"))));
@@ -105,10 +127,17 @@ export async function judge(story, results) {
     const sums = results.flatMap((result) => result.sums).toSorted();
     const repeated = sums.filter((sum, index) => sum === sums[index - 1]);
     same(repeated, [], "sums that two additions got");
-    /** @type {Record<string, number>} */
-    const totals = {};
-    for (const [key = ""] of sums.map((sum) => sum.split(" ")))
-      totals[key] = (totals[key] ?? 0) + 1;
-    await story.everywhere(totals, ({ call }) => call("entries", "sums"));
+    await story.everywhere(totalsOf(sums), ({ call }) => call("entries", "sums"));
   });
+}
+
+/**
+ * How many additions each key has had.
+ * @param {readonly string[]} sums
+ */
+function totalsOf(sums) {
+  /** @type {Record<string, number>} */
+  const totals = {};
+  for (const [key = ""] of sums.map((sum) => sum.split(" "))) totals[key] = (totals[key] ?? 0) + 1;
+  return totals;
 }

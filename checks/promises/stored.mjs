@@ -42,7 +42,7 @@ export async function checkStored(comparison, assertions) {
   if (existsSync(join(work, "serf")))
     await checkSerfFiles(name, today, join(work, "serf"), assertions);
   for (const file of readdirSync(join(work, "scenarios"))) {
-    if (isRepeated(comparison, [join("stored", "scenarios", file)]))
+    if (isRepeated(comparison, [join("stored", "scenarios", file)], [], claimsOf))
       rmSync(join(work, "scenarios", file));
   }
   await checkScenarios(name, work, assertions);
@@ -111,6 +111,15 @@ async function checkScenarios(name, work, assertions) {
       `expected:\n${expected}\ngot:\n${seen}`,
     );
   }
+}
+
+/**
+ * The same for two scenarios that differ only in comments, and in when things happen.
+ * @param {string} text
+ */
+function claimsOf(text) {
+  const lines = essenceOf(text).split("\n");
+  return lines.filter((line) => line !== "" && !line.startsWith("#")).join("\n");
 }
 
 const CONCLUSION =

@@ -2,6 +2,7 @@
  * Real nodes under a real arbiter, while the server or a node is killed or paused. The stories assert
  * safety, and that work continues; `bench/locks.mjs` measures how soon.
  */
+import { sized } from "../../scripts/gate.mjs";
 import { Holders, LEASE_MS, now } from "./holders.ts";
 import type { Store } from "./holders.ts";
 import { violations } from "./overlaps.ts";
@@ -39,7 +40,7 @@ export async function play(
 }
 
 async function outages(holders: Holders, servers: readonly ServerProcess[]): Promise<void> {
-  await startCluster(holders, "a", "b", "c");
+  await startCluster(holders, "a", ...sized(["b"], ["b", "c"]));
   for (const server of servers) {
     server.pause();
     await allStop(holders);

@@ -10,6 +10,12 @@ import { until } from "./until.ts";
 export const QUERY = { retry: sized(3, 0) };
 
 /**
+ * Options of a test of what a node concludes from silence. A process that gets no processor for some seconds is as silent as a
+ * blocked path, and the node has then concluded rightly. The gate sets the fault up again; the nightly run does not.
+ */
+export const SILENCE = { ...QUERY };
+
+/**
  * Waits until each node has received further messages, so that what was sent before has arrived.
  * The nightly run watches for at least `nightlyMs`.
  */

@@ -13,6 +13,7 @@ import { fileURLToPath } from "node:url";
 import { io } from "socket.io-client";
 import type { Socket } from "socket.io-client";
 import { expect } from "vitest";
+import { sized } from "../../scripts/gate.mjs";
 import { removeFolder } from "./remove-folder.ts";
 import { until } from "./until.ts";
 import type { CommandLine } from "./within.ts";
@@ -28,7 +29,7 @@ export function fileOfChat(name: string): string {
   return readFileSync(join(CHAT, "..", name), "utf8");
 }
 
-/** A platform with four places, of which three are in use at a time. */
+/** A platform with four places, of which at most three stay in use. */
 export interface Platform {
   /** The command that runs a program at a place, and its variables. */
   at(place: number, program: CommandLine): { line: CommandLine; env: Record<string, string> };
@@ -47,6 +48,18 @@ export async function call(door: Door, method: string, body?: string): Promise<s
   const sent = request({ ...place, method, path: "/muted", headers, agent: false }).end(body);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   return `${response.statusCode} ${await text(response)}`.trim();
+}
+
+/**
+ * Sets the flag, and waits until a request at each door reads it. On a busy machine the write can time out, or pass over a silent
+ * instance, which gets it later.
+ */
+export async function mute(doors: readonly [Door, ...Door[]]): Promise<void> {
+  await until("it is set", START_MS, async () => (await call(doors[0], "PUT", "true")) === "204");
+  await until("all read it", START_MS, async () => {
+    for (const door of doors) if ((await call(door, "GET")) !== "200 true") return false;
+    return true;
+  });
 }
 
 export function ticksIn(output: string): string[] {
@@ -84,7 +97,7 @@ export class Instance {
   }
 }
 
-/** Three instances start at once, and are replaced one by one while requests go on. */
+/** Three instances, or two in the gate, start at once, and are replaced one by one while requests go on. */
 export async function playChat(platform: Platform): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-chat-"));
   const all: Instance[] = [];
@@ -107,17 +120,16 @@ export async function playChat(platform: Platform): Promise<void> {
     expect([...answers]).toEqual(["200 true"]);
   };
   try {
-    await platform.list?.([0, 1, 2]);
-    await Promise.all([0, 1, 2].map(start));
+    const places = sized([0, 1], [0, 1, 2]);
+    await platform.list?.(places);
+    await Promise.all(places.map(start));
     const [first, second] = all as [Instance, Instance];
     await chat(first, second);
-    expect(await call(first.door, "PUT", "true")).toBe("204");
+    await mute([first.door, ...all.slice(1).map(({ door }) => door)]);
     await ticksAgain();
-    for (const [fresh, stale] of [
-      [3, 0],
-      [0, 1],
-      [1, 2],
-    ] as const) {
+    for (const stale of places) {
+      // The first new instance has a place of its own, and each further one takes that of the last old one.
+      const fresh = stale === 0 ? places.length : stale - 1;
       const old = serving.get(stale) as Instance;
       await platform.list?.([...serving.keys(), fresh]);
       await start(fresh);

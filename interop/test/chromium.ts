@@ -3,7 +3,7 @@
  */
 import { existsSync } from "node:fs";
 import { chromium } from "playwright-core";
-import type { Browser } from "playwright-core";
+import type { Browser, Page } from "playwright-core";
 import { lacks } from "../../scripts/gate.mjs";
 
 const CHROMIUM = "/usr/bin/chromium";
@@ -11,6 +11,15 @@ const CHROMIUM = "/usr/bin/chromium";
 export const lacksChromium: boolean = lacks(
   existsSync(CHROMIUM) ? undefined : `${CHROMIUM} is not installed (Debian: chromium)`,
 );
+
+/** Only a test that fails waits so long. The library's own 30 s are too few for a first page on a busy machine. */
+const PATIENCE_MS = 120_000;
+
+export async function openPage(browser: Browser): Promise<Page> {
+  const page = await browser.newPage();
+  page.setDefaultTimeout(PATIENCE_MS);
+  return page;
+}
 
 export function openChromium(): Promise<Browser> {
   const args = ["--no-sandbox", "--disable-gpu"];

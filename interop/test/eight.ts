@@ -14,7 +14,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { isNightly } from "../../scripts/gate.mjs";
+import { isNightly, LOOPBACK } from "../../scripts/gate.mjs";
 import { Namespaces } from "./namespaces.ts";
 import { SerfAgent } from "./serf.ts";
 import { TellingProcess } from "./telling-process.ts";
@@ -42,10 +42,18 @@ const TICKS = 100;
 /** Last parts of the addresses to which members move, in turn. */
 const MOVED_FROM = 100;
 const MOVED_TO = 250;
+/** Timing with which no member is missed, however busy the machine is. Serf has none that waits longer. */
+const PATIENT = {
+  serf: ["-profile=wan"],
+  ours: {
+    membership: { ...LOOPBACK.membership, probeIntervalMs: 600_000, probeTimeoutMs: 60_000 },
+  },
+};
 
 export class Eight {
   readonly #network: Namespaces;
   readonly #kinds: readonly Kind[];
+  readonly #timing: Partial<typeof PATIENT>;
   #key = newKey();
   #members: Running[] = [];
   /** Warnings and errors of agents that have been killed. */
@@ -55,14 +63,15 @@ export class Eight {
   #ghosts: ChildProcess | undefined;
   #moved = 0;
 
-  private constructor(kinds: readonly Kind[]) {
+  private constructor(kinds: readonly Kind[], isPatient: boolean) {
+    this.#timing = isPatient ? PATIENT : {};
     this.#kinds = kinds;
     this.#network = new Namespaces(kinds.length + 1);
   }
 
   /** Starts all members with one key; each joins the first. */
-  static async start(kinds: readonly Kind[]): Promise<Eight> {
-    const eight = new Eight(kinds);
+  static async start(kinds: readonly Kind[], { isPatient = false } = {}): Promise<Eight> {
+    const eight = new Eight(kinds, isPatient);
     try {
       for (const i of kinds.keys()) eight.#members.push(await eight.#start(i));
     } catch (error) {
@@ -115,6 +124,7 @@ export class Eight {
    */
   async restart(place: number, seed = 0): Promise<void> {
     const before = this.#member(place);
+    await until(`${before.name} has ended, and its port is free`, 30_000, () => before.hasEnded);
     if (before instanceof SerfAgent) this.#complaints.push(...before.complaints);
     this.#deathsBefore[this.#kinds[place] as Kind] += deathsTold(before);
     this.#members[place] = await this.#start(place, seed);
@@ -243,12 +253,12 @@ export class Eight {
     const seeds = place === seed ? [] : [this.#seed(seed)];
     const within = this.#network.within(place);
     if (kind === "serf") {
-      const joins = seeds.map((to) => `-join=${to}`);
-      return SerfAgent.startWithin(name, { address, within }, `-encrypt=${this.#key}`, ...joins);
+      const more = [...seeds.map((to) => `-join=${to}`), ...(this.#timing.serf ?? [])];
+      return SerfAgent.startWithin(name, { address, within }, `-encrypt=${this.#key}`, ...more);
     }
     const node = new TellingProcess(
       name,
-      { bind: address, seeds, encryption: { keys: [this.#key] } },
+      { bind: address, seeds, encryption: { keys: [this.#key] }, ...this.#timing.ours },
       within,
     );
     await until(`${name} has started`, 10_000, () => node.address !== undefined);

@@ -1,17 +1,18 @@
 /**
  * An operator's machine: an agent of hearsay and one of Serf in one network namespace, each with a
- * small disk. Each fault hits both.
+ * small disk. Each fault hits both. Only the nightly run reads what Serf reports, so only it starts Serf.
  */
 import { execFile } from "node:child_process";
 import { readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { NodeReport } from "hearsay";
 import { promisify } from "node:util";
+import { isNightly } from "../../scripts/gate.mjs";
 import { HearsayCommand } from "./hearsay-command.ts";
 import type { Namespaces } from "./namespaces.ts";
 import { SerfAgent } from "./serf.ts";
 import { until } from "./until.ts";
-import type { Within } from "./within.ts";
+import type { CommandLine, Within } from "./within.ts";
 
 /**
  * What an operator reads on one machine, in a few words. Of logs and findings, only those since the
@@ -61,6 +62,7 @@ export class OperatorsMachine {
   }
 
   async start(options: StartOptions): Promise<void> {
+    await this.#ended();
     const agent = this.#startAgent(options);
     await this.#startSerf(options);
     await until(`${options.name} is up`, 10_000, () => agent.stdout.includes("is up at"));
@@ -103,13 +105,15 @@ export class OperatorsMachine {
   /** Only then are the ports free for the next start. */
   async #ended(): Promise<void> {
     await until("both agents have ended", 30_000, () => {
-      return this.#agent?.status !== undefined && this.#serf?.hasEnded === true;
+      const runs = this.#agent !== undefined && this.#agent.status === undefined;
+      return !runs && this.#serf?.hasEnded !== false;
     });
   }
 
   /** Fills the disks, or frees their room again. */
   fillDisks(isFull = true): void {
     for (const pid of [this.#agent?.pid, this.#serf?.pid]) {
+      if (pid === undefined) continue;
       // The disk as the process sees it.
       const filler = resolve(`/proc/${pid}`, "root", "mnt", "filler");
       if (!isFull) {
@@ -140,7 +144,7 @@ export class OperatorsMachine {
           console.log([...new Set(text.match(/(?<=HTTP\\/1.1 )\\d+/g))].join("\\n"));
         });
       }`;
-    return listed(linesOf(await this.#evaluate(ask)));
+    return listed(linesOf(await this.#outputOf(process.execPath, "-e", ask)));
   }
 
   /** `b alive, c dead`, for the other members. */
@@ -165,6 +169,11 @@ export class OperatorsMachine {
     };
   }
 
+  /** The columns that cost no process of Node. */
+  async glance(): Promise<Pick<Sight, "log" | "metrics">> {
+    return { log: this.#newLines(), metrics: await this.#metrics() };
+  }
+
   async look(): Promise<Sight> {
     const members = await this.members();
     const serfMembers = await this.serfMembers();
@@ -182,8 +191,7 @@ export class OperatorsMachine {
     });
     return {
       members,
-      log: this.#newLines(),
-      metrics: await this.#metrics(),
+      ...(await this.glance()),
       doctor: this.#newFindings(findings.map(({ code, about }) => `${code} ${about.join(" ")}`)),
       serfMembers,
       serfLog: this.#newSerfLines(),
@@ -203,6 +211,7 @@ export class OperatorsMachine {
   }
 
   async #startSerf({ name, join, key = KEY }: StartOptions): Promise<void> {
+    if (!isNightly) return;
     const seeds =
       join === undefined ? [] : [`-retry-join=${join.address}:${SERF_PORT}`, "-retry-interval=1s"];
     const place = { address: `${this.address}:${SERF_PORT}`, within: this.#onDisk };
@@ -211,7 +220,7 @@ export class OperatorsMachine {
   }
 
   #flags({ name, join, key = KEY }: StartOptions): string[] {
-    const place = ["--name", name, "--bind", `${this.address}:7946`, "--preset", "local"];
+    const place = ["--name", name, "--bind", `${this.address}:7946`];
     const seeds = join === undefined ? [] : ["--join", `${join.address}:7946`];
     return [...place, ...seeds, "--encrypt", key, "--snapshots", "/mnt"];
   }
@@ -230,8 +239,7 @@ export class OperatorsMachine {
   }
 
   async #metrics(): Promise<string> {
-    const ask = "fetch('http://127.0.0.1:7980/metrics').then((r) => r.text()).then(console.log)";
-    const stdout = await this.#evaluate(ask);
+    const stdout = await this.#outputOf("curl", "-sf", "--noproxy", "*", "127.0.0.1:7980/metrics");
     const told =
       /^hearsay_(?:members\{state="(?<state>\w+)"\}|(?<failing>snapshots_failing)|envelope_drops_total\{reason="(?<reason>\w+)"\}) (?<value>\d+)$/gmu;
     return listed(
@@ -244,8 +252,8 @@ export class OperatorsMachine {
     );
   }
 
-  async #evaluate(script: string): Promise<string> {
-    const [program, ...line] = this.#network.within(this.#at)(process.execPath, "-e", script);
+  async #outputOf(...command: CommandLine): Promise<string> {
+    const [program, ...line] = this.#network.within(this.#at)(...command);
     return (await promisify(execFile)(program, line)).stdout;
   }
 

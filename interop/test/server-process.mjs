@@ -46,13 +46,15 @@ export class ServerProcess {
     child.on("error", note).stderr.on("data", note);
     // Forked processes share the pipe, so it closes when the last of them has ended.
     this.#closed = new Promise((resolve) => child.once("close", resolve));
-    const deadline = performance.now() + PATIENCE_MS;
+    const began = performance.now();
     while (!(await this.#isReady().catch(() => false))) {
-      if (!this.#runs() || performance.now() > deadline) {
+      const waitedMs = performance.now() - began;
+      if (!this.#runs() || waitedMs > PATIENCE_MS) {
         await this.kill();
         throw new Error(`${this.#line.join(" ")} did not get ready:\n${this.#log}`);
       }
-      await sleep(100);
+      // Asking can cost a process or a TLS handshake.
+      await sleep(Math.min(100 + waitedMs / 8, 1000));
     }
   }
 

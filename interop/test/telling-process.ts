@@ -108,6 +108,10 @@ export class TellingProcess {
     return this.told.slice(since).filter(({ type }) => ["suspect", "fail"].includes(type));
   }
 
+  get hasEnded(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+  }
+
   get pid(): number {
     return this.#child.pid as number;
   }

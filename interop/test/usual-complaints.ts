@@ -26,7 +26,7 @@ export function isUsual(line: string): boolean {
 }
 
 const LATE = [
-  /other probes failed|Refuting a suspect message|Failed fallback ping: .*timeout|i\/o timeout/u,
+  /other probes failed|Refuting a (?:suspect|dead) message|Failed fallback ping: .*timeout|i\/o timeout/u,
   // The agent asks again, and the test waits until it has joined.
   /agent: (?:error joining|Join failed)/u,
 ];

@@ -27,6 +27,11 @@ export function adapterActions(node) {
   node.on("trouble", ({ error }) => void troubles.push(error.message));
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
+    async loadAdapters() {
+      const adapters = ["bentocache", "express-rate-limit", "socket.io", "moleculer"];
+      for (const name of adapters) await load(`@hearsay/adapters/${name}`);
+      for (const name of ["socket.io", "moleculer"]) await load(name);
+    },
     async openAdapters() {
       bus = (await load("@hearsay/adapters/bentocache")).hearsayBus(node).factory();
       await bus.subscribe("cache", (/** @type {unknown} */ notice) => notices.push(notice));

@@ -2,9 +2,6 @@
 import { setTimeout } from "node:timers/promises";
 import { PATIENT, addOne, collect } from "./shared.mjs";
 
-/** Between two calls of a kind. It only spares the processor. */
-const PAUSE_MS = 20;
-
 /**
  * @typedef {object} Traffic
  * @property {Record<string, number>} done Calls that have succeeded, by kind.
@@ -18,15 +15,23 @@ export function trafficActions(node) {
   /** @type {Traffic} */
   const traffic = { done: {}, failures: [], written: [], sums: [] };
   let isRunning = false;
+  /** Between two calls of a kind. It only spares the processor. */
+  let pauseMs = 0;
+  /** While this is pending, no addition begins. @type {Promise<void> | undefined} */
+  let held;
+  let release = () => {};
+  /** The latest addition. @type {Promise<void> | undefined} */
+  let adding;
   /** @type {Promise<void>[]} */
   let loops = [];
   /** @type {(kind: string, call: (index: number) => Promise<void>) => Promise<void>} */
   const repeat = async (kind, call) => {
     traffic.done[kind] = 0;
     for (let index = 0; ; index++) {
+      if (kind === "add") await held;
       if (!isRunning) return;
       try {
-        await call(index);
+        await (kind === "add" ? (adding = call(index)) : call(index));
         traffic.done[kind] += 1;
       } catch (error) {
         traffic.failures.push(
@@ -34,15 +39,22 @@ export function trafficActions(node) {
         );
       }
       // Real time: the pace of the traffic.
-      await setTimeout(PAUSE_MS);
+      await setTimeout(pauseMs);
     }
   };
   return {
-    async beginTraffic() {
+    async beginTraffic(/** @type {number} */ ms) {
       await node.ready();
+      pauseMs = ms;
       isRunning = true;
       loops = Object.entries(callsOf(node, traffic)).map(([kind, call]) => repeat(kind, call));
     },
+    async holdAdditions() {
+      held = new Promise((resolve) => (release = resolve));
+      await adding?.catch(() => {});
+      return traffic.sums;
+    },
+    releaseAdditions: () => release(),
     traffic: () => ({ done: traffic.done, failures: traffic.failures }),
     async endTraffic() {
       isRunning = false;

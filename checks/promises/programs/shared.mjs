@@ -42,10 +42,12 @@ function byKey([a], [b]) {
  * @param {number} [boundMs]
  */
 export async function until(what, holds, boundMs = 30_000) {
-  const end = performance.now() + boundMs;
+  const began = performance.now();
   while (!(await holds())) {
-    if (performance.now() > end) throw new Error(`not within ${boundMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    const waitedMs = performance.now() - began;
+    if (waitedMs > boundMs) throw new Error(`not within ${boundMs} ms: ${what}`);
+    // Asking must not keep the machine busy.
+    await new Promise((resolve) => setTimeout(resolve, Math.min(50 + waitedMs / 4, 1000)));
   }
 }
 

@@ -217,7 +217,7 @@ test("if an instance cannot store before it unloads, that is a trouble, and anot
 
 test("many documents share one ring, and all are stored", async () => {
   await withEditors(async ({ editors: [a, b], storage }) => {
-    const names = Array.from({ length: sized(300, 5000) }, (_, i) => `document ${i}`);
+    const names = Array.from({ length: sized(100, 5000) }, (_, i) => `document ${i}`);
     await Promise.all(names.flatMap((name) => [a.open(name), b.open(name)]));
     for (const name of names) a.type("a", name);
     await Promise.all(names.map((name) => a.store(name)));

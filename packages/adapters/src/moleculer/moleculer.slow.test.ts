@@ -5,10 +5,14 @@ import { Instances } from "../test/instances.ts";
 const NAMES = ["ann", "bob", "cem"];
 const instances = new Instances(new URL("test/instance.mjs", import.meta.url));
 
+/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+const POLL = { timeout: 120_000, interval: 250 };
+
 const call = (action: string, at?: string) => instances.ask<string>("ann", { action, at });
 
 async function untilAllAreFound(): Promise<void> {
-  for (const name of NAMES) await expect.poll(() => instances.ask(name, "brokers")).toEqual(NAMES);
+  for (const name of NAMES)
+    await expect.poll(() => instances.ask(name, "brokers"), POLL).toEqual(NAMES);
 }
 
 afterAll(() => instances.end());
@@ -29,7 +33,8 @@ test("only calls that were under way to a broker that is lost fail, and it gets 
   instances.signal("cem", "SIGCONT");
   await instances.start("bob");
   await untilAllAreFound();
-  for (const name of NAMES) await expect.poll(() => call("hello", name)).toBe(name);
+  for (const name of NAMES) await expect.poll(() => call("hello", name), POLL).toBe(name);
   await Promise.all(NAMES.map((name) => instances.ask(name, "tell")));
-  for (const name of NAMES) await expect.poll(() => instances.ask(name, "heard")).toEqual(NAMES);
+  for (const name of NAMES)
+    await expect.poll(() => instances.ask(name, "heard"), POLL).toEqual(NAMES);
 });

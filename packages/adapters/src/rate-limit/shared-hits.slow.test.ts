@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { HearsayError } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import type { NetworkOptions } from "hearsay/sim";
+import { sized } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { countingInstances } from "./counting-instances.ts";
 import { SharedHits } from "./shared-hits.ts";
@@ -48,7 +49,7 @@ async function passed(instances: Instances, cluster: VirtualCluster, seconds: nu
 
 test.each([
   [4, { latencyMs: 0.5 }],
-  [20, { latencyMs: [0.5, 200] as const }],
+  [sized(8, 20), { latencyMs: [0.5, 200] as const }],
 ])("%i instances let through what the limit says, with %o", async (count, network) => {
   expect(await withInstances(count, network, (...all) => passed(...all, 2))).toBe(LIMIT);
 });
@@ -74,10 +75,13 @@ test("hits at all instances at once get their numbers in one round trip, also be
   });
 });
 
-test("20 clients get their limit and hardly more, whichever instance dies, stands still or comes back", async () => {
+test("clients get their limit and hardly more, whichever instance dies, stands still or comes back", async () => {
   await withInstances(3, { latencyMs: 1 }, async (instances, cluster) => {
     const limit = 500;
-    const clients = Array.from({ length: 20 }, (_, i) => ({ key: `client ${i}`, passed: 0 }));
+    const clients = Array.from({ length: sized(6, 20) }, (_, i) => ({
+      key: `client ${i}`,
+      passed: 0,
+    }));
     const living = new Set(instances.keys());
     const askFor = async (seconds: number): Promise<void> => {
       for (let i = 0; i < 20 * seconds; i++) {

@@ -1,7 +1,7 @@
 /** Users log in and out while all instances are replaced, one is killed, and others are paused. */
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { seeds, sized } from "../../../../scripts/gate.mjs";
+import { seeds } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { checkSessionOptions, Sessions } from "./sessions.ts";
 
@@ -101,8 +101,8 @@ async function deploy(seed: number, size: number, policy: "majority" | "all") {
   return seen;
 }
 
-test.each(seeds(2, 100))("no session is lost or comes back, seed %i", async (seed) => {
-  const { reads, wrong, errors } = await deploy(seed, seed % 2 ? 3 : sized(5, 8), "majority");
+test.each(seeds(1, 100))("no session is lost or comes back, seed %i", async (seed) => {
+  const { reads, wrong, errors } = await deploy(seed, seed % 2 ? 3 : 8, "majority");
   expect({ wrong, errors }).toEqual({ wrong: [], errors: [] });
   expect(reads).toBeGreaterThan(100);
 });

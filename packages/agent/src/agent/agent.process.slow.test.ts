@@ -78,9 +78,9 @@ describe("the agent as a process", () => {
     const a = await startAgent("a");
     const b = await startAgent("b", "--join", a.ready.address);
     await sees(a.ready, "b", "alive");
-    // A leave takes some rounds of gossip; the test does not wait for them.
-    b.agent.child.kill("SIGTERM");
-    b.agent.child.kill("SIGINT");
+    // Both come while it is stopped, so its leave cannot end between them.
+    for (const signal of ["SIGSTOP", "SIGTERM", "SIGINT", "SIGCONT"] as const)
+      b.agent.child.kill(signal);
     expect(await b.agent.ended).toEqual({ status: 1, signal: null });
   });
 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { Command, PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
+import { sized } from "../../../../scripts/gate.mjs";
 
 const TOKEN = "0123456789abcdef";
 
@@ -99,7 +100,7 @@ it.runIf(existsSync("/proc/self/status"))(
   "SIGTERM ends an agent in order, at whatever moment of its start it comes",
   { timeout: PROCESS_TEST_MS },
   async () => {
-    for (const waitMs of [0, 50, 100, 150, 200, 300, 400]) {
+    for (const waitMs of sized([0, 150, 400], [0, 50, 100, 150, 200, 300, 400])) {
       const agent = new Command(["agent", ...QUIET]);
       commands.push(agent);
       // Node itself always has a handler for SIGTERM. The agent's is there before that for SIGHUP.

@@ -42,7 +42,7 @@ async function run(...args: string[]) {
 
 /** Waits until the agent sees a member in one of these states. */
 function sees({ http }: Ready, name: string, ...states: string[]): Promise<void> {
-  return until(async () => expect(states).toContain((await memberStates(http))[name]), 60_000);
+  return until(async () => expect(states).toContain((await memberStates(http))[name]));
 }
 
 describe("recordings of real agents", () => {

@@ -54,11 +54,14 @@ describe("hearsay aggregate", () => {
   });
 
   it("wakes an aggregate of the agents up, and tells what it comes to", async () => {
-    const { stdout } = await run(0, "rss", "--json");
-    const result = JSON.parse(stdout);
+    // An epoch in which the process has stood still counts one node.
+    const result = await vi.waitFor(async () => {
+      const latest = JSON.parse((await run(0, "rss", "--json")).stdout);
+      expect(latest.count).toBeCloseTo(2, 0);
+      return latest;
+    });
     // Both nodes are of this process.
     expect(result.mean / process.memoryUsage().rss).toBeCloseTo(1, 0);
-    expect(result.count).toBeCloseTo(2, 0);
     expect(result).toMatchObject({ aggregate: "rss", p50: expect.any(Number) });
     expect((await run(1, "load")).stdout).toMatch(/^mean +\d[^]*\nage +\d+\.\d s, epoch \d+\n/);
   });

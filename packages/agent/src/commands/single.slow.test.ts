@@ -44,7 +44,7 @@ async function runAfter(after: number) {
       )
       .toSorted((x, y) => y.token - x.token);
   const said = () => commands.map(({ stderr }) => stderr).join("--\n");
-  await until(() => expect(runs()[0]?.token ?? 0, said()).toBeGreaterThan(after), 90_000);
+  await until(() => expect(runs()[0]?.token ?? 0, said()).toBeGreaterThan(after));
   return runs()[0]!;
 }
 
@@ -66,7 +66,7 @@ describe.skipIf(lacksProgram("flock"))(
       );
       const allVote = async (): Promise<void> => {
         for (const { ready } of agents) {
-          await until(async () => expect(await voters(ready)).toHaveLength(3), 90_000);
+          await until(async () => expect(await voters(ready)).toHaveLength(3));
         }
       };
       await allVote();

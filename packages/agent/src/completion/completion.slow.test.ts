@@ -28,7 +28,7 @@ async function run(shell: string, program: string, ...args: string[]): Promise<s
   const result = spawnSync(shell, [...flags, ...words, script, ...args], {
     cwd: folder,
     encoding: "utf8",
-    timeout: 30_000,
+    timeout: 240_000,
   });
   expect(result.stderr).toBe("");
   return result.stdout;

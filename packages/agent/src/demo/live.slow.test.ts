@@ -26,7 +26,7 @@ const screen = (): string => tmux("capture-pane", "-p", "-t", "demo");
 const press = (...keys: string[]): string => tmux("send-keys", "-t", "demo", ...keys);
 
 const shows = (pattern: RegExp): Promise<void> => {
-  return until(() => expect(screen()).toMatch(pattern), 60_000);
+  return until(() => expect(screen()).toMatch(pattern));
 };
 
 /** By the `pid` column. */

@@ -53,15 +53,9 @@ describe("the demo without a terminal", () => {
     expect(pids.filter(isRunning)).toEqual([]);
   });
 
-  it("works with two", { timeout: PROCESS_TEST_MS }, async () => {
-    const demo = new Command(["demo", "--nodes", "2"]);
-    expect((await demo.ended).status, demo.stdout + demo.stderr).toBe(0);
-    expect(demo.stdout).toMatch(/n3 starts/u);
-  });
-
   it("ends everybody on SIGTERM and says where it was", { timeout: PROCESS_TEST_MS }, async () => {
-    const demo = new Command(["demo", "--nodes", "3"]);
-    await demo.shows(/all 3 agree/u);
+    const demo = new Command(["demo", "--nodes", "2"]);
+    await demo.shows(/both agree/u);
     demo.child.kill("SIGTERM");
     const { status } = await demo.ended;
     expect(status).toBe(1);
@@ -70,12 +64,13 @@ describe("the demo without a terminal", () => {
   });
 
   it(
-    "ends with 0 on Ctrl-C if only its page is still open",
+    "works with two, and ends with 0 on Ctrl-C if only its page is still open",
     { timeout: PROCESS_TEST_MS },
     async () => {
       const demo = new Command(["demo", "--nodes", "2"]);
       const watcher = await watchDemo(demo);
       await demo.shows(/That was the story/u);
+      expect(demo.stdout).toMatch(/n3 starts/u);
       demo.child.kill("SIGINT");
       expect((await demo.ended).status, demo.stderr).toBe(0);
       await watcher.close();
@@ -83,10 +78,10 @@ describe("the demo without a terminal", () => {
   );
 
   it("killed with -9, takes a paused agent with it", { timeout: PROCESS_TEST_MS }, async () => {
-    const demo = new Command(["demo", "--nodes", "3"]);
-    await demo.shows(/all 3 agree/u);
+    const demo = new Command(["demo", "--nodes", "2"]);
+    await demo.shows(/both agree/u);
     const pids = toldPids(demo.stdout);
-    expect(pids).toHaveLength(3);
+    expect(pids).toHaveLength(2);
     process.kill(pids[0] as number, "SIGSTOP");
     demo.child.kill("SIGKILL");
     await demo.ended;
@@ -97,8 +92,8 @@ describe("the demo without a terminal", () => {
     "an agent that ends by itself fails the story by name",
     { timeout: PROCESS_TEST_MS },
     async () => {
-      const demo = new Command(["demo", "--nodes", "3"]);
-      await demo.shows(/all 3 agree/u);
+      const demo = new Command(["demo", "--nodes", "2"]);
+      await demo.shows(/both agree/u);
       process.kill(toldPids(demo.stdout)[0] as number, "SIGKILL");
       expect((await demo.ended).status).toBe(1);
       expect(demo.stderr).toMatch(/^hearsay: n\d .*ended by itself/u);

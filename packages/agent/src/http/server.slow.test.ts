@@ -1,5 +1,6 @@
 import { connect } from "node:net";
 import { expect, it } from "vitest";
+import { promptly } from "../../../../scripts/gate.mjs";
 import { FakeNode } from "../test/fake-node.ts";
 import { createApi } from "./api.ts";
 import { serveHttp } from "./server.ts";
@@ -16,5 +17,5 @@ it("a request whose head does not end is refused after ten seconds", async () =>
   expect(text).toMatch(/^HTTP\/1.1 408 [^]*ERR_REQUEST_TIMEOUT/u);
   expect(seconds).toBeGreaterThan(9);
   // Node's own pace would take up to 40.
-  expect(seconds).toBeLessThan(20);
+  expect(1000 * seconds).toBeLessThan(promptly(20_000, 120_000));
 });

@@ -16,6 +16,9 @@ export const PROGRAM: string = fileURLToPath(
 /** A bound for a test of processes that hangs, not for a slow one: other tests keep the machine busy. */
 export const PROCESS_TEST_MS = 300_000;
 
+/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+const PATIENCE_MS = 120_000;
+
 export class Command {
   readonly child: ChildProcess;
   readonly ended: Promise<{ status: number | null; signal: NodeJS.Signals | null }>;
@@ -40,7 +43,7 @@ export class Command {
   }
 
   /** Waits until stdout shows the pattern; a process that has ended will show nothing more. */
-  async shows(pattern: RegExp, boundMs = 60_000): Promise<void> {
+  async shows(pattern: RegExp, boundMs = PATIENCE_MS): Promise<void> {
     await until(() => {
       if (!pattern.test(this.stdout) && !this.#hasEnded) throw this.#missing(pattern);
     }, boundMs);
@@ -53,15 +56,20 @@ export class Command {
 }
 
 /** Tries again until it no longer throws. */
-export async function until(check: () => void | Promise<void>, boundMs = 30_000): Promise<void> {
-  const end = Date.now() + boundMs;
+export async function until(
+  check: () => void | Promise<void>,
+  boundMs = PATIENCE_MS,
+): Promise<void> {
+  const began = Date.now();
   for (;;) {
     try {
       return await check();
     } catch (error) {
-      if (Date.now() > end) throw error;
+      if (Date.now() - began > boundMs) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    // Some checks start processes. Asking must not keep the machine busy.
+    const pauseMs = Math.min(50 + (Date.now() - began) / 8, 500);
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
@@ -73,7 +81,7 @@ export async function watchDemo(demo: Command): Promise<{ url: string; close(): 
   await until(async () => {
     events = await fetch(`${url}v1/events`);
     if (!events.ok) throw new Error(`the demo's events: ${await events.text()}`);
-  }, 60_000);
+  });
   // It refers to the response, whose stream the garbage collector would close otherwise.
   return { url, close: async () => events?.body?.cancel().catch(() => {}) };
 }
@@ -100,7 +108,7 @@ export function toldPids(text: string): number[] {
  * hundredth of a `hearsay members`, which is a process.
  */
 export async function memberStates(http: string): Promise<Record<string, string>> {
-  const answer = await fetch(`http://${http}/v1/members`);
+  const answer = await fetch(`http://${http}/v1/members`, { headers: { connection: "close" } });
   const { members } = (await answer.json()) as { members: { name: string; state: string }[] };
   return Object.fromEntries(members.map(({ name, state }) => [name, state]));
 }
