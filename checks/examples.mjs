@@ -24,6 +24,9 @@ const pages = [
   "packages/agent/README.md",
 ];
 
+/** For an example that hangs. The longest computes for ten seconds, and a busy machine gives it a twentieth of a core. */
+const HANGS_MS = 600_000;
+
 /** Examples have short time limits, such as the second in which the preset `local` must join. Only the nightly run counts real time. */
 const FLAGS = isNightly ? [] : [`--import=${new URL("own-clock.mjs", import.meta.url).href}`];
 
@@ -33,7 +36,7 @@ const FLAGS = isNightly ? [] : [`--import=${new URL("own-clock.mjs", import.meta
  * @param {number} [timeoutMs]
  * @param {number} [width] How many run at the same time.
  */
-export async function checkExamples(top, assertions, timeoutMs = 180_000, width = 1) {
+export async function checkExamples(top, assertions, timeoutMs = HANGS_MS, width = 1) {
   await each(programs(top), width, async ({ name, args, stdin, expected }) => {
     const outcome = await run(process.execPath, [...FLAGS, ...args], {
       cwd: top,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
 import { kubernetesDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
+import { DEPLOYMENT, fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { until } from "./test/until.ts";
 
@@ -83,21 +83,25 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     await expect(kubernetes.apply("shop", readFileSync(path, "utf8"))).resolves.toBeUndefined();
   });
 
-  test("the chat goes through a deployment, with no variable but its secret", async () => {
-    const { network } = kubernetes;
-    const mount = `mount -t tmpfs none /run && mkdir -p ${ACCOUNT} && mount --bind "$1" ${ACCOUNT}`;
-    const service = {
-      KUBERNETES_SERVICE_HOST: network.address(0),
-      KUBERNETES_SERVICE_PORT: `${API_PORT}`,
-    };
-    await playChat({
-      list: (places) =>
-        show("chat", new Map(places.map((i) => [`chat-${i}`, network.address(1 + i)]))),
-      at(place, line) {
-        const named = mounting(`${mount} && hostname chat-${place}`, account, ...line);
-        return { line: network.within(1 + place)("unshare", "--uts", ...named), env: service };
-      },
-      says: /chat-\d-\w{8} is at 10\.77\.0\.\d:7946, encrypts, and finds others by the Kubernetes API/u,
-    });
-  });
+  test(
+    "the chat goes through a deployment, with no variable but its secret",
+    DEPLOYMENT,
+    async () => {
+      const { network } = kubernetes;
+      const mount = `mount -t tmpfs none /run && mkdir -p ${ACCOUNT} && mount --bind "$1" ${ACCOUNT}`;
+      const service = {
+        KUBERNETES_SERVICE_HOST: network.address(0),
+        KUBERNETES_SERVICE_PORT: `${API_PORT}`,
+      };
+      await playChat({
+        list: (places) =>
+          show("chat", new Map(places.map((i) => [`chat-${i}`, network.address(1 + i)]))),
+        at(place, line) {
+          const named = mounting(`${mount} && hostname chat-${place}`, account, ...line);
+          return { line: network.within(1 + place)("unshare", "--uts", ...named), env: service };
+        },
+        says: /chat-\d-\w{8} is at 10\.77\.0\.\d:7946, encrypts, and finds others by the Kubernetes API/u,
+      });
+    },
+  );
 });

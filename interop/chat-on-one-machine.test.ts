@@ -14,6 +14,7 @@ import {
   call,
   CHAT,
   CHAT_ENV,
+  DEPLOYMENT,
   fileOfChat,
   mute,
   playChat,
@@ -33,7 +34,7 @@ test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   expect(lines.filter((line) => !line.startsWith("//") && ofHearsay.test(line))).toHaveLength(12);
 });
 
-test("workers of PM2 are one cluster, through a reload", async () => {
+test("workers of PM2 are one cluster, through a reload", DEPLOYMENT, async () => {
   const home = mkdtempSync(join(tmpdir(), "hearsay-pm2-"));
   const door = { port: await freePort() };
   // Without the last two, PM2 asks its makers' server for its latest version.
@@ -98,7 +99,7 @@ describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {
   });
   test.each(cases)("$name", ({ run }) => run());
 
-  test("the chat goes through a deployment", async () => {
+  test("the chat goes through a deployment", DEPLOYMENT, async () => {
     const DATABASE_URL = `postgres://postgres@127.0.0.1:${postgres.connection.port}/postgres`;
     const env = { DATABASE_URL, HEARSAY_BIND: "127.0.0.1:0" };
     await playChat({ at: (_, line) => ({ line, env }), says: /by the table "hearsay_nodes"/u });

@@ -10,7 +10,7 @@ import { dnsDiscovery } from "hearsay/discovery";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
 import { lacksProgram } from "../scripts/gate.mjs";
-import { fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
+import { DEPLOYMENT, fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
 import type { Platform } from "./test/chat.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { removeFolder } from "./test/remove-folder.ts";
@@ -106,7 +106,7 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
     };
   }
 
-  test("as Compose runs it", async () => {
+  test("as Compose runs it", DEPLOYMENT, async () => {
     const [, HEARSAY_DISCOVERY = ""] =
       /HEARSAY_DISCOVERY: (\S+)/u.exec(fileOfChat("compose.yaml")) ?? [];
     const { list, within } = platformOf("chat", (place) => network.address(place));
@@ -117,7 +117,7 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
     });
   });
 
-  test("as Fly.io runs it: IPv6 only, with a small MTU", async () => {
+  test("as Fly.io runs it: IPv6 only, with a small MTU", DEPLOYMENT, async () => {
     const ipOf = (place: number) => `fdaa::${place + 1}`;
     const inside = (place: number, ...line: [string, ...string[]]) => {
       const [program, ...more] = network.within(place)(...line);

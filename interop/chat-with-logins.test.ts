@@ -10,7 +10,7 @@ import type { Present, PresenceDiff } from "hearsay";
 import type { Socket } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
 import { isNightly, sized } from "../scripts/gate.mjs";
-import { connectTo, Instance, START_MS } from "./test/chat.ts";
+import { connectTo, DEPLOYMENT, Instance, START_MS } from "./test/chat.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
@@ -26,7 +26,7 @@ async function ask({ door }: Instance, route: string, cookie = "", body?: object
   return { status: response.statusCode, body: await text(response), cookie: given };
 }
 
-test("no user is logged out or listed twice in a rolling deployment", async () => {
+test("no user is logged out or listed twice in a rolling deployment", DEPLOYMENT, async () => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-logins-"));
   const all: Instance[] = [];
   const serving: Instance[] = [];
@@ -128,4 +128,4 @@ test("no user is logged out or listed twice in a rolling deployment", async () =
   for (const instance of serving) {
     expect((await ask(instance, "GET /me", cookie)).status).not.toBe(200);
   }
-}, 900_000);
+});

@@ -110,8 +110,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await says(/^1 of 3 members is dead\nc died \d+ s ago\.$/, promptly(1000));
     expect(await page.title()).toBe("1 of 3 members is dead · a");
     await page.getByRole("button", { name: "c", exact: true }).click();
-    await page.locator(".story").getByText("Under suspicion").waitFor();
-    await page.getByText("start it again").waitFor();
+    // On a busy machine it was also suspected before.
+    await page.locator(".story").getByText("Under suspicion").first().waitFor();
+    await page.getByText("start it again").first().waitFor();
     await page.getByText("The other member that was asked sees the same.").waitFor();
     expect(await seriousFindings()).toEqual([]);
   });

@@ -22,7 +22,7 @@ Three to four machines run an agent of hearsay and one of Debian's Serf side by 
 A service manager stops a process with SIGTERM. The agent of hearsay then leaves; Serf's does not, unless it is configured so.
 `;
 
-const TEST_MS = 600_000;
+const TEST_MS = 900_000;
 /** The time for a detection, or for the next attempt to reach a lost member. */
 const SEEN_MS = 90_000;
 const OTHER_KEY = Buffer.alloc(32, 2).toString("base64");

@@ -98,7 +98,7 @@ describe("nodes without UDP beside Serf agents", () => {
         };
         await until(`${agent.name} hears of our tag`, 10_000, told);
       }
-      expect((await a.ping("s1")).rttMs).toBeGreaterThan(0);
+      await until("s1 answers a ping", 0, async () => (await a.ping("s1")).rttMs > 0);
       // Long enough for every member to be probed by every other, several times.
       await probing(ours, 8000);
       for (const member of [...serfs, ...ours]) await allSee(together, member);

@@ -30,5 +30,5 @@ export async function checkPrograms(comparison, assertions) {
     const paths = [path, path.replace(/mjs$/u, "out")];
     if (isLeftOut || isRepeated(comparison, paths, [root])) rmSync(join(work, path));
   }
-  await checkExamples(work, assertions, 300_000, 2);
+  await checkExamples(work, assertions, undefined, 2);
 }

@@ -38,7 +38,8 @@ async function replaceAll(story, { old, today }) {
   const retire = async (/** @type {Member} */ member) => {
     await flow(story);
     results.push(await member.call("endTraffic"));
-    await story.leave(member);
+    // A node of 9fb040c gives its callers one second to let it go. In the gate it stays until their earlier calls have ended.
+    await story.leave(member, isNightly ? undefined : () => flow(story));
   };
   const open = (/** @type {Member} */ { call }) =>
     Promise.all([call("open", "sums"), call("open", "written")]);

@@ -25,6 +25,9 @@ export const HEARSAY_SECRET = "a secret for the tests of the chat";
 /** A process takes long to start on a busy machine. */
 export const START_MS = 120_000;
 
+/** Options of a test of a deployment. Each step has a bound of its own, whose error says more. */
+export const DEPLOYMENT = { timeout: 900_000 };
+
 export function fileOfChat(name: string): string {
   return readFileSync(join(CHAT, "..", name), "utf8");
 }

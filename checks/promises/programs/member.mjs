@@ -16,10 +16,11 @@ const actions = {
     return node.address;
   },
   states: () => Object.fromEntries(node.members().map(({ name, state }) => [name, state])),
-  async leave() {
+  async leave(/** @type {boolean} */ stops) {
     await node.leave();
-    await node.stop();
+    if (stops) await node.stop();
   },
+  stop: () => node.stop(),
   ...dataActions(node),
   // The nodes of c5a98ea have no requests.
   ...(typeof node.handle === "function" ? requestActions(node) : {}),

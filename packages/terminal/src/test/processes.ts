@@ -43,7 +43,7 @@ export class Command {
   }
 
   /** Waits until stdout shows the pattern; a process that has ended will show nothing more. */
-  async shows(pattern: RegExp, boundMs = PATIENCE_MS): Promise<void> {
+  async shows(pattern: RegExp, boundMs: number = PATIENCE_MS): Promise<void> {
     await until(() => {
       if (!pattern.test(this.stdout) && !this.#hasEnded) throw this.#missing(pattern);
     }, boundMs);
@@ -58,7 +58,7 @@ export class Command {
 /** Tries again until it no longer throws. */
 export async function until(
   check: () => void | Promise<void>,
-  boundMs = PATIENCE_MS,
+  boundMs: number = PATIENCE_MS,
 ): Promise<void> {
   const began = Date.now();
   for (;;) {
