@@ -177,13 +177,15 @@ async function checkTerminal(claim, terminal, expected, assertions, patienceMs) 
 async function checkCommands(claim, open, expected, assertions, patienceMs) {
   const deadline = performance.now() + patienceMs;
   // Each try starts processes, and must not keep the machine busy.
-  for (let pauseMs = 250; ; pauseMs = Math.min(1.5 * pauseMs, 2000)) {
+  let pauseMs = 250;
+  for (;;) {
     const running = open();
     await until(() => running.code !== undefined, patienceMs);
     const isRight = running.code === 0 && showsLines(expected, running.output);
     if (!isRight && expected !== "" && performance.now() < deadline) {
       running.end();
       await sleep(pauseMs);
+      pauseMs = Math.min(1.5 * pauseMs, 2000);
       continue;
     }
     running.end();

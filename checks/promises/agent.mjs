@@ -60,7 +60,8 @@ async function ask(url, body, method) {
   // A connection that stays open could time out just when it is used again.
   const type = body === undefined ? {} : { "Content-Type": "application/json" };
   const headers = { Connection: "close", ...type };
-  const answer = await fetch(url, { method, headers, body: JSON.stringify(body) });
+  const content = body === undefined ? {} : { body: JSON.stringify(body) };
+  const answer = await fetch(url, { method, headers, ...content });
   const text = await answer.text();
   if (!answer.ok) throw new Error(`${method} ${url}: ${answer.status} ${text}`);
   return answer.headers.get("content-type")?.includes("json") === true ? JSON.parse(text) : text;
