@@ -168,7 +168,7 @@ const lab = {
 export const agent = {
   sources: "packages/agent/src",
   layers: [
-    ["package-folder.ts"],
+    ["package-folder.ts", "turns.ts"],
     ["files"],
     ["secrets"],
     ["configuration"],

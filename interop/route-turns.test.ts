@@ -20,8 +20,6 @@ const SIZES = sized(
   { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
 );
 const BOUND_MS = 20;
-/** The collector and the gossip have long turns of their own, but not three times in a row. */
-const TRIES = 3;
 
 const OTHER_KEY = Buffer.alloc(16, 2).toString("base64");
 const fingerprintOf = (key: string): string =>
@@ -122,7 +120,6 @@ const rpcLines = (): readonly (readonly [line: string, output: string])[] => [
 ];
 
 let agent: FullAgent;
-let newcomers = 0;
 
 const lacksMeter = lacks(
   existsSync("/proc/thread-self/schedstat") ? undefined : "this is no Linux",
@@ -241,7 +238,7 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
       expect(await agent.text("POST", "/v1/leave")).toContain('"told":');
       return agent.longestLastTurn();
     };
-    await expectShort(LEAVE, leave, 1);
+    await expectShort(LEAVE, leave);
   });
 
   it(
@@ -279,22 +276,16 @@ async function measure(label: string, work: () => Promise<void>): Promise<void> 
   });
 }
 
-async function expectShort(
-  label: string,
-  longestTurn: () => Promise<number>,
-  tries = TRIES,
-): Promise<void> {
-  if (!isNightly) return void (await longestTurn());
-  const turns: number[] = [];
-  while (turns.length < tries && turns.every((ms) => ms > BOUND_MS))
-    turns.push(await longestTurn());
-  report(`${turns.map((ms) => ms.toFixed(1)).join(" ")}\t${label}`);
-  expect.soft(turns.at(-1), label).toBeLessThanOrEqual(BOUND_MS);
+/** Nothing is tried twice: the first time is the slowest, since its code is not compiled yet. */
+async function expectShort(label: string, longestTurn: () => Promise<number>): Promise<void> {
+  const ms = await longestTurn();
+  report(`${ms.toFixed(1)}\t${label}`);
+  if (isNightly) expect.soft(ms, label).toBeLessThanOrEqual(BOUND_MS);
 }
 
-/** For what an agent does only once: each try gets a new one. */
+/** For what an agent does only once. */
 async function withNewAgent(work: (newcomer: FullAgent) => Promise<number>): Promise<number> {
-  const newcomer = await FullAgent.start(`new-${++newcomers}`, SIZES.heapMiB);
+  const newcomer = await FullAgent.start("new", SIZES.heapMiB);
   try {
     return await work(newcomer);
   } finally {

@@ -33,6 +33,7 @@ if (process.argv[2] === "agent") {
   const { setFlagsFromString } = require("node:v8");
   for (const flag of [...FLAGS, ...more]) setFlagsFromString(flag);
   const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
+  if (isNode) require("./large-heap.js");
   if (isNode && process.platform === "linux") require("./large-files.js");
 }
 require("../dist/hearsay.js");

@@ -17,7 +17,7 @@ import { METRICS_TYPE, metricsText } from "./metrics.ts";
 import { eventsRoute, readingRoute, textRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { nextTurn } from "./turns.ts";
+import { nextTurn } from "../turns.ts";
 
 /** What the agent's own routes need of a node. */
 export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats"> &

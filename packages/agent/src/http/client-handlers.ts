@@ -11,7 +11,7 @@ import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import type { Feed } from "./feed.ts";
 import { VALUE_FIELDS, valueJson } from "./request-values.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /**
  * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. Our choice: a bound

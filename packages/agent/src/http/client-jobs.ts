@@ -5,7 +5,7 @@
 import type { HearsayNode } from "hearsay";
 import type { ClientLeases, LeaseClient } from "./client-leases.ts";
 import { ApiError } from "./errors.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 interface JobQueue {
   readonly ring: string;

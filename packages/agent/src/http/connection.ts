@@ -12,7 +12,7 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { errorAnswer } from "./errors.ts";
 import type { ApiError } from "./errors.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Bytes that the parser gets in one step. It gets less if a head ends earlier. As `MAX_HEAD_BYTES`. */
 const MAX_STEP_BYTES = 8192;

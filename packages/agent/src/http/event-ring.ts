@@ -15,7 +15,7 @@ import { eventJson } from "./event-json.ts";
 import type { EventJson } from "./event-json.ts";
 import { frame, longFrame } from "./event-stream.ts";
 import type { Listed, LongText } from "./json-pieces.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Events kept for readers that are slow or return. Our choice: one for each member of a large cluster. */
 export const EVENT_RING = 1024;

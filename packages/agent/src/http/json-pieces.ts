@@ -6,7 +6,7 @@
  * An empty part marks a place to pause in work that has no output yet.
  * @module
  */
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** A short text at once, or the pieces of a long one. `return` ends them early. */
 export type LongText = string | AsyncIterator<string, void>;

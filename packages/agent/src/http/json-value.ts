@@ -46,10 +46,11 @@ function isTooDeep(json: string): boolean {
   if (json.length <= MAX_JSON_DEPTH) return false;
   let depth = 0;
   for (let at = 0; at < json.length && depth <= MAX_JSON_DEPTH; at++) {
-    const letter = json[at];
-    if (letter === '"') at = endOfString(json, at);
-    else if (letter === "[" || letter === "{") depth++;
-    else if (letter === "]" || letter === "}") depth--;
+    // Codes take half the time of letters.
+    const code = json.charCodeAt(at);
+    if (code === 0x22 /* " */) at = endOfString(json, at);
+    else if (code === 0x5b /* [ */ || code === 0x7b /* { */) depth++;
+    else if (code === 0x5d /* ] */ || code === 0x7d /* } */) depth--;
   }
   return depth > MAX_JSON_DEPTH;
 }

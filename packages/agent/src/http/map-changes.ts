@@ -10,7 +10,7 @@ import type { LongText } from "./json-pieces.ts";
 import { entriesOf, severalOf } from "./map-json.ts";
 import type { EntryJson, MapChangeJson } from "./map-json.ts";
 import type { OpenedNode } from "./opened-maps.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;

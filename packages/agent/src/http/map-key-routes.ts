@@ -30,7 +30,7 @@ import { mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Bytes of one value of a map, in JSON. Our choice: a write of this size takes 15 ms (docs/http-api.md). */
 const MAX_VALUE_BYTES = 65_536;

@@ -2,7 +2,7 @@
  * Maps an async iterator.
  * @module
  */
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** `first`, then each item mapped. Its `return` ends the other one at once, even while a `next` of it waits. */
 export function mapped<T, U>(

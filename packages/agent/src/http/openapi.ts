@@ -10,7 +10,7 @@ import { keysSchema } from "./key-routes.ts";
 import { memberSchema, reasonSchema } from "./member-json.ts";
 import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
 import { topicMessageSchema } from "./topic-routes.ts";
-import { nextTurn } from "./turns.ts";
+import { nextTurn } from "../turns.ts";
 
 /** The version in the paths. It changes when something is removed, or changes its meaning. */
 const API_VERSION = "1";

@@ -20,7 +20,7 @@ import { jsonValue } from "./json-value.ts";
 import { bytesRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 import { withBody } from "./with-body.ts";
 
 export type PresenceNode = Pick<HearsayNode, "presence">;

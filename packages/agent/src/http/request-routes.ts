@@ -22,7 +22,7 @@ import { valueJson, valueOfBody } from "./request-values.ts";
 import { bytesRoute, eventsRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 import { withBody } from "./with-body.ts";
 
 export type RequestNode = Pick<
@@ -111,7 +111,10 @@ function partsRoute(node: RequestNode, slots: StreamSlots): Route {
               : node.stream(name, target, value, options);
           async function* events(): AsyncGenerator<z.input<typeof partSchema>, void> {
             try {
-              for await (const part of parts) yield { type: "part", ...valueJson(part) };
+              for await (const part of parts) {
+                if (isTurnOver()) await nextTurn();
+                yield { type: "part", ...valueJson(part) };
+              }
               feed.push({ type: "end" });
               feed.end();
             } catch (error) {

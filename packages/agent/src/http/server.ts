@@ -15,7 +15,7 @@ import { ApiError, errorAnswer } from "./errors.ts";
 import { readBody, jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 import { hasBody } from "./parameters.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 export interface HttpServer {
   /** `host:port` as bound. */

@@ -21,7 +21,7 @@ import { mapped } from "./mapped.ts";
 import { actionRoute, bytesRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** What the state needs of a node. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;

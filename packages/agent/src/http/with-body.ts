@@ -3,7 +3,7 @@
  * @module
  */
 import type { Route } from "./route.ts";
-import { isTurnOver, nextTurn } from "./turns.ts";
+import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** `routeFor` makes the route for one body; `bytes` describes the body. */
 export function withBody(

@@ -6,8 +6,9 @@
  * @module
  */
 import type { HearsayNode, SerfQuery } from "hearsay";
-import { checkPatterns, compilePattern, useMatches } from "./match-pattern.ts";
-import { Lane, nextStep } from "./steps.ts";
+import { checkPatterns, compileInSteps, useMatches } from "./match-pattern.ts";
+import { Lane } from "./lane.ts";
+import { nextTurn } from "../turns.ts";
 
 const lane = new Lane();
 
@@ -22,29 +23,28 @@ export async function askFiltered(
   ask: () => SerfQuery,
 ): Promise<SerfQuery> {
   const patterns = Object.values(filters);
-  if (patterns.length === 0) return ask();
+  if (patterns.length === 0) return nextTurn().then(ask);
   checkPatterns(patterns);
   return lane.run(async () => {
     const members = node.members();
     const matches = new Map<string, Map<string, boolean>>();
     for (const [tag, pattern] of Object.entries(filters)) {
-      await nextStep();
-      const matcher = compilePattern(pattern);
+      const matcher = await compileInSteps(pattern);
       const results = matches.get(pattern) ?? new Map([["", matcher("")]]);
       matches.set(pattern, results);
       for (const { tags } of members) {
         const text = tags.get(tag) ?? "";
         if (results.has(text)) continue;
-        await nextStep();
+        await nextTurn();
         results.set(text, matcher(text));
       }
     }
     const forget = useMatches(matches);
     try {
-      await nextStep();
+      await nextTurn();
       const query = ask();
       // The node may take the command a moment later.
-      await nextStep();
+      await nextTurn();
       return query;
     } finally {
       forget();

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { checkPatterns, compilePattern, matchPattern, wholePattern } from "./match-pattern.ts";
+import { checkPatterns, compileInSteps, compilePattern } from "./match-pattern.ts";
+import { matchPattern, wholePattern } from "./match-pattern.ts";
+import { classesOf } from "./pattern-cost.ts";
 
 test.each([
   ["^we", "web", true],
@@ -58,4 +60,12 @@ test("limits hold for the expressions of a request together, and for the length 
   const large = compilePattern("(?:a*a*){150}");
   expect(large("a".repeat(40))).toBe(true);
   expect(() => large("a".repeat(500))).toThrow("at most 60 instructions for a text of 500 letters");
+});
+
+test("an expression that is compiled in steps has its classes prepared first, and the same meaning", async () => {
+  const pattern = String.raw`^\pL\P{Greek}(?i)[b-ü][b-ü]\[$`;
+  expect(classesOf(pattern)).toEqual([String.raw`(?i)\pL`, String.raw`(?i)\P{Greek}`, "(?i)[b-ü]"]);
+  const matches = await compileInSteps(pattern);
+  expect(["αaCÄ[", "ααCÄ["].map(matches)).toEqual([true, false]);
+  await expect(compileInSteps("a[z-b]")).rejects.toThrow('got "a[z-b]"');
 });

@@ -4,7 +4,8 @@
  */
 import { HearsayError } from "hearsay";
 import { RE2JS } from "re2js";
-import { excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
+import { nextTurn } from "../turns.ts";
+import { classesOf, excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /**
  * Expressions that stay compiled, because each member of a list is compared with the same few. Beyond it, the oldest
@@ -62,6 +63,24 @@ export function wholePattern(pattern: string): string {
 export function checkPatterns(patterns: readonly string[]): void {
   const excess = excessOf(patterns);
   if (excess !== undefined) throw tooCostly(excess);
+}
+
+/**
+ * Compiles in steps. re2js unpacks each table of Unicode at its first use, which takes longer than all else.
+ * @throws HearsayError as `compilePattern` does
+ */
+export async function compileInSteps(pattern: string): Promise<Matcher> {
+  checkPatterns([pattern]);
+  for (const part of classesOf(pattern)) {
+    await nextTurn();
+    try {
+      RE2JS.compile(part);
+    } catch {
+      // The whole expression gives the better message.
+    }
+  }
+  await nextTurn();
+  return compilePattern(pattern);
 }
 
 /** @throws HearsayError `ERR_OPTION` for an expression that is invalid or too costly */

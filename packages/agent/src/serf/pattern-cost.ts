@@ -25,6 +25,8 @@ const MAX_FOLDED_LETTERS = 2048;
 const TOKEN =
   /\\Q.*?(?:\\E|$)|\(\?[a-zA-Z-]*[:)]|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*\]?|\{\d+(?:,\d*)?\}|./gsu;
 
+const IGNORES_CASE = /\(\?[a-zA-Z]*i/u;
+
 /** A range that ends beyond ASCII. Its start is left open, because it may be the end of the range before. */
 const WIDE_RANGE = /(?<=(\\x\{[\da-f]+\}|.))-(\\x\{[\da-f]+\}|\\?\P{ASCII})/gisu;
 
@@ -45,6 +47,14 @@ export function excessOf(patterns: readonly string[]): string | undefined {
     if (!(total <= limit)) return `at most ${limit} ${unit}, got ${total}`;
   }
   return undefined;
+}
+
+/** The classes of an expression, each as an expression of its own. They may need tables of Unicode. */
+export function classesOf(pattern: string): string[] {
+  const flags = IGNORES_CASE.test(pattern) ? "(?i)" : "";
+  const classes = (pattern.match(TOKEN) ?? []).filter((token) => token.startsWith("["));
+  const named = pattern.match(/\\p(?:\{[^}]*\}|.)/gisu) ?? [];
+  return Array.from(new Set([...named, ...classes]), (one) => flags + one);
 }
 
 /** About as many as the compiled expression has instructions. */
@@ -79,7 +89,7 @@ export function partsOf(pattern: string): number {
 }
 
 function foldedLettersOf(pattern: string): number {
-  if (!/\(\?[a-zA-Z]*i/u.test(pattern)) return 0;
+  if (!IGNORES_CASE.test(pattern)) return 0;
   let letters = 0;
   for (const [, start = "", end = ""] of pattern.matchAll(WIDE_RANGE)) {
     letters += Math.max(0, codeOf(end) - codeOf(start));

@@ -15,7 +15,7 @@ import type { RpcClient, RpcCommand } from "./rpc-call.ts";
 import { listMembers } from "./rpc-members.ts";
 import { QUERY_COMMAND, queryLimit } from "./rpc-query.ts";
 import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
-import { nextStep } from "./steps.ts";
+import { nextTurn } from "../turns.ts";
 
 /**
  * Kinds and names of events in the filter of one stream of the RPC. More are refused. Our choice: each event is
@@ -164,7 +164,7 @@ async function joinAll(node: HearsayNode, given: readonly string[]): Promise<num
   const contacted = new Set<string>();
   let trouble = "";
   for (let at = 0; at < targets.length; at += JOINED_AT_ONCE) {
-    await nextStep();
+    await nextTurn();
     try {
       const result = await node.join(targets.slice(at, at + JOINED_AT_ONCE));
       for (const address of result.contacted) contacted.add(address);

@@ -14,7 +14,7 @@ import { LogRing } from "./log-ring.ts";
 import { matchPattern } from "./match-pattern.ts";
 import { serveRpc } from "./rpc-server.ts";
 import type { RpcServer } from "./rpc-server.ts";
-import { MAX_STEPS_PER_TURN } from "./steps.ts";
+import { MAX_STEPS_PER_TURN } from "../turns.ts";
 
 const MEMBERS = 1000;
 const HOUR_MS = 3_600_000;

@@ -5,10 +5,11 @@
 import { Encoder } from "@msgpack/msgpack";
 import type { HearsayNode, MemberView } from "hearsay";
 import { addressBytes, addressPort } from "hearsay/kernel";
-import { checkPatterns, compilePattern, wholePattern } from "./match-pattern.ts";
+import { checkPatterns, compileInSteps, wholePattern } from "./match-pattern.ts";
 import { partsOf } from "./pattern-cost.ts";
 import type { RpcCall } from "./rpc-call.ts";
-import { Lane, nextStep } from "./steps.ts";
+import { Lane } from "./lane.ts";
+import { nextTurn } from "../turns.ts";
 
 /** Regular expressions. An empty one for the status or the name matches all. */
 export interface MemberFilter {
@@ -44,11 +45,10 @@ export function listMembers(
   return (parts > USUAL_PARTS ? costly : usual).run(async () => {
     let members = client.isGone ? [] : node.members({ gone: true });
     for (const [pattern, textOf] of conditions) {
-      await nextStep();
-      const matches = compilePattern(pattern);
+      const matches = await compileInSteps(pattern);
       const chosen: MemberView[] = [];
       for (const member of members) {
-        await nextStep();
+        await nextTurn();
         if (!client.isGone && matches(textOf(member))) chosen.push(member);
       }
       members = chosen;
@@ -69,7 +69,7 @@ export async function encodeMembers(
   header.writeUInt32BE(members.length, 1);
   const parts = [start, header];
   for (const member of members) {
-    await nextStep();
+    await nextTurn();
     parts.push(encoder.encode(recordOf(member, node)));
   }
   return Buffer.concat(parts);

@@ -9,7 +9,7 @@
 import type { Socket } from "node:net";
 import { Encoder } from "@msgpack/msgpack";
 import type { RpcBody } from "./rpc-call.ts";
-import { nextStep } from "./steps.ts";
+import { nextTurn } from "../turns.ts";
 
 /**
  * Bytes of events that a client of the RPC has not read yet. Beyond them, its connection ends. Our choice: more
@@ -104,7 +104,7 @@ export class RpcOutbox {
       while (this.#queue.length > 0) {
         const first = this.#queue[0] as Message;
         if (typeof first.body === "function") first.body = (await first.body()) as Uint8Array;
-        await nextStep();
+        await nextTurn();
         const batch = this.#takeBatch();
         if (batch.length === 0) continue;
         const bytes = batch.reduce((sum, message) => sum + message.bytes, 0);

@@ -20,7 +20,7 @@ import {
 } from "hearsay/codec";
 import type { Field, StructTable } from "hearsay/codec";
 import { DecodeError } from "hearsay/kernel";
-import { nextStep } from "./steps.ts";
+import { nextTurn } from "../turns.ts";
 
 /**
  * Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection. Our choice: far
@@ -81,11 +81,11 @@ export async function* valuesOf(
   for await (const chunk of chunks) {
     waiting.push(chunk);
     while (waiting.available > 0) {
-      await nextStep();
+      await nextTurn();
       const value = waiting.tryRead(wholeValue, MAX_RPC_VALUE_BYTES);
       if (value === undefined) break;
       // Passing a large value has taken this step, and reading it takes as long.
-      if (value.length > SMALL_VALUE_BYTES) await nextStep();
+      if (value.length > SMALL_VALUE_BYTES) await nextTurn();
       yield new Reader(value);
     }
   }

@@ -2,7 +2,7 @@
  * Queries of this node, until all members have answered or the time is over.
  * @module
  */
-import { Deadlines, earlier, later } from "../kernel/index.ts";
+import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { SerfQueryProgress } from "./commands.ts";
 import { PING_QUERY } from "./internal-queries.ts";
@@ -22,6 +22,13 @@ export const MAX_OWN_QUERIES = 256;
 const MAX_ASKED_AGAIN = 64;
 
 /**
+ * So many of them get it at once, of all queries together, and the next ones after the gap. Our choice: 3 ms of work,
+ * and then time for pings.
+ */
+const BURST = 16;
+const BURST_GAP_MS = 2;
+
+/**
  * The query's timeout is divided into so many rounds, and it is resent between them. Our choice:
  * three retries.
  */
@@ -38,10 +45,14 @@ interface OwnQuery {
   readonly answered: Set<string>;
 }
 
+type Repeat = readonly [id: number, member: string];
+
 /** @internal */
 export interface SavedOwnQueries {
   readonly queries: readonly OwnQuery[];
   readonly deadlines: readonly (readonly [id: number, at: Instant])[];
+  /** Only while some wait. */
+  readonly repeats?: readonly [at: Instant, waiting: readonly Repeat[]];
 }
 
 export interface OwnQueriesEffects {
@@ -54,9 +65,11 @@ export interface OwnQueriesEffects {
 export class OwnQueries {
   readonly #byId = new Map<number, OwnQuery>();
   readonly #deadlines = new Deadlines<number>();
+  #repeats: Repeat[] = [];
+  #nextBurst = NEVER;
 
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return earlier(this.#deadlines.next, this.#nextBurst);
   }
 
   get size(): number {
@@ -93,11 +106,11 @@ export class OwnQueries {
   handleTimeout(now: Instant, effects: OwnQueriesEffects): void {
     for (;;) {
       const id = this.#deadlines.takeDue(now);
-      if (id === undefined) return;
+      if (id === undefined) return this.#sendBurst(now, effects);
       const query = this.#byId.get(id);
       if (query === undefined) continue;
       if (query.deadline <= now || query.waiting.size === 0) this.#end(query, effects);
-      else this.#askAgain(query, now, effects);
+      else this.#askAgain(query, now);
     }
   }
 
@@ -110,10 +123,14 @@ export class OwnQueries {
       acked: new Set(query.acked),
       answered: new Set(query.answered),
     }));
-    return { queries, deadlines: this.#deadlines.entries() };
+    const saved = { queries, deadlines: this.#deadlines.entries() };
+    if (this.#repeats.length === 0) return saved;
+    return { ...saved, repeats: [this.#nextBurst, [...this.#repeats]] };
   }
 
-  restore({ queries, deadlines }: SavedOwnQueries): void {
+  restore({ queries, deadlines, repeats = [NEVER, []] }: SavedOwnQueries): void {
+    this.#nextBurst = repeats[0];
+    this.#repeats = [...repeats[1]];
     for (const query of queries) this.#byId.set(query.id, query);
     for (const [id, at] of deadlines) this.#deadlines.set(id, at);
   }
@@ -121,15 +138,21 @@ export class OwnQueries {
   /**
    * Sends the query again to members that gossip may have missed. A member that has it ignores it.
    */
-  #askAgain(
-    { id, message, deadline, waiting, acked }: OwnQuery,
-    now: Instant,
-    effects: OwnQueriesEffects,
-  ): void {
+  #askAgain({ id, message, deadline, waiting, acked }: OwnQuery, now: Instant): void {
     const silent = [...waiting].filter((name) => !acked.has(name));
-    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) effects.askAgain(name, message);
+    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) this.#repeats.push([id, name]);
     const round = message.timeoutNs / 1_000_000 / ROUNDS;
     this.#deadlines.set(id, earlier(deadline, later(now, round)));
+  }
+
+  #sendBurst(now: Instant, effects: OwnQueriesEffects): void {
+    if (this.#nextBurst !== NEVER && now < this.#nextBurst) return;
+    const burst = this.#repeats.splice(0, BURST);
+    this.#nextBurst = this.#repeats.length > 0 ? later(now, BURST_GAP_MS) : NEVER;
+    for (const [id, name] of burst) {
+      const query = this.#byId.get(id);
+      if (query?.waiting.has(name) === true) effects.askAgain(name, query.message);
+    }
   }
 
   #find({ ltime, id }: QueryAnswer): OwnQuery | undefined {
@@ -142,6 +165,8 @@ export class OwnQueries {
   #end({ id, waiting }: OwnQuery, effects: OwnQueriesEffects): void {
     this.#byId.delete(id);
     this.#deadlines.delete(id);
+    this.#repeats = this.#repeats.filter(([of]) => of !== id);
+    if (this.#repeats.length === 0) this.#nextBurst = NEVER;
     effects.notify({ type: "serfQueryDone", id, unanswered: [...waiting].toSorted() });
   }
 }

@@ -23,6 +23,8 @@ import type { Unsubscribe } from "../events/emitter.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
+import { nextTurn } from "../methods/pacing.ts";
+import { noop } from "../noop.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
 import { SINGLE_REQUESTS } from "../singles/peers-of-9fb040c.ts";
@@ -72,6 +74,9 @@ const LAST_WRITES_MS = 250;
 // Our choice: a few round trips in one region.
 /** How long `close` waits for a join that is under way: a seed that has just learned of this node should learn of its leave. */
 const JOIN_MS = 250;
+// Our choice, as for lists of members: each of these steps reads all members, for about 5 ms in a thousand.
+/** With more members, `leave` gives up keys, votes and writes in a turn each. */
+const MANY_MEMBERS = 128;
 
 export class Shutdown {
   readonly #node: ShutdownNode;
@@ -157,10 +162,15 @@ export class Shutdown {
     const jobs = this.#endJobs(run);
     // Without jobs, the node has given up its keys when `leave` returns.
     if (jobs !== undefined) await jobs;
-    this.#node.need();
+    const isLarge = this.#node.need().membership.memberCount > MANY_MEMBERS;
     this.#node.subsystems.need("rings").leave();
+    if (isLarge) await this.#deadline.wait(nextTurn(this.#clock), this.#limit("keys"));
+    const left = this.#leaveViews(run, this.#limit("keys", CONFIRM_MS));
+    // It is awaited below, perhaps after it has failed.
+    left.catch(noop);
+    if (isLarge) await this.#deadline.wait(nextTurn(this.#clock), this.#limit("keys"));
     await Promise.all([
-      this.#leaveViews(run, this.#limit("keys", CONFIRM_MS)),
+      left,
       this.#flushPublications(run, this.#limit("keys", CONFIRM_MS)),
       this.#flushWrites(run, this.#limit("keys", CONFIRM_MS + this.#joinMs)),
     ]);

@@ -16,6 +16,7 @@ import type { RequestCommand, RequestFailed, RequestRoute } from "../../requests
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Clock } from "../host/clock.ts";
 import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
@@ -81,8 +82,14 @@ const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "handover",
 ]);
 
+// Our choice: a quarter of the 20 ms that a turn may take.
+/** If `ownerOf` takes longer, as when it founds a ring of a thousand members, the request is sent in a later turn. */
+const SLOW_OWNER_MS = 5;
+
 export class NodeRequests implements Subsystem {
   readonly handlers: Handlers;
+  /** For `SLOW_OWNER_MS`. @internal */
+  clock: Pick<Clock, "now"> | undefined;
   readonly #ports: NodeRequestsPorts;
   readonly #open = new IdTable<OpenRequest>();
   readonly #onDrained: (() => void)[] = [];
@@ -302,7 +309,11 @@ export class NodeRequests implements Subsystem {
   ): RequestRoute {
     const { endsLine } = this.#ports;
     try {
-      if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
+      if (ownerOf !== undefined) {
+        const [before = 0, to, after = 0] = [this.clock?.now(), ownerOf(), this.clock?.now()];
+        if (after - before > SLOW_OWNER_MS) return { to: "", noOwner: "this node was busy" };
+        return { to, passesOn: false };
+      }
       const ring = this.#ports.ring(handler);
       const to = ring.owner(key);
       const passesOn = passesKeysOn(ring);

@@ -1,24 +1,32 @@
 /**
- * The API's share of the event loop. All requests together get one slice of each turn; probes and timers get the rest.
+ * The clients' share of the event loop. HTTP and RPC together get one slice of each turn; probes and timers get the rest.
  *
  *     if (isTurnOver()) await nextTurn();     before each step of bounded work
+ *     await nextTurn();                       the same, behind all steps that wait
  *
- * Steps that wait go on in the order in which they came.
+ * Steps that wait go on in the order in which they came. So a turn is as short with hundreds of clients as with one.
  * @module
  */
 import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
 /**
- * Ms of one turn of the event loop after which the API begins no further step. Our choice: longer serves more
+ * Ms of one turn of the event loop after which no further step for a client begins. Our choice: longer serves more
  * requests, and delays probes.
  */
 const MAX_SLICE_MS = 2;
+
+/**
+ * Waiting steps that go on in one turn of the event loop. Further ones wait for the next. Our choice: it bounds a
+ * turn of steps that are too short for the clock.
+ */
+export const MAX_STEPS_PER_TURN = 128;
 
 /** The event loop is one for the process, and so is its slice. */
 let endsAt: number | undefined;
 /** Whether the slice began after this turn's reading of the sockets, so that the next slice is a whole turn away. */
 let isLateInTurn = false;
+let steps = 0;
 const waiting: (() => void)[] = [];
 
 /** Whether the next step must wait. The first call of a turn begins the slice. */
@@ -42,12 +50,13 @@ function beginTurn(): void {
     return void setImmediate(beginTurn);
   }
   endsAt = undefined;
+  steps = 0;
   isLateInTurn = waiting.length > 0;
   releaseNext();
 }
 
 function releaseNext(): void {
-  if (waiting.length === 0 || isTurnOver()) return;
+  if (waiting.length === 0 || isTurnOver() || steps++ === MAX_STEPS_PER_TURN) return;
   waiting.shift()?.();
   // A tick that a microtask asks for comes after all microtasks, so the clock is read after the step.
   queueMicrotask(() => nextTick(releaseNext));
