@@ -43,6 +43,12 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => waiting.push(resolve));
 }
 
+/** For the step after a long one of the node. Its time is not in the slice, so timers and sockets come first. */
+export async function laterTurn(): Promise<void> {
+  await new Promise((resolve) => setImmediate(resolve));
+  await nextTurn();
+}
+
 function beginTurn(): void {
   // A slice that a socket has begun gets here in the same turn. A second one would double that turn.
   if (!isLateInTurn && isTurnOver()) {

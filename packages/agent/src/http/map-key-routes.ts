@@ -30,14 +30,14 @@ import { mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
-import { isTurnOver, nextTurn } from "../turns.ts";
+import { isTurnOver, laterTurn, nextTurn } from "../turns.ts";
 
-/** Bytes of one value of a map, in JSON. Our choice: a write of this size takes 15 ms (docs/http-api.md). */
+/** Bytes of one value of a map, in JSON. Our choice: a write of this size takes half of a turn (docs/http-api.md). */
 const MAX_VALUE_BYTES = 65_536;
 
 /**
  * Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes.
- * This size takes 19 of the 20 ms that a turn may have (docs/http-api.md).
+ * This size takes most of the 20 ms that a turn may have (docs/http-api.md).
  */
 const MAX_COMPARED_BYTES = 8 * 1024;
 
@@ -83,7 +83,8 @@ function readingKeyRoute(node: MapNode): Route {
       if (latest === "true") checkComparable(key, open?.get(key));
       const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
       const [value] = values;
-      if (isTurnOver()) await nextTurn();
+      if (latest === "true") await laterTurn();
+      else if (isTurnOver()) await nextTurn();
       if (value !== undefined) {
         answerHeaders["etag"] = entityTagOf(value);
         return { map, key, value, ...severalOf(values) };

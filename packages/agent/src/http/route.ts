@@ -152,6 +152,7 @@ export function writingRoute<
       const json = parseBody(bodyText(bytes), "JSON");
       const ignored = ignoredInBody(json, schema, head.query);
       const call = callOf(head, request, params, checkedBody(json, schema));
+      if (isTurnOver()) await nextTurn();
       return withIgnoredHeader(await answerOf(call, handle), ignored);
     },
   };

@@ -4,10 +4,12 @@
  * @module
  */
 import { StreamEnvelope } from "../../codec/index.ts";
+import { settle } from "../events/outcomes.ts";
 import { Driver } from "../host/driver.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { checkNodeOptions } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { logChosenAddress, reportConflict, reportRefusal } from "./reports.ts";
 import { compose } from "./running-node.ts";
 
 /** @internal */
@@ -15,10 +17,22 @@ export interface Engine {
   readonly Driver: typeof Driver;
   readonly StreamEnvelope: typeof StreamEnvelope;
   readonly compose: typeof compose;
+  readonly settle: typeof settle;
+  readonly logChosenAddress: typeof logChosenAddress;
+  readonly reportRefusal: typeof reportRefusal;
+  readonly reportConflict: typeof reportConflict;
 }
 
 /** @internal */
-export const ENGINE: Engine = { Driver, StreamEnvelope, compose };
+export const ENGINE: Engine = {
+  Driver,
+  StreamEnvelope,
+  compose,
+  settle,
+  logChosenAddress,
+  reportRefusal,
+  reportConflict,
+};
 
 /**
  * What a node is made from.

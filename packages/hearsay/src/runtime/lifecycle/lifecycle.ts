@@ -9,10 +9,8 @@
  *
  * @module
  */
-import { describeRefusal } from "../../diagnosis/index.ts";
-import { HearsayError, splitHostPort } from "../../kernel/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../kernel/index.ts";
-import type { ConflictEvent } from "../../membership/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { Emitter } from "../events/emitter.ts";
@@ -23,7 +21,6 @@ import { noop } from "../noop.ts";
 import { composeWire } from "./node-wire.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { OpenCommands } from "../events/open-commands.ts";
-import { settle } from "../events/outcomes.ts";
 import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
@@ -186,7 +183,7 @@ export class Lifecycle implements ShutdownNode {
       const host = this.#asHost();
       this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
-      this.#begin(this.#running, bound);
+      this.#begin(engine, this.#running, bound);
     } catch (error) {
       const wasStopped = this.#isStopped();
       this.#state = "stopped";
@@ -217,12 +214,15 @@ export class Lifecycle implements ShutdownNode {
     };
   }
 
-  #begin({ driver, machine, handler, seeds, warnings }: RunningNode, bound: Address): void {
+  #begin(engine: Engine, running: RunningNode, bound: Address): void {
+    const { driver, machine, handler, seeds, warnings } = running;
+    const { advertise, discovery, logger } = this.#options;
     driver.start(machine, handler);
     const { name, address } = machine;
-    this.#options.logger.info({ name, bound, address }, "node started");
-    this.#logChosenAddress(bound, address);
-    if (this.#options.discovery !== undefined) this.#options.logger.info({}, this.describe());
+    logger.info({ name, bound, address }, "node started");
+    const isChosen = advertise === undefined && address !== bound;
+    if (isChosen) engine.logChosenAddress(logger, this.#ports, bound, address);
+    if (discovery !== undefined) logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
     const doubt = this.#ports.choice?.doubt;
     if (doubt !== undefined) this.trouble(doubt);
@@ -244,15 +244,6 @@ export class Lifecycle implements ShutdownNode {
     });
   }
 
-  /** An address that was chosen may be the wrong one, and then the others lose this node again and again. */
-  #logChosenAddress(bound: Address, address: Address): void {
-    const { advertise, logger } = this.#options;
-    if (advertise !== undefined || address === bound) return;
-    const others = this.#ports.otherAddresses?.(bound) ?? [];
-    const message = "announced the address that seems right; `advertise` sets another";
-    logger.info({ address, others }, message);
-  }
-
   #makeDriver(engine: Engine): Driver {
     const { bind, transport, tcpOnly, wire } = this.#options;
     const { clock, rng } = this.#ports;
@@ -264,9 +255,9 @@ export class Lifecycle implements ShutdownNode {
       envelope,
       streams: new engine.StreamEnvelope(wire.label, sealing),
       allows: wire.allows,
-      onEvent: (event) => this.#onEvent(event),
+      onEvent: (event) => this.#onEvent(engine, event),
       onTrouble: (error) => this.trouble(error),
-      onRefused: (reason, from) => this.#onRefused(reason, from),
+      onRefused: (reason, from) => engine.reportRefusal(this.#troubles, reason, from),
     });
   }
 
@@ -284,35 +275,12 @@ export class Lifecycle implements ShutdownNode {
     await this.#driver?.stop();
   }
 
-  /**
-   * A sender with another key or label may be a member with a wrong configuration, which gets no
-   * answer.
-   */
-  #onRefused(reason: string, from: Address): void {
-    const described = describeRefusal(reason);
-    if (described === undefined) return;
-    const host = splitHostPort(from)?.host ?? from;
-    this.#troubles.reportThrottled(`${reason} ${host}`, () => {
-      const message = `refused what ${host} sends: ${described.why}. ${described.cure}`;
-      return new HearsayError("ERR_STRANGER", message, { received: host });
-    });
-  }
-
-  #onConflict({ member, claimed }: ConflictEvent): void {
-    const { name, address } = member;
-    this.#troubles.reportThrottled(`conflict ${name}`, () => {
-      const cure = "Give one of them another name and start it again";
-      const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
-      return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
-    });
-  }
-
-  #onEvent(event: NodeEvent): void {
-    if (settle(event as Outcome, this.#commands)) return;
+  #onEvent(engine: Engine, event: NodeEvent): void {
+    if (engine.settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (this.subsystems.deliver(event)) return;
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);
-    if (emitted.type === "conflict") this.#onConflict(emitted);
+    if (emitted.type === "conflict") engine.reportConflict(this.#troubles, emitted);
   }
 }
