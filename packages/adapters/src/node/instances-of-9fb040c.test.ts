@@ -1,4 +1,5 @@
 /** Members that greet and answer as the adapters of 9fb040c did. */
+import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { afterEach, expect, test, vi } from "vitest";
 import { withThreeNodes } from "../test/cluster.ts";
@@ -38,5 +39,18 @@ test("an old instance that has greeted before the adapter opened is named, and a
     await cluster.sleep("1s");
     expect(troubles).toEqual([NAMES_B, NAMES_B]);
     expect(met).not.toHaveBeenCalled();
+  });
+});
+
+test("an old instance whose first answer does not come in time is asked again", async () => {
+  await withThreeNodes(async ([a, b], cluster) => {
+    b.handle("chat greeting", async function* () {
+      yield 1;
+    });
+    const late = new HearsayError("ERR_TIMEOUT", "no answer");
+    vi.spyOn(a, "requestTo").mockRejectedValueOnce(late).mockRejectedValueOnce(late);
+    const troubles = troublesOf(a);
+    await cluster.sleep("1s");
+    expect(troubles).toEqual(NAMES_B);
   });
 });

@@ -36,10 +36,17 @@ export function reportOldInstances(program: ProgramNode, bus: string): () => voi
   // A signal for each: Node warns of a leak at the eleventh listener of one.
   const asked = otherMembers(program).map((member) => {
     const asking = new AbortController();
-    // The old handler answers with a stream, so its node refuses a plain request before the handler has any effect.
-    node.requestTo(member, handler, {}, { signal: asking.signal }).catch((error: HearsayError) => {
-      if (error.code === "ERR_OPTION") report(member);
-    });
+    const ask = (): void => {
+      // The old handler answers with a stream, so its node refuses a plain request before the handler has any effect.
+      node
+        .requestTo(member, handler, {}, { signal: asking.signal })
+        .catch((error: HearsayError) => {
+          if (error.code === "ERR_OPTION") report(member);
+          // Silence is no answer. A member that is gone gives another error.
+          else if (error.code === "ERR_TIMEOUT") ask();
+        });
+    };
+    ask();
     return asking;
   });
   return () => {
