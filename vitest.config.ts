@@ -70,7 +70,7 @@ const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { grou
  * They wait most of the time, each for a cluster with ports or a network of its own. The nightly
  * run has bounds on time, and needs a quiet machine.
  */
-const waiting = { ...bound, maxWorkers: sized(7, 2), sequence: { groupOrder: 2 } };
+const waiting = { ...bound, maxWorkers: sized(6, 2), sequence: { groupOrder: 2 } };
 
 /**
  * Groups run one after the other, and all after the quick tests, which are group 0. Projects
