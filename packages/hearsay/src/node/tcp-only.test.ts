@@ -40,7 +40,8 @@ test.each([
   await c.send("b", Buffer.from("to b"));
   const said = ["broadcast of c: to all", "datagram of c: to b"];
   await expect.poll(() => heard.toSorted()).toEqual(said);
-  expect((await c.ping("b")).rttMs).toBeGreaterThan(0);
+  // A ping has 100 ms here, which a busy machine can miss.
+  await expect.poll(async () => (await c.ping("b")).rttMs).toBeGreaterThan(0);
   await b.setTags({ role: "web" });
   await expect.poll(() => c.member("b")?.tags.get("role")).toBe("web");
   await c.stop();
