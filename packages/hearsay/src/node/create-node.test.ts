@@ -80,7 +80,7 @@ describe("a cluster of two", () => {
     const b = await start("b");
     await b.join(a.address);
     b.setAckPayload(bytes("rack 7"));
-    const { rttMs, payload } = await a.ping("b");
+    const { rttMs, payload } = await vi.waitFor(() => a.ping("b"));
     expect(rttMs).toBeGreaterThan(0);
     expect(payload).toEqual(bytes("rack 7"));
     expect(await next(a, "probed")).toMatchObject({

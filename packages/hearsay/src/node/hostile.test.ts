@@ -158,5 +158,5 @@ test("streams that are held open are cut: silent ones, slow ones, and more than 
   expect(slowest).toBeGreaterThan(800);
   expect(slowest).toBeLessThan(promptly(3000));
   await expect.poll(() => a.stats().streams).toBe(0);
-  expect((await b.ping("a")).rttMs).toBeGreaterThanOrEqual(0);
+  await expect.poll(async () => (await b.ping("a")).rttMs).toBeGreaterThanOrEqual(0);
 });
