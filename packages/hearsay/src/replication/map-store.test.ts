@@ -149,3 +149,12 @@ describe.each([
     expect(other.events.map(({ type }) => type)).toContain("mapLoaded");
   });
 });
+
+test("a node that has compared a map counts as its holder, until it was silent for a day", () => {
+  const { ann, compareBoth, pass } = scene(LAST_WRITER);
+  expect(ann.holders).toEqual([]);
+  compareBoth();
+  expect(ann.holders).toEqual(["bob"]);
+  pass(86_400_001);
+  expect(ann.holders).toEqual([]);
+});

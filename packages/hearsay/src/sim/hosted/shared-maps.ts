@@ -180,10 +180,14 @@ export class SharedMaps {
         send(command(++this.#ids));
         done();
       },
-      isAlone: () => false,
-      isJoining: () => false,
+      isAlone: never,
+      isJoining: never,
     };
   }
+}
+
+function never(): boolean {
+  return false;
 }
 
 function concatenated(pieces: readonly Uint8Array[]): Uint8Array {
