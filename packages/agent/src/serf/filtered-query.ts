@@ -7,10 +7,10 @@
  */
 import type { HearsayNode, SerfQuery } from "hearsay";
 import { checkPatterns, compileInSteps, useMatches } from "./match-pattern.ts";
-import { Lane } from "./lane.ts";
+import { SerialQueue } from "./serial-queue.ts";
 import { nextTurn } from "../turns.ts";
 
-const lane = new Lane();
+const queue = new SerialQueue();
 
 /**
  * @param filters regular expressions by tag
@@ -25,7 +25,7 @@ export async function askFiltered(
   const patterns = Object.values(filters);
   if (patterns.length === 0) return nextTurn().then(ask);
   checkPatterns(patterns);
-  return lane.run(async () => {
+  return queue.run(async () => {
     const members = node.members();
     const matches = new Map<string, Map<string, boolean>>();
     for (const [tag, pattern] of Object.entries(filters)) {

@@ -49,7 +49,7 @@ export class RpcConnection implements RpcClient {
   readonly #outbox: RpcOutbox;
   readonly #closers = new Map<number, () => void>();
   readonly #values: AsyncGenerator<Reader, void, unknown>;
-  #isGreeted = false;
+  #hasHandshake = false;
   #isTrusted: boolean;
   /** Whether the agent has ended the connection. The last requests of a client that has ended it are still handled. */
   #isClosed = false;
@@ -76,7 +76,7 @@ export class RpcConnection implements RpcClient {
 
   /** How much it would lose: nothing yet, its connection, or also what it follows. */
   get stake(): 0 | 1 | 2 {
-    if (!this.#isGreeted || !this.#isTrusted) return 0;
+    if (!this.#hasHandshake || !this.#isTrusted) return 0;
     return this.#closers.size === 0 ? 1 : 2;
   }
 
@@ -138,7 +138,7 @@ export class RpcConnection implements RpcClient {
     this.#seq = header.Seq ?? this.#seq;
     const seq = this.#seq;
     if (this.#command === "handshake") return this.#greet(seq);
-    if (!this.#isGreeted) throw new Hangup("Handshake required");
+    if (!this.#hasHandshake) throw new Hangup("Handshake required");
     if (this.#command === "auth") return this.#authenticate(seq);
     // Serf's agent leaves the body in the stream here, and answers it as if it were another request.
     if (!this.#isTrusted) return this.send(seq, "Authentication required");
@@ -159,9 +159,9 @@ export class RpcConnection implements RpcClient {
 
   async #greet(seq: number): Promise<void> {
     const { Version } = await this.#read(HANDSHAKE);
-    if (this.#isGreeted) return this.send(seq, "Handshake already performed");
+    if (this.#hasHandshake) return this.send(seq, "Handshake already performed");
     if (Version !== 1) return this.send(seq, "Unsupported IPC version");
-    this.#isGreeted = true;
+    this.#hasHandshake = true;
     if (this.#isTrusted) this.#socket.setTimeout(0);
     this.send(seq, "");
   }

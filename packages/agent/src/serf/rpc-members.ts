@@ -8,7 +8,7 @@ import { addressBytes, addressPort } from "hearsay/kernel";
 import { checkPatterns, compileInSteps, wholePattern } from "./match-pattern.ts";
 import { partsOf } from "./pattern-cost.ts";
 import type { RpcCall } from "./rpc-call.ts";
-import { Lane } from "./lane.ts";
+import { SerialQueue } from "./serial-queue.ts";
 import { nextTurn } from "../turns.ts";
 
 /** Regular expressions. An empty one for the status or the name matches all. */
@@ -28,8 +28,8 @@ const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" 
  */
 const USUAL_PARTS = 64;
 
-const usual = new Lane();
-const costly = new Lane();
+const usual = new SerialQueue();
+const costly = new SerialQueue();
 
 const encoder = new Encoder();
 

@@ -4,7 +4,7 @@
  */
 import { nextTurn } from "../turns.ts";
 
-export class Lane {
+export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   run<T>(work: () => Promise<T>): Promise<T> {
