@@ -229,8 +229,6 @@ export class Lifecycle implements ShutdownNode {
     const { withdraw } = seeds;
     if (withdraw !== undefined) this.shutdown.onClose("discovery", () => withdraw.call(seeds));
     seeds.start();
-    const { requests } = this.subsystems;
-    if (requests !== undefined) requests.clock = this.#ports.clock;
     this.subsystems.start();
     this.#hasRun = true;
     if (this.#options.closeOnSignals && !this.#isStopped()) this.#closeOnSignals();

@@ -23,7 +23,7 @@ import type { Unsubscribe } from "../events/emitter.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
-import { nextTurn } from "../methods/pacing.ts";
+import { isLargeCluster, nextTurn } from "../methods/pacing.ts";
 import { noop } from "../noop.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
@@ -74,9 +74,6 @@ const LAST_WRITES_MS = 250;
 // Our choice: a few round trips in one region.
 /** How long `close` waits for a join that is under way: a seed that has just learned of this node should learn of its leave. */
 const JOIN_MS = 250;
-// Our choice, as for lists of members: each of these steps reads all members, for about 5 ms in a thousand.
-/** With more members, `leave` gives up keys, votes and writes in a turn each. */
-const MANY_MEMBERS = 128;
 
 export class Shutdown {
   readonly #node: ShutdownNode;
@@ -162,7 +159,8 @@ export class Shutdown {
     const jobs = this.#endJobs(run);
     // Without jobs, the node has given up its keys when `leave` returns.
     if (jobs !== undefined) await jobs;
-    const isLarge = this.#node.need().membership.memberCount > MANY_MEMBERS;
+    // Each of the next steps reads all members.
+    const isLarge = isLargeCluster(this.#node.need().membership);
     this.#node.subsystems.need("rings").leave();
     if (isLarge) await this.#deadline.wait(nextTurn(this.#clock), this.#limit("keys"));
     const left = this.#leaveViews(run, this.#limit("keys", CONFIRM_MS));

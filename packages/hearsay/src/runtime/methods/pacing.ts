@@ -14,6 +14,14 @@ const MAX_AT_ONCE = 16;
 /** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
 const STAGGER_MS = 100;
 
+/** Our choice, as for the merge of lists: a step that reads all members takes about 5 ms in a thousand. */
+const MANY_MEMBERS = 128;
+
+/** Whether steps that read all members need a turn of the event loop each. */
+export function isLargeCluster({ memberCount }: { readonly memberCount: number }): boolean {
+  return memberCount > MANY_MEMBERS;
+}
+
 /** Between steps that each read all members, so that pings are answered meanwhile. */
 export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.afterIo(resolve));

@@ -16,7 +16,6 @@ import type { RequestCommand, RequestFailed, RequestRoute } from "../../requests
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { Clock } from "../host/clock.ts";
 import type { Ring } from "../ownership/ring.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
@@ -43,6 +42,8 @@ export interface RequestStats {
 export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
   /** The name of this node. */
   readonly self: string;
+  now(): number;
+  isLargeCluster(): boolean;
   /** Whether the machine takes commands. */
   isRunning(): boolean;
   /** Whether the handler of a name checks by itself that this node owns the key. */
@@ -83,13 +84,11 @@ const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
 ]);
 
 // Our choice: a quarter of the 20 ms that a turn may take.
-/** If `ownerOf` takes longer, as when it founds a ring of a thousand members, the request is sent in a later turn. */
+/** If `ownerOf` takes longer in a large cluster, as when it founds a ring, the request is sent in a later turn. */
 const SLOW_OWNER_MS = 5;
 
 export class NodeRequests implements Subsystem {
   readonly handlers: Handlers;
-  /** For `SLOW_OWNER_MS`. @internal */
-  clock: Pick<Clock, "now"> | undefined;
   readonly #ports: NodeRequestsPorts;
   readonly #open = new IdTable<OpenRequest>();
   readonly #onDrained: (() => void)[] = [];
@@ -285,11 +284,20 @@ export class NodeRequests implements Subsystem {
       release: signal && this.#listen(id, signal),
     });
     try {
-      if (command.isOwned === true) Object.assign(command, this.#ownerOf(command, ownerOf));
+      if (command.isOwned === true) Object.assign(command, this.#firstRoute(command, ownerOf));
       this.#ports.command(command);
     } catch (error) {
       this.#end(id)?.fail(error);
     }
+  }
+
+  /** Only the first attempt is put off, so a slow machine cannot starve a request. */
+  #firstRoute(command: RequestCommand, ownerOf: PreparedRequest["ownerOf"]): RequestRoute {
+    const { now, isLargeCluster } = this.#ports;
+    if (ownerOf === undefined || !isLargeCluster()) return this.#ownerOf(command, ownerOf);
+    const beganAt = now();
+    const route = this.#ownerOf(command, ownerOf);
+    return now() - beganAt > SLOW_OWNER_MS ? { to: "", noOwner: "this node was busy" } : route;
   }
 
   #route(id: number): void {
@@ -309,11 +317,7 @@ export class NodeRequests implements Subsystem {
   ): RequestRoute {
     const { endsLine } = this.#ports;
     try {
-      if (ownerOf !== undefined) {
-        const [before = 0, to, after = 0] = [this.clock?.now(), ownerOf(), this.clock?.now()];
-        if (after - before > SLOW_OWNER_MS) return { to: "", noOwner: "this node was busy" };
-        return { to, passesOn: false };
-      }
+      if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
       const ring = this.#ports.ring(handler);
       const to = ring.owner(key);
       const passesOn = passesKeysOn(ring);

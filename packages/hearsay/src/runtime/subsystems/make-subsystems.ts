@@ -28,6 +28,7 @@ import { NodeRequests } from "../requests/node-requests.ts";
 import { Locks } from "../singles/locks.ts";
 import { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
+import { isLargeCluster } from "../methods/pacing.ts";
 import { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
@@ -74,7 +75,8 @@ export function makeSubsystems(
     requests: () => nodeRequests,
     halted,
   });
-  const nodeRequests: NodeRequests | undefined = requests && makeRequests(options, host, rings);
+  const nodeRequests: NodeRequests | undefined =
+    requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({
     host,
     clock: ports.clock,
@@ -216,6 +218,7 @@ function makeAggregates(
 
 function makeRequests(
   { name: self, tracing }: SubsystemOptions,
+  { clock }: Ports,
   host: SubsystemHost,
   rings: Rings,
 ): NodeRequests {
@@ -223,6 +226,8 @@ function makeRequests(
   return new NodeRequests({
     self,
     tracing,
+    now: () => clock.now(),
+    isLargeCluster: () => isLargeCluster(host.need().membership),
     isRunning: () => host.running !== undefined,
     checksOwner: (name) => name === UPDATE_REQUESTS,
     endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
