@@ -140,11 +140,14 @@ describe("the fuzz can fail", () => {
       },
     };
     expect(await attempt(slow, new Uint8Array(1))).toMatch(/where 5 ms/u);
+    // A collection of garbage hides growth. None can free more than all that is in use.
+    const { heapUsed, external } = process.memoryUsage();
+    const bytes = heapUsed + external + (16 << 20);
     const kept: Uint8Array[] = [];
     const large = {
       ...planted,
       maxBytes: 1 << 20,
-      run: () => void kept.push(new Uint8Array(4 << 20)),
+      run: () => void kept.push(new Uint8Array(bytes)),
     };
     expect(await attempt(large, new Uint8Array(1))).toMatch(/1 MiB are the most/u);
   });
