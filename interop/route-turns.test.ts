@@ -14,12 +14,15 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isNightly, lacks, sized } from "../scripts/gate.mjs";
 import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
 import { lacksSerf } from "./test/serf.ts";
+import { until } from "./test/until.ts";
 
 const SIZES = sized(
   { heapMiB: 64, members: 12, largeValues: 262, elements: 100, maps: 5 },
   { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
 );
 const BOUND_MS = 20;
+/** The first copy of all maps is the work of no request. */
+const COPY_BOUND_MS = 50;
 
 const OTHER_KEY = Buffer.alloc(16, 2).toString("base64");
 const fingerprintOf = (key: string): string =>
@@ -231,6 +234,28 @@ describe.skipIf(lacksSerf || lacksMeter)("an agent with full maps and many membe
     await expect.poll(async () => (await agent.serf.member("full"))?.status).toBe("alive");
   });
 
+  it("has short turns while a new agent copies its maps", { timeout: 900_000 }, async () => {
+    const copy = async (newcomer: FullAgent): Promise<number> => {
+      const sizes = await mapSizes(agent);
+      expect(sizes).toContain(`small ${agent.smallKeys}`);
+      await Promise.all([agent.longestTurn(), newcomer.longestTurn()]);
+      await newcomer.text("POST", "/v1/join", JSON.stringify({ addresses: [agent.address] }));
+      await until("the new agent has all maps", 120_000, async () => {
+        const { maps } = JSON.parse(await newcomer.text("GET", "/v1/stats"));
+        return maps.loading === 0 && `${await mapSizes(newcomer)}` === `${sizes}`;
+      });
+      const ms = await newcomer.longestTurn();
+      await expectShort("the first copy, at the holder", () => agent.longestTurn(), COPY_BOUND_MS);
+      await newcomer.text("POST", "/v1/leave");
+      return ms;
+    };
+    await expectShort(
+      "the first copy, at the new agent",
+      () => withNewAgent(copy, "copier"),
+      COPY_BOUND_MS,
+    );
+  });
+
   it("has short turns when it leaves with an open ring", { timeout: 900_000 }, async () => {
     expect(await agent.text("PUT", "/v1/rings/ring")).toContain('"ring":"ring"');
     const leave = async (): Promise<number> => {
@@ -277,20 +302,34 @@ async function measure(label: string, work: () => Promise<void>): Promise<void> 
 }
 
 /** Nothing is tried twice: the first time is the slowest, since its code is not compiled yet. */
-async function expectShort(label: string, longestTurn: () => Promise<number>): Promise<void> {
+async function expectShort(
+  label: string,
+  longestTurn: () => Promise<number>,
+  boundMs = BOUND_MS,
+): Promise<void> {
   const ms = await longestTurn();
   report(`${ms.toFixed(1)}\t${label}`);
-  if (isNightly) expect.soft(ms, label).toBeLessThanOrEqual(BOUND_MS);
+  if (isNightly) expect.soft(ms, label).toBeLessThanOrEqual(boundMs);
 }
 
 /** For what an agent does only once. */
-async function withNewAgent(work: (newcomer: FullAgent) => Promise<number>): Promise<number> {
-  const newcomer = await FullAgent.start("new", SIZES.heapMiB);
+async function withNewAgent(
+  work: (newcomer: FullAgent) => Promise<number>,
+  name = "new",
+): Promise<number> {
+  const newcomer = await FullAgent.start(name, SIZES.heapMiB);
   try {
     return await work(newcomer);
   } finally {
     newcomer.end();
   }
+}
+
+async function mapSizes(holder: FullAgent): Promise<string[]> {
+  const { maps } = JSON.parse(await holder.text("GET", "/v1/maps"));
+  return (maps as { name: string; keys: number }[])
+    .map(({ name, keys }) => `${name} ${keys}`)
+    .sort();
 }
 
 async function ask(route: string, asking: Asking): Promise<void> {

@@ -8,6 +8,11 @@ import { formatHostPort } from "../configuration/host-port.ts";
 import { matchPattern } from "../serf/match-pattern.ts";
 import type { Credentials } from "./credentials.ts";
 
+/** Our choice: before its code is optimized, an agent merges so many rows in 5 ms, a quarter of what a turn may take. */
+const ROWS_PER_MESSAGE = 128;
+/** The most that the wire counts: one comparison then copies four million rows. */
+const MESSAGES_PER_COMPARISON = 65_535;
+
 /** @param settings with IP addresses in place of host names */
 export function nodeOptions(
   settings: AgentSettings,
@@ -30,6 +35,7 @@ export function nodeOptions(
     // All agents hold all maps: none is lost as long as one of them lives.
     maps: {
       holdAll: true,
+      antiEntropy: { maxWordsRows: ROWS_PER_MESSAGE, maxSteps: MESSAGES_PER_COMPARISON },
       ...(settings.snapshots && { snapshots: settings.snapshots }),
       ...(settings.snapshotEvery && { snapshotEveryMs: 1000 * settings.snapshotEvery }),
     },

@@ -371,6 +371,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       wallMs: now + (this.#wallOrigin ?? 0),
       rng,
       maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
+      maxRows: this.#config.maxWordsRows,
       packetBytes,
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),

@@ -32,6 +32,11 @@ export interface AntiEntropyConfig {
    * 1024..16,777,216. @default 262144
    */
   readonly maxWordsBytes: number;
+  /**
+   * Rows that this node sends in one message of a comparison. Fewer make turns of the event loop
+   * shorter, and need more round trips. Range 64..16,777,216. @default 16777216
+   */
+  readonly maxWordsRows: number;
   /** Bytes of one packet. Larger messages use a connection. Range 128..65,000. @default 1200 */
   readonly packetBytes: number;
   /**
@@ -67,6 +72,7 @@ export const ANTI_ENTROPY_DEFAULTS: AntiEntropyConfig = {
   maxStores: 1024,
   storesPerRound: 64,
   maxWordsBytes: 256 << 10,
+  maxWordsRows: 16 << 20,
   packetBytes: 1200,
   maxRoundBytes: 32 << 20,
   maxAnswers: 1024,
@@ -86,6 +92,7 @@ export function resolveAntiEntropyConfig(
   checkInteger("storesPerRound", config.storesPerRound, 1, 65_536);
   checkInteger("packetBytes", config.packetBytes, 128, 65_000);
   checkInteger("maxWordsBytes", config.maxWordsBytes, 1024, 16 << 20);
+  checkInteger("maxWordsRows", config.maxWordsRows, 64, 16 << 20);
   checkInteger("maxRoundBytes", config.maxRoundBytes, 1024, Number.MAX_SAFE_INTEGER);
   checkInteger("maxAnswers", config.maxAnswers, 1, 1 << 20);
   checkInteger("maxSteps", config.maxSteps, 2, 65_535);

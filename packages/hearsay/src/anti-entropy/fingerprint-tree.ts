@@ -238,32 +238,29 @@ export class FingerprintTree {
 
   /** One level more: every leaf is divided. */
   #deepen(): void {
-    const heads = this.#heads;
-    this.#depth++;
-    const nodes = 2 << this.#depth;
-    this.#counts = new Uint32Array(nodes);
-    this.#highs = new Uint32Array(nodes);
-    this.#lows = new Uint32Array(nodes);
-    this.#heads = new Int32Array(nodes / 2).fill(NO_SLOT);
-    const first = nodes / 2;
-    for (let head of heads) {
+    const [next, positions] = [this.#next, this.#positions];
+    const [slotHighs, slotLows] = [this.#slotHighs, this.#slotLows];
+    const depth = ++this.#depth;
+    const first = 1 << depth;
+    // The sums of the nodes above the new leaves stay as they are.
+    const counts = (this.#counts = grown(this.#counts, new Uint32Array(2 * first)));
+    const highs = (this.#highs = grown(this.#highs, new Uint32Array(2 * first)));
+    const lows = (this.#lows = grown(this.#lows, new Uint32Array(2 * first)));
+    const heads = new Int32Array(first).fill(NO_SLOT);
+    for (let head of this.#heads) {
       while (head !== NO_SLOT) {
         const slot = head;
-        head = this.#next[slot] as number;
-        const leaf = this.#leafOf(this.positionOf(slot));
-        this.#next[slot] = this.#heads[leaf] as number;
-        this.#heads[leaf] = slot;
+        head = next[slot] as number;
+        const leaf = (positions[slot] as number) >>> (32 - depth);
+        next[slot] = heads[leaf] as number;
+        heads[leaf] = slot;
         const node = first + leaf;
-        this.#counts[node] = (this.#counts[node] as number) + 1;
-        this.#highs[node] = (this.#highs[node] as number) + this.highOf(slot);
-        this.#lows[node] = (this.#lows[node] as number) + this.lowOf(slot);
+        counts[node] = (counts[node] as number) + 1;
+        highs[node] = (highs[node] as number) + (slotHighs[slot] as number);
+        lows[node] = (lows[node] as number) + (slotLows[slot] as number);
       }
     }
-    for (const column of [this.#counts, this.#highs, this.#lows]) {
-      for (let node = first - 1; node > 0; node--) {
-        column[node] = (column[2 * node] as number) + (column[2 * node + 1] as number);
-      }
-    }
+    this.#heads = heads;
   }
 
   #makeRoom(slots: number): void {

@@ -37,7 +37,13 @@ export type {
   StoreTurn,
   WantedCopies,
 } from "./store.ts";
-export { ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES, MAX_STORE_NAME, ROW_RANGES } from "./wire.ts";
+export {
+  ANTI_ENTROPY_CHANNEL,
+  ANTI_ENTROPY_MESSAGES,
+  MAX_STORE_NAME,
+  isComparisonAt,
+  ROW_RANGES,
+} from "./wire.ts";
 export type {
   AntiEntropyMessage,
   Change,

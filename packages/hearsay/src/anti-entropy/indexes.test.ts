@@ -103,3 +103,12 @@ test("the index by time reads as sorting would, as slots come and go", () => {
     expect([...index.oldest(cut)]).toEqual(all.filter((one) => (times.get(one) as number) > cut));
   }
 });
+
+test("the hash of a text is that of its characters and its length, as other nodes compute it", () => {
+  for (const text of ["", "k", "customers:sessions:7919", "größe 🙂"]) {
+    HASHER.begin(3);
+    for (let i = 0; i < text.length; i++) HASHER.word(text.charCodeAt(i));
+    const expected = HASHER.word(text.length).end();
+    expect(HASHER.begin(3).text(text).end()).toEqual(expected);
+  }
+});

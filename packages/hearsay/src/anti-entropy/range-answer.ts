@@ -1,5 +1,5 @@
 /**
- * An answer about ranges as it grows, within its bytes.
+ * An answer about ranges as it grows, within its bytes and rows.
  *
  * What has no room is put off: the answer then ends with the sum of one range around all of it, and there is always room for
  * that. The other side compares this range again, so that no difference is passed over, whatever its size.
@@ -17,6 +17,7 @@ import {
 } from "./range-wire.ts";
 import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { RangeStore } from "./range-store.ts";
+import type { StoreTurn } from "./store.ts";
 
 /** Bytes of a message without its contents. Its flags and headers, rounded up. */
 const OVERHEAD_BYTES = 64;
@@ -25,6 +26,11 @@ const OVERHEAD_BYTES = 64;
  * hostile one.
  */
 const SCANS = 4;
+/**
+ * Bytes of sums and versions that count as one row. Without that, they would ask for far more rows than the answer may have, again and
+ * again. Our choice: two sums cost about as much time as a row.
+ */
+const BYTES_PER_ROW = 32;
 
 export class RangeAnswer<E> {
   readonly #store: RangeStore<E>;
@@ -42,6 +48,7 @@ export class RangeAnswer<E> {
   /** Bytes of one item at most: a larger one fits no message, and is left out. */
   readonly #room: number;
   #left: number;
+  #rowsLeft: number;
   /** Items that were looked at to find missing ones. */
   #scanned = 0;
 
@@ -50,7 +57,7 @@ export class RangeAnswer<E> {
     strategy: number,
     gives: boolean,
     wants: boolean,
-    maxBytes: number,
+    { maxBytes, maxRows = Infinity }: Pick<StoreTurn, "maxBytes" | "maxRows">,
   ) {
     this.#store = store;
     this.#strategy = strategy;
@@ -58,6 +65,7 @@ export class RangeAnswer<E> {
     this.#wants = wants;
     this.#room = maxBytes - OVERHEAD_BYTES - SUM_BYTES;
     this.#left = this.#room;
+    this.#rowsLeft = maxRows;
   }
 
   /** Whether it asks for anything. */
@@ -78,7 +86,7 @@ export class RangeAnswer<E> {
 
   /** Adds the sums of all parts of a range; without room, the sum of the whole. */
   sums(parts: readonly Range[], whole: Range): void {
-    if (this.#left < parts.length * SUM_BYTES) return this.sum(whole);
+    if (!this.#fits(parts.length * SUM_BYTES)) return this.sum(whole);
     for (const part of parts) this.sum(part);
   }
 
@@ -110,9 +118,13 @@ export class RangeAnswer<E> {
     this.#scanned += this.sumOf(range).count;
     if (this.#scanned > SCANS * tree.size) return undefined;
     const missing = new Map(versions);
-    tree.each(range.from, range.last + 1, (slot) => {
+    const strike = (slot: number): void => {
       missing.delete(versionKey(tree.highOf(slot), tree.lowOf(slot)));
-    });
+    };
+    // A newcomer lists the last few items that it got, in a range of all that is still to come.
+    for (let at = range.from; at <= range.last && missing.size > 0; at = tree.leafEnd(at)) {
+      tree.each(at, Math.min(range.last + 1, tree.leafEnd(at)), strike);
+    }
     return [...missing.values()];
   }
 
@@ -196,7 +208,7 @@ export class RangeAnswer<E> {
     const slots = tree.slots(from, end);
     if (slots.length === 0) return end;
     const leaf = slots.map((slot) => this.#store.at(slot));
-    if (this.#take(field.sizeOf(leaf) + RANGE_BYTES)) {
+    if (this.#take(field.sizeOf(leaf) + RANGE_BYTES, leaf.length)) {
       this.#entries.push(...leaf);
       return end;
     }
@@ -213,15 +225,20 @@ export class RangeAnswer<E> {
 
   #add(item: E): boolean {
     // The list's header is counted with each: there is always a little more room than was claimed.
-    if (!this.#take(this.#store.field.sizeOf([item]))) return false;
+    if (!this.#take(this.#store.field.sizeOf([item]), 1)) return false;
     this.#entries.push(item);
     return true;
   }
 
+  #fits(bytes: number, rows = bytes / BYTES_PER_ROW): boolean {
+    return bytes <= this.#left && rows <= this.#rowsLeft;
+  }
+
   /** Claims room. */
-  #take(bytes: number): boolean {
-    if (this.#left < bytes) return false;
+  #take(bytes: number, rows = bytes / BYTES_PER_ROW): boolean {
+    if (!this.#fits(bytes, rows)) return false;
     this.#left -= bytes;
+    this.#rowsLeft -= rows;
     return true;
   }
 }

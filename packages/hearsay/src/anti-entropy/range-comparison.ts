@@ -81,7 +81,7 @@ export class RangeComparison<E> {
 
   /** The first message; `gives` and `wants` are those of this side. */
   begin(strategy: RangeStrategy, gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
-    const answer = this.#answer(strategy, gives, wants, turn.maxBytes);
+    const answer = this.#answer(strategy, gives, wants, turn);
     if (strategy !== "full") answer.sum(ALL_POSITIONS);
     else {
       // Where a round ends for lack of room, the next is likely to begin elsewhere.
@@ -109,7 +109,7 @@ export class RangeComparison<E> {
     const whole = readField(this.#field, bytes);
     const heard = takes ? whole : { ...whole, gives: false };
     const strategy = RANGE_STRATEGIES[heard.strategy] as RangeStrategy;
-    const answer = this.#answer(strategy, heard.wants, heard.gives, turn.maxBytes);
+    const answer = this.#answer(strategy, heard.wants, heard.gives, turn);
     this.#store.takeAll(heard.entries, turn);
     if (heard.wants) this.#returnWhatTheyLack(heard, answer);
     for (const asked of heard.ask) this.#give(asked, answer);
@@ -136,10 +136,10 @@ export class RangeComparison<E> {
     strategy: RangeStrategy,
     gives: boolean,
     wants: boolean,
-    maxBytes: number,
+    turn: StoreTurn,
   ): RangeAnswer<E> {
     const place = RANGE_STRATEGIES.indexOf(strategy);
-    return new RangeAnswer(this.#store, place, gives, wants, maxBytes);
+    return new RangeAnswer(this.#store, place, gives, wants, turn);
   }
 
   /** Of ranges that were sent completely: entries that are newer here, or missing there. */

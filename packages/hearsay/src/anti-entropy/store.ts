@@ -30,6 +30,8 @@ export interface StoreTurn {
   readonly rng: Rng;
   /** Bytes of the message or the delta that are asked for, at most. */
   readonly maxBytes: number;
+  /** Rows of that message, at most. @default no limit */
+  readonly maxRows?: number;
   /** Bytes of a message that fits a packet; larger ones need a connection. */
   readonly packetBytes: number;
   /** Sends an event to the application, for example about changes. */

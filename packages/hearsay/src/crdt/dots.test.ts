@@ -71,3 +71,17 @@ describe("a set of dots that is bounded", () => {
     ]);
   });
 });
+
+test("dots that are added to many runs give the same set, however many come at once", () => {
+  const all = Array.from({ length: 6000 }, (_, i) => ({
+    replica: "ann",
+    number: 1 + ((i * i) % 5003),
+  }));
+  const whole = DotSet.of(all);
+  for (const count of [1, 20, 500]) {
+    const set = new DotSet();
+    for (let i = 0; i < all.length; i += count) set.addDots(all.slice(i, i + count));
+    set.addAll(set);
+    expect([set.toRuns(), set.runCount]).toEqual([whole.toRuns(), whole.runCount]);
+  }
+});

@@ -214,10 +214,10 @@ export class DotSet {
     const own = this.#runs.get(replica);
     if (own === undefined) this.#put(replica, [...runs]);
     else if (at(own, 0) <= at(runs, 0) && at(runs, runs.length - 1) <= at(own, 1)) return;
-    else if (runs.length > 2) this.#put(replica, unite(own, runs));
-    else {
+    else if (runs !== own) {
       const before = own.length;
-      insert(own, at(runs, 0), at(runs, 1));
+      if (runs.length > 2) unite(own, runs);
+      else insert(own, at(runs, 0), at(runs, 1));
       this.#runCount += (own.length - before) / 2;
     }
   }
@@ -254,22 +254,31 @@ function insert(runs: number[], first: number, last: number): void {
   }
 }
 
-/** Both lists as one, what touches joined. */
-function unite(a: readonly number[], b: readonly number[]): number[] {
-  const united: number[] = [];
-  let i = 0;
-  let j = 0;
-  while (i < a.length || j < b.length) {
-    const isFirst = j >= b.length || (i < a.length && at(a, i) <= at(b, j));
-    const first = isFirst ? at(a, i) : at(b, j);
-    const last = isFirst ? at(a, i + 1) : at(b, j + 1);
-    if (isFirst) i += 2;
-    else j += 2;
-    const end = united.length - 1;
-    if (end > 0 && first <= at(united, end) + 1) united[end] = Math.max(at(united, end), last);
-    else united.push(first, last);
+/** Puts many runs into a list, in place: a map's first copy adds a few to a long list thousands of times. */
+function unite(runs: number[], more: readonly number[]): void {
+  let i = runs.length;
+  let j = more.length;
+  for (let k = 0; k < j; k++) runs.push(0);
+  // From the end, so that no run is overwritten before it has moved.
+  for (let to = runs.length - 2; j > 0; to -= 2) {
+    const isOwn = i > 0 && at(runs, i - 2) > at(more, j - 2);
+    const source = isOwn ? runs : more;
+    const from = isOwn ? (i -= 2) : (j -= 2);
+    runs[to + 1] = at(source, from + 1);
+    runs[to] = at(source, from);
   }
-  return united;
+  joinTouching(runs);
+}
+
+function joinTouching(runs: number[]): void {
+  let end = 2;
+  for (let i = 2; i < runs.length; i += 2) {
+    if (at(runs, i) > at(runs, end - 1) + 1) {
+      runs[end++] = at(runs, i);
+      runs[end++] = at(runs, i + 1);
+    } else runs[end - 1] = Math.max(at(runs, end - 1), at(runs, i + 1));
+  }
+  runs.length = end;
 }
 
 /** The dots in the ranges `a` and not in `b`. */

@@ -20,6 +20,7 @@ import type { Address, Command, Instant, NodeEvent, Rng, StreamId } from "../../
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
+import { mayWait } from "./paced.ts";
 import { Pacer } from "./pacer.ts";
 import { StreamInputs } from "./stream-inputs.ts";
 import { DEAF_LISTENER } from "./transport.ts";
@@ -80,6 +81,7 @@ export class Driver implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
   readonly #streams: StreamInputs;
+  readonly #pacer: Pacer;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** @internal */
@@ -91,6 +93,8 @@ export class Driver implements TransportListener {
   #disarm: (() => void) | undefined;
   /** Whether the present timeout came right after another input. The next one then waits for a timer, so that sockets are read. */
   #isSoon = false;
+  /** Whether a late wake-up waits for the sockets. Each input meanwhile causes another, and all of these would run in one turn. */
+  #isLate = false;
   #accepted = 0;
   #datagrams = 0;
   /** Commands given to `post` by the code that runs now. */
@@ -103,6 +107,7 @@ export class Driver implements TransportListener {
   constructor(options: DriverOptions) {
     this.#options = options;
     const pacer = new Pacer(options.clock);
+    this.#pacer = pacer;
     this.memberLists = new MemberLists(options, pacer);
     this.#effects = new HostEffects(options, (stream, to) => this.#streams.listenerOf(stream, to));
     this.#streams = new StreamInputs(options, this.#effects, pacer, {
@@ -186,7 +191,10 @@ export class Driver implements TransportListener {
       if (!(error instanceof DecodeError)) throw error;
       return this.#drop(error.reason, from);
     }
-    this.#handle({ type: "datagram", from, bytes: plain });
+    if (this.#catchingUp !== undefined || !mayWait(plain)) {
+      return this.#handle({ type: "datagram", from, bytes: plain });
+    }
+    this.#pacer.whole(this, plain, (copy) => this.#handle({ type: "datagram", from, bytes: copy }));
   }
 
   accept(stream: TransportStream, from: Address): StreamListener {
@@ -234,7 +242,17 @@ export class Driver implements TransportListener {
     }
     this.#arm(machine.deadline, now);
     this.#followUp();
-    for (const event of this.#effects.takeEvents()) this.#options.onEvent(event);
+    for (const event of this.#effects.takeEvents()) {
+      if (event.type === "storeUnknown") this.#emitPaced(event);
+      else this.#options.onEvent(event);
+    }
+  }
+
+  /** One message can name a thousand maps, and a node that holds all opens each. */
+  #emitPaced(event: NodeEvent): void {
+    this.#pacer.run(event.type, () => {
+      if (this.#machine !== undefined) this.#options.onEvent(event);
+    });
   }
 
   /** A write that never reached the transport gets its `writable` or `failed` from here, after the waiting packets. */
@@ -280,8 +298,11 @@ export class Driver implements TransportListener {
     this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
     this.troubles.wokeLate(latenessMs, clock.now());
     if (latenessMs > PAUSE_MS) this.#catchingUp ??= [];
+    if (this.#isLate) return;
+    this.#isLate = true;
     clock.afterIo(
       () => {
+        this.#isLate = false;
         const calls = this.#catchingUp;
         this.#catchingUp = undefined;
         this.#handle({ type: "timeout" });

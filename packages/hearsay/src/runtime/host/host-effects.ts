@@ -2,11 +2,13 @@
  * The sending half of the driver: what a machine asks for, sealed and handed to the transport.
  * @module
  */
-import { StreamEnvelope, TYPE_BYTE } from "../../codec/index.ts";
+import { StreamEnvelope } from "../../codec/index.ts";
 import type { Envelope, StreamRole, WrappedStream } from "../../codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../composition/index.ts";
 import type { Address, NodeEvent, PeerId, StreamId } from "../../kernel/index.ts";
 import type { Clock } from "./clock.ts";
+import { pacingOf } from "./paced.ts";
+import type { Pacing } from "./paced.ts";
 import { Pacer } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "./transport.ts";
 
@@ -23,8 +25,8 @@ const NONE: readonly FollowUp[] = [];
 interface OpenStream {
   readonly stream: TransportStream;
   readonly wrapped: WrappedStream;
-  /** The first byte from the dialer. */
-  opener: number | undefined;
+  /** Known with the first bytes from the dialer. */
+  pacing: Pacing | undefined;
   finished: boolean;
   ended: boolean;
 }
@@ -96,7 +98,7 @@ export class HostEffects implements NodeEffects {
   write(stream: StreamId, bytes: Uint8Array): void {
     const row = this.#streams.get(stream);
     if (row === undefined || row.finished) return;
-    row.opener ??= bytes[0];
+    if (bytes.length > 0) row.pacing ??= pacingOf(bytes);
     const sealed = row.wrapped.seal(bytes);
     if (sealed === undefined) {
       this.abort(stream);
@@ -125,19 +127,19 @@ export class HostEffects implements NodeEffects {
 
   adopt(id: StreamId, stream: TransportStream, role: StreamRole): void {
     const wrapped = this.#streamEnvelope.begin(role);
-    this.#streams.set(id, { stream, wrapped, opener: undefined, finished: false, ended: false });
+    this.#streams.set(id, { stream, wrapped, pacing: undefined, finished: false, ended: false });
   }
 
   wrapped(stream: StreamId): WrappedStream | undefined {
     return this.#streams.get(stream)?.wrapped;
   }
 
-  /** Whether a stream may be a state exchange. All other streams show that by their first byte. */
-  mayCarryState(stream: StreamId, received?: Uint8Array): boolean {
+  /** Until its first bytes, a stream may be a state exchange. @internal */
+  pacing(stream: StreamId, received?: Uint8Array): Pacing {
     const row = this.#streams.get(stream);
-    if (row === undefined) return false;
-    const opener = (row.opener ??= received?.[0]);
-    return opener === undefined || opener === TYPE_BYTE.pushPull || opener === TYPE_BYTE.compress;
+    if (row === undefined) return "none";
+    if (received !== undefined) row.pacing ??= pacingOf(received);
+    return row.pacing ?? "pieces";
   }
 
   ended(stream: StreamId): void {

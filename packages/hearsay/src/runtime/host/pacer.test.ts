@@ -55,3 +55,21 @@ test("bytes beyond the limit do not wait", () => {
   readerOf("a")(new Uint8Array((8 << 20) + 3 * 8192));
   expect(turns().slice(0, 2)).toEqual(["a:8192 a:8192 a:8192", "a:8192"]);
 });
+
+test("a step that a step adds runs after it, and each runs once", () => {
+  const { pacer, note, turns } = pacerOf(0);
+  pacer.run("a", () => {
+    pacer.run("b", () => note("inner"));
+    note("outer");
+  });
+  expect(turns()).toEqual(["outer inner"]);
+});
+
+test("of whole packets, however small, 1,024 wait at most, each as a copy", () => {
+  const { pacer, note, turns } = pacerOf(2);
+  const packet = new Uint8Array(1);
+  for (let i = 0; i < 1027; i++) {
+    pacer.whole("a", packet.fill(i), ([first]) => note(`${first}`));
+  }
+  expect(turns().slice(0, 2)).toEqual(["0 1 2", "3"]);
+});

@@ -1,5 +1,5 @@
 /**
- * Spreads long work, such as that on state exchanges, over turns of the event loop, so that probes are answered meanwhile.
+ * Spreads long work, such as state exchanges and comparisons of maps, over turns of the event loop, so that probes are answered.
  *
  *     stream A   piece · piece · piece · ended       the streams take turns, each in its own order;
  *     stream B   writable                            after `SLICE_MS` of work, sockets and timers run
@@ -17,7 +17,7 @@ const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
 // Our choice: the lists of 16,000 members with full tags.
-/** Bytes of member lists that wait for their turn. More are read at once, which slows their senders down. */
+/** Bytes that wait for their turn. More are read at once, which slows their senders down. */
 const MAX_WAITING_BYTES = 8 << 20;
 
 type PacerClock = Pick<Clock, "now" | "afterIo">;
@@ -33,6 +33,7 @@ export class Pacer {
   #waitingBytes = 0;
   #spentMs = 0;
   #isPaused = false;
+  #isWorking = false;
 
   constructor(clock: PacerClock) {
     this.#clock = clock;
@@ -44,6 +45,17 @@ export class Pacer {
     if (queue === undefined) this.#queues.set(stream, [step]);
     else queue.push(step);
     this.#work();
+  }
+
+  /** Gives `take` a copy of the bytes in one step. They count as a piece at least, which bounds the number of steps that wait. */
+  whole(stream: unknown, bytes: Uint8Array, take: (copy: Uint8Array) => void): void {
+    const copy = new Uint8Array(bytes);
+    const weight = Math.max(copy.length, PLAIN_PIECE_BYTES);
+    this.#waitingBytes += weight;
+    this.run(stream, () => {
+      this.#waitingBytes -= weight;
+      take(copy);
+    });
   }
 
   /** Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in pieces. */
@@ -64,6 +76,17 @@ export class Pacer {
   }
 
   #work(): void {
+    // A step may add further steps.
+    if (this.#isWorking) return;
+    this.#isWorking = true;
+    try {
+      this.#workSlice();
+    } finally {
+      this.#isWorking = false;
+    }
+  }
+
+  #workSlice(): void {
     const clock = this.#clock;
     // An entry that is set again comes last, also in this loop.
     for (const [stream, queue] of this.#queues) {

@@ -61,16 +61,19 @@ export class StreamInputs {
   }
 
   listenerOf(stream: StreamId, other: Address): StreamListener {
-    const readPaced = this.#pacer.reader(stream, (piece) => {
+    const take = (piece: Uint8Array): void => {
       this.#read(stream, piece);
       if (!this.#sink.isCatchingUp()) this.endReading();
-    });
+    };
+    const readInPieces = this.#pacer.reader(stream, take);
     return {
       opened: () => this.pace(stream, () => this.#sink.handle({ type: "opened", stream })),
       chunk: (bytes, isAll) => {
         const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
         if (plain !== undefined && plain.length > 0) {
-          if (this.#effects.mayCarryState(stream, plain)) readPaced(plain);
+          const pacing = this.#effects.pacing(stream, plain);
+          if (pacing === "pieces") readInPieces(plain);
+          else if (pacing === "chunks") this.#pacer.whole(stream, plain, take);
           else this.#read(stream, plain);
         }
         if (isAll === true || !this.#sink.isCatchingUp()) this.endReading();
@@ -90,9 +93,9 @@ export class StreamInputs {
     };
   }
 
-  /** Only state exchanges wait. Links and messages never do. */
+  /** Only state exchanges and comparisons wait. Links and messages never do. */
   pace(stream: StreamId, step: () => void): void {
-    if (this.#effects.mayCarryState(stream)) this.#pacer.run(stream, step);
+    if (this.#effects.pacing(stream) !== "none") this.#pacer.run(stream, step);
     else step();
   }
 
