@@ -45,13 +45,12 @@ export class Hasher {
 
   text(text: string): this {
     // As `word` for each character. Until code is optimized, calls and fields would make this a third of the cost of a row.
-    const { imul } = Math;
     let high = this.#high;
     let low = this.#low;
     for (let i = 0; i < text.length; i++) {
       const word = text.charCodeAt(i);
-      high = imul(high ^ word, PRIME_1);
-      low = imul(low ^ word, PRIME_2);
+      high = Math.imul(high ^ word, PRIME_1);
+      low = Math.imul(low ^ word, PRIME_2);
       high ^= high >>> 15;
       low ^= low >>> 13;
     }

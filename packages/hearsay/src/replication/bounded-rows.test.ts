@@ -11,8 +11,9 @@ function compare(scene: Scene, from: Node, to: Node, limits = [MAX_ROWS, MAX_ROW
   const turnOf = (side: number) => ({ ...scene.turn, maxRows: limits[side] as number });
   const figures = { steps: 0, rows: 0, bytes: 0 };
   let words: Uint8Array | undefined = from.comparison.begin(turnOf(0));
-  while (words !== undefined && ++figures.steps < 1024) {
-    const side = figures.steps % 2;
+  for (let step = 1; words !== undefined && step < 1024; step++) {
+    const side = step % 2;
+    figures.steps = step;
     figures.bytes += words.length;
     scene.events.length = 0;
     words = (side === 1 ? to : from).comparison.answer(words, turnOf(side));
