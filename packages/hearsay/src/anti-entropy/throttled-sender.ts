@@ -12,7 +12,7 @@ import type { SavedRoundBudget } from "./round-budget.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { ComparisonStreams } from "./comparison-streams.ts";
 import type { Answer, SavedComparisonStreams, StreamedComparison } from "./comparison-streams.ts";
-import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, talkPartSize } from "./wire.ts";
+import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, TALK_PART } from "./wire.ts";
 import type { AntiEntropyMessage, TalkPart } from "./wire.ts";
 
 type Effects = SessionEffects<AntiEntropyMessage>;
@@ -59,7 +59,7 @@ export class ThrottledSender {
       left = room;
     };
     for (const part of parts) {
-      const size = talkPartSize(part);
+      const size = TALK_PART.sizeOf(part);
       if (size > room) this.send({ type: "talk", parts: [part] }, peer, effects);
       else {
         if (size > left || packet.length >= MAX_TALKS) flush();

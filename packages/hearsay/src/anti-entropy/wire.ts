@@ -34,7 +34,7 @@ import {
   uint32,
   writeArrayHeader,
 } from "../codec/index.ts";
-import type { Reader, WireMessage } from "../codec/index.ts";
+import type { Field, Reader, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, registeredChannel, Slab } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
 import { WHOLE_RING } from "../multicast/index.ts";
@@ -190,10 +190,15 @@ export type AntiEntropyMessage =
   | Summary;
 
 const NAME = text(MAX_STORE_NAME);
-const PART = record<TalkPart>({ store: NAME, step: int(0, 65_535), words: bytes(MAX_BYTES) });
+/** @internal */
+export const TALK_PART: Field<TalkPart> = record<TalkPart>({
+  store: NAME,
+  step: int(0, 65_535),
+  words: bytes(MAX_BYTES),
+});
 
 export const TALK: WireMessage<Talk> = channelMessage<Talk>(ANTI_ENTROPY_CHANNEL, 1, "talk", {
-  parts: list(PART, MAX_TALKS),
+  parts: list(TALK_PART, MAX_TALKS),
 });
 
 export const NEWS: WireMessage<News> = channelMessage<News>(ANTI_ENTROPY_CHANNEL, 2, "news", {
@@ -315,19 +320,16 @@ const TYPES = [
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
 
 /** The kinds `talk`, `seek`, `sought` and `summary`. */
-const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
+const COMPARISON_KINDS: readonly (number | undefined)[] = [1, 9, 10, 11];
 
 /** Whether the message at this place of a packet searches or compares. @internal */
 export function isComparisonAt(packet: Uint8Array, at: number): boolean {
   const { prefix } = TALK;
   return (
-    packet[at + 1] === prefix[1] && packet[at] === prefix[0] && COMPARISON_KINDS.has(packet[at + 2])
+    packet[at + 1] === prefix[1] &&
+    packet[at] === prefix[0] &&
+    COMPARISON_KINDS.includes(packet[at + 2])
   );
-}
-
-/** Bytes of one store's part in a message. */
-export function talkPartSize(part: TalkPart): number {
-  return PART.sizeOf(part);
 }
 
 export function sizeOfMessage(message: AntiEntropyMessage): number {

@@ -106,11 +106,10 @@ export class Driver implements TransportListener {
 
   constructor(options: DriverOptions) {
     this.#options = options;
-    const pacer = new Pacer(options.clock);
-    this.#pacer = pacer;
-    this.memberLists = new MemberLists(options, pacer);
+    this.#pacer = new Pacer(options.clock);
+    this.memberLists = new MemberLists(options, this.#pacer);
     this.#effects = new HostEffects(options, (stream, to) => this.#streams.listenerOf(stream, to));
-    this.#streams = new StreamInputs(options, this.#effects, pacer, {
+    this.#streams = new StreamInputs(options, this.#effects, this.#pacer, {
       handle: (input) => this.#handle(input),
       drop: (reason, from) => this.#drop(reason, from),
       isCatchingUp: () => this.#catchingUp !== undefined,
@@ -243,16 +242,14 @@ export class Driver implements TransportListener {
     this.#arm(machine.deadline, now);
     this.#followUp();
     for (const event of this.#effects.takeEvents()) {
-      if (event.type === "storeUnknown") this.#emitPaced(event);
-      else this.#options.onEvent(event);
+      if (event.type !== "storeUnknown") this.#options.onEvent(event);
+      else {
+        // One message can name a thousand maps, and a node that holds all opens each.
+        this.#pacer.run(event.type, () => {
+          if (this.#machine !== undefined) this.#options.onEvent(event);
+        });
+      }
     }
-  }
-
-  /** One message can name a thousand maps, and a node that holds all opens each. */
-  #emitPaced(event: NodeEvent): void {
-    this.#pacer.run(event.type, () => {
-      if (this.#machine !== undefined) this.#options.onEvent(event);
-    });
   }
 
   /** A write that never reached the transport gets its `writable` or `failed` from here, after the waiting packets. */

@@ -78,24 +78,20 @@ export class Pacer {
   #work(): void {
     // A step may add further steps.
     if (this.#isWorking) return;
+    const clock = this.#clock;
     this.#isWorking = true;
     try {
-      this.#workSlice();
+      // An entry that is set again comes last, also in this loop.
+      for (const [stream, queue] of this.#queues) {
+        if (this.#spentMs >= SLICE_MS && this.#waitingBytes <= MAX_WAITING_BYTES) break;
+        const start = clock.now();
+        if (queue[0]?.() !== true) queue.shift();
+        this.#spentMs += clock.now() - start;
+        this.#queues.delete(stream);
+        if (queue.length > 0) this.#queues.set(stream, queue);
+      }
     } finally {
       this.#isWorking = false;
-    }
-  }
-
-  #workSlice(): void {
-    const clock = this.#clock;
-    // An entry that is set again comes last, also in this loop.
-    for (const [stream, queue] of this.#queues) {
-      if (this.#spentMs >= SLICE_MS && this.#waitingBytes <= MAX_WAITING_BYTES) break;
-      const start = clock.now();
-      if (queue[0]?.() !== true) queue.shift();
-      this.#spentMs += clock.now() - start;
-      this.#queues.delete(stream);
-      if (queue.length > 0) this.#queues.set(stream, queue);
     }
     if (this.#queues.size === 0 || this.#isPaused) return;
     this.#isPaused = true;
