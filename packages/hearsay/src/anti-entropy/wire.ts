@@ -320,15 +320,13 @@ const TYPES = [
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
 
 /** The kinds `talk`, `seek`, `sought` and `summary`. */
-const COMPARISON_KINDS: readonly (number | undefined)[] = [1, 9, 10, 11];
+const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
 
 /** Whether the message at this place of a packet searches or compares. @internal */
 export function isComparisonAt(packet: Uint8Array, at: number): boolean {
   const { prefix } = TALK;
   return (
-    packet[at + 1] === prefix[1] &&
-    packet[at] === prefix[0] &&
-    COMPARISON_KINDS.includes(packet[at + 2])
+    packet[at + 1] === prefix[1] && packet[at] === prefix[0] && COMPARISON_KINDS.has(packet[at + 2])
   );
 }
 
