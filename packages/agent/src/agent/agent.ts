@@ -312,15 +312,11 @@ function readyLine(settings: AgentSettings, node: HearsayNode, http: HttpServer)
   return `${JSON.stringify(line)}\n`;
 }
 
-/** Leaves the cluster, or gives up after the timeout. */
+/** Closes the node: unlike `leave` alone, that waits for a new agent's copy of the maps. Returns whether a member has heard the leave. */
 async function leave(node: HearsayNode): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const bound = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), LEAVE_TIMEOUT_MS);
-  });
-  try {
-    return await Promise.race([node.leave(), bound]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const [, isKnown] = await Promise.all([
+    node.close({ timeoutMs: LEAVE_TIMEOUT_MS }),
+    node.leave(),
+  ]);
+  return isKnown;
 }

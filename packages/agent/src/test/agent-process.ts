@@ -1,5 +1,5 @@
 /** Agents as processes of their own, which end with their test. */
-import { afterEach, expect } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { Command, memberStates, until } from "@hearsay/terminal/test/processes";
 
 export interface Ready {
@@ -10,15 +10,6 @@ export interface Ready {
   readonly pid: number;
 }
 
-const commands: Command[] = [];
-
-afterEach(async () => {
-  for (const command of commands.splice(0)) {
-    command.child.kill("SIGKILL");
-    await command.ended;
-  }
-});
-
 /** With the preset `lan`. A test that waits for a death passes `--preset local`. */
 export async function startAgent(
   name: string,
@@ -26,7 +17,10 @@ export async function startAgent(
 ): Promise<{ agent: Command; ready: Ready }> {
   const own = ["--name", name, "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
   const agent = new Command(["agent", ...own, "--ready-json", ...more]);
-  commands.push(agent);
+  onTestFinished(async () => {
+    agent.child.kill("SIGKILL");
+    await agent.ended;
+  });
   await agent.shows(/\n/u);
   return { agent, ready: JSON.parse(agent.stdout) };
 }

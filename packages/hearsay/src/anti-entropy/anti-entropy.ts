@@ -22,7 +22,6 @@
  */
 import { assertNever, earlier, later, NEVER, NO_PEER, Sfc32 } from "../kernel/index.ts";
 import type {
-  Channel,
   DirectoryInput,
   DirectoryView,
   Instant,
@@ -41,20 +40,25 @@ import { Changes } from "./changes.ts";
 import type { SavedChanges } from "./changes.ts";
 import { resolveAntiEntropyConfig } from "./config.ts";
 import type { AntiEntropyConfig } from "./config.ts";
+import { HandOvers } from "./hand-overs.ts";
+import type { SavedHandOvers } from "./hand-overs.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import type { SavedHostedStores } from "./hosted-stores.ts";
 import { ListedReplicas } from "./listed-replicas.ts";
 import { MessageDispatch } from "./message-dispatch.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
+import type { AntiEntropyOptions } from "./options.ts";
 import { unlistedAmong } from "./peers-of-9fb040c.ts";
 import { Searches } from "./searches.ts";
 import type { SavedSearches } from "./searches.ts";
 import { ThrottledSender } from "./throttled-sender.ts";
 import type { SavedThrottledSender } from "./throttled-sender.ts";
-import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
+import type { AntiEntropyCommand, Store, StoreTurn } from "./store.ts";
 import { StoreCommands } from "./store-commands.ts";
 import { Summaries } from "./summaries.ts";
+import { Takeovers } from "./takeovers.ts";
+import type { SavedTakeovers } from "./takeovers.ts";
 import { Comparisons } from "./comparisons.ts";
 import {
   ANTI_ENTROPY_CHANNEL,
@@ -62,27 +66,7 @@ import {
   ENVELOPE_BYTES,
   MAX_STORE_NAME,
 } from "./wire.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
-
-/** Options of `AntiEntropy`. */
-export interface AntiEntropyOptions {
-  /** The name of this node, from which it chooses the peers for large changes. @default it chooses them by `epoch` */
-  readonly name?: string;
-  /** The table of peers, which all protocols of a node share. */
-  readonly peers: Peers;
-  /** Peers for news and comparisons: those that read this channel. */
-  readonly sampler: PeerSampler;
-  /** Makes a store of a kind, at a command, or when a saved state is read. */
-  readonly make: StoreMaker;
-  /** Seconds since 1970 at boot: used as the wall clock until a command sets it. */
-  readonly epoch: number;
-  /** Options that differ from the defaults. */
-  readonly config?: Partial<AntiEntropyConfig>;
-  /** Further channels that this node announces, for what its comparisons and stores read. @default none */
-  readonly capabilities?: readonly Channel[];
-  /** Lists the replicas of each store. @default each member may hold any store @internal */
-  readonly directory?: DirectoryView | undefined;
-}
+import type { AntiEntropyMessage } from "./messages.ts";
 
 type Effects = SessionEffects<AntiEntropyMessage>;
 
@@ -91,6 +75,8 @@ interface SavedAntiEntropy {
   readonly throttled: SavedThrottledSender;
   readonly changes: SavedChanges;
   readonly searches: SavedSearches;
+  readonly handOvers: SavedHandOvers;
+  readonly takeovers: SavedTakeovers;
   readonly summaries: readonly string[];
   readonly isListing: boolean;
   readonly roundAt: Instant;
@@ -118,6 +104,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #throttled: ThrottledSender;
   readonly #changes: Changes;
   readonly #searches: Searches;
+  readonly #handOvers: HandOvers;
+  readonly #takeovers: Takeovers;
   readonly #comparisons: Comparisons;
   readonly #summaries: Summaries;
   readonly #dispatch: MessageDispatch;
@@ -163,6 +151,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       ...parts,
       searches,
       unknown: (store, context) => changes.unknown(store, context),
+      answered: (store, context) => this.#takeovers.review(store, context),
     });
     this.#searches = searches;
     this.#changes = changes;
@@ -172,7 +161,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       isSearching: (store) => searches.has(store),
       compare: (rows, peer, context) => comparisons.begin(rows, peer, context),
     });
-    const all = { ...parts, changes, searches, comparisons, summaries: this.#summaries };
+    const handOvers = (this.#handOvers = new HandOvers(parts));
+    const takeovers = (this.#takeovers = new Takeovers({ ...parts, comparisons }));
+    const summaries = this.#summaries;
+    const all = { ...parts, changes, searches, comparisons, summaries, handOvers, takeovers };
     this.#dispatch = new MessageDispatch(all);
     this.#commands = new StoreCommands({
       ...all,
@@ -181,7 +173,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 
   get deadline(): Instant {
-    return earlier(earlier(this.#roundAt, this.#searches.deadline), this.#changes.deadline);
+    const usual = earlier(earlier(this.#roundAt, this.#searches.deadline), this.#changes.deadline);
+    return earlier(usual, earlier(this.#handOvers.deadline, this.#takeovers.deadline));
   }
 
   /** Names of the stores of this node. */
@@ -226,6 +219,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       throttled: this.#throttled.save(),
       changes: this.#changes.save(),
       searches: this.#searches.save(),
+      handOvers: this.#handOvers.save(),
+      takeovers: this.#takeovers.save(),
       summaries: this.#summaries.save(),
       isListing: this.#isListing,
       roundAt: this.#roundAt,
@@ -239,6 +234,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#throttled.restore(throttled);
     this.#changes.restore(changes);
     this.#searches.restore(rest.searches);
+    this.#handOvers.restore(rest.handOvers);
+    this.#takeovers.restore(rest.takeovers);
     this.#summaries.restore(rest.summaries);
     this.#isListing = rest.isListing;
     this.#roundAt = roundAt;
@@ -260,6 +257,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "timeout":
         if (now >= this.#roundAt) this.#round(context);
         this.#searches.timeout(context);
+        this.#handOvers.timeout(context);
+        this.#takeovers.timeout(context);
         return this.#changes.timeout(context);
       case "command":
         return this.#onCommand(input.command, context);
@@ -282,6 +281,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
     const context: InputContext = { now, rng, effects };
     this.#changes.onSession(input, context);
+    this.#handOvers.onSession(input, context);
     if (input.type === "sessionDown" && input.reason === "refused")
       this.#searches.onEnded(input.peer, context);
   }
@@ -297,6 +297,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       if (this.#stores.get(store) !== undefined) {
         this.#changes.onListedReplica(store, peer, isOpen, context);
         this.#searches.onReplica(store, peer, isOpen);
+        this.#handOvers.onReplica(store, peer, context);
+        if (!isOpen) this.#takeovers.forget(store, peer);
       } else if (isOpen && this.#replicas.of(store).length === 1)
         notifyApplication(context, { type: "storeUnknown", store });
     }
@@ -329,6 +331,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#commands.reconcile(command, context);
       case "search":
         return this.#commands.search(command.id, command.store, context);
+      case "handOver":
+        return this.#handOvers.begin(command, context);
       case "list":
         this.#isListing = true;
         this.#replicas.wake(context);

@@ -13,7 +13,7 @@ import { readableBy } from "./peers-of-9fb040c.ts";
 import type { ChangePartners } from "./change-partners.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import { sizeOfMessage } from "./wire.ts";
-import type { Change, News, Offer } from "./wire.ts";
+import type { Change, News, Offer } from "./messages.ts";
 
 export interface ChangeSenderParts {
   readonly config: AntiEntropyConfig;

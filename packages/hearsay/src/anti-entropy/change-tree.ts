@@ -18,7 +18,7 @@ import type { ListedReplicas } from "./listed-replicas.ts";
 import type { InputContext } from "./input-context.ts";
 import type { WantedCopies } from "./store.ts";
 import { NO_TICKET } from "./wire.ts";
-import type { Change } from "./wire.ts";
+import type { Change } from "./messages.ts";
 
 /** A change that was sent before this node knew all replicas. */
 type EarlyChange = readonly [delta: Uint8Array, replicas: number];

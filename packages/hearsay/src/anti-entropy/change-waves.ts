@@ -19,7 +19,7 @@ import { UnlistedWaits } from "./peers-of-9fb040c.ts";
 import type { SavedUnlistedWaits } from "./peers-of-9fb040c.ts";
 import type { StoreOffering, StoreTurn } from "./store.ts";
 import { bytesOf } from "./wire.ts";
-import type { ChangeEcho, ChangeWave } from "./wire.ts";
+import type { ChangeEcho, ChangeWave } from "./messages.ts";
 
 export interface ChangeWavesParts {
   readonly peers: Peers;

@@ -27,7 +27,15 @@ import { StoreOffers } from "./store-offers.ts";
 import type { SavedStoreOffers, StoreOffersParts } from "./store-offers.ts";
 import type { AntiEntropyEvent, WantedCopies } from "./store.ts";
 import { bytesOf, NO_TICKET } from "./wire.ts";
-import type { Change, ChangeEcho, ChangeWave, Confirmed, Declined, News, Offer } from "./wire.ts";
+import type {
+  Change,
+  ChangeEcho,
+  ChangeWave,
+  Confirmed,
+  Declined,
+  News,
+  Offer,
+} from "./messages.ts";
 
 export interface ChangesParts
   extends

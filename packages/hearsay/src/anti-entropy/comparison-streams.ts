@@ -14,7 +14,7 @@ import type { Reader } from "../codec/index.ts";
 import { DecodeError } from "../kernel/index.ts";
 import type { Address, ExchangeId, ExchangeInput, TenantEffects } from "../kernel/index.ts";
 import { readFrame, storeOfFrame, streamFrame } from "./wire.ts";
-import type { AntiEntropyMessage, Talk } from "./wire.ts";
+import type { AntiEntropyMessage, Talk } from "./messages.ts";
 
 /** Handles a message, and returns its answer, if any. */
 export type Answer = (message: AntiEntropyMessage) => AntiEntropyMessage | undefined;

@@ -11,7 +11,7 @@ import type { Searches } from "./searches.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { StoreTurn } from "./store.ts";
 import { bytesOf, ENVELOPE_BYTES } from "./wire.ts";
-import type { Talk, TalkPart } from "./wire.ts";
+import type { Talk, TalkPart } from "./messages.ts";
 
 export interface ComparisonsParts {
   readonly config: AntiEntropyConfig;
@@ -22,6 +22,8 @@ export interface ComparisonsParts {
   turn(store: string, context: InputContext, packetBytes?: number): StoreTurn;
   /** A peer mentions a store that is not open here. */
   unknown(store: string, context: InputContext): void;
+  /** A store has read a message of a comparison. */
+  answered(store: string, context: InputContext): void;
 }
 
 /** In a session, large messages must not hold up changes. */
@@ -64,7 +66,7 @@ export class Comparisons {
   }
 
   answers({ parts }: Talk, context: InputContext): TalkPart[] {
-    const { config, stores, throttled, searches, unknown } = this.#parts;
+    const { config, stores, throttled, searches, unknown, answered } = this.#parts;
     const answers: TalkPart[] = [];
     for (const { store, step, words } of parts) {
       const row = stores.get(store);
@@ -75,6 +77,7 @@ export class Comparisons {
         const answer = guarded(context, () => row.comparison.answer(bytesOf(words), turn));
         if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
         searches.review(store, context);
+        answered(store, context);
       }
     }
     return answers;

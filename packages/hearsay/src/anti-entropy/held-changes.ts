@@ -9,7 +9,7 @@
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { Change } from "./wire.ts";
+import type { Change } from "./messages.ts";
 
 type HeldChange = readonly [peer: PeerId, change: Change];
 

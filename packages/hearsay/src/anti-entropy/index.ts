@@ -4,7 +4,7 @@
  * @module
  */
 export { AntiEntropy } from "./anti-entropy.ts";
-export type { AntiEntropyOptions } from "./anti-entropy.ts";
+export type { AntiEntropyOptions } from "./options.ts";
 export { ByDigest } from "./by-digest.ts";
 export { ANTI_ENTROPY_DEFAULTS, resolveAntiEntropyConfig } from "./config.ts";
 export type { AntiEntropyConfig } from "./config.ts";
@@ -33,6 +33,7 @@ export type {
   StoreOffering,
   StoreSearch,
   StoreSpec,
+  StoreSuccession,
   StoreSummary,
   StoreTurn,
   WantedCopies,
@@ -51,14 +52,16 @@ export type {
   ChangeWave,
   Confirmed,
   Declined,
+  HandOver,
   News,
   Offer,
   Seek,
   Sought,
   Summary,
+  Takeover,
   Talk,
   TalkPart,
-} from "./wire.ts";
+} from "./messages.ts";
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply } from "./range-comparison.ts";
 export type { RangeStore } from "./range-store.ts";

@@ -5,7 +5,7 @@
 import { DecodeError } from "../kernel/index.ts";
 import type { Instant, Rng, SessionEffects } from "../kernel/index.ts";
 import type { AntiEntropyEvent } from "./store.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
+import type { AntiEntropyMessage } from "./messages.ts";
 
 /** Valid while the machine handles one input. */
 export interface InputContext {

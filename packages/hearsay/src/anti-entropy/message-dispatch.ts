@@ -5,6 +5,7 @@
 import { assertNever, NO_PEER } from "../kernel/index.ts";
 import type { ExchangeInput, TenantInput } from "../kernel/index.ts";
 import type { Changes } from "./changes.ts";
+import type { HandOvers } from "./hand-overs.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
 import { guarded } from "./input-context.ts";
@@ -13,8 +14,9 @@ import { answerUnposted, unpostedAnswer } from "./peers-of-9fb040c.ts";
 import type { Searches } from "./searches.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { Summaries } from "./summaries.ts";
+import type { Takeovers } from "./takeovers.ts";
 import type { Comparisons } from "./comparisons.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
+import type { AntiEntropyMessage } from "./messages.ts";
 
 type MessageInput = Extract<TenantInput<AntiEntropyMessage>, { readonly type: "message" }>;
 
@@ -26,6 +28,8 @@ interface DispatchParts {
   readonly searches: Searches;
   readonly summaries: Summaries;
   readonly comparisons: Comparisons;
+  readonly handOvers: HandOvers;
+  readonly takeovers: Takeovers;
 }
 
 export class MessageDispatch {
@@ -52,6 +56,10 @@ export class MessageDispatch {
         return searches.onSeek(message, peer, isPosted === true, context);
       case "sought":
         return searches.onSought(message, peer, isPosted === true, context);
+      case "handOver":
+        return this.#parts.takeovers.onHandOver(message, peer, context);
+      case "takeover":
+        return this.#parts.handOvers.onTakeover(message, peer, context);
       case "talk":
         comparisons.sendParts(
           comparisons.answers(message, context),

@@ -23,7 +23,7 @@ import type { InputContext } from "./input-context.ts";
 import type { SearchState } from "./search-state.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import { ANTI_ENTROPY_CHANNEL, ROW_RANGES } from "./wire.ts";
-import type { Confirmed, Declined, News, Offer } from "./wire.ts";
+import type { Confirmed, Declined, News, Offer } from "./messages.ts";
 
 /** Peers of c5a98ea that are asked for their context at a time. The default of `newsFanout`. */
 const COMPARED = 3;

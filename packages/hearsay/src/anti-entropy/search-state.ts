@@ -5,7 +5,7 @@
 import { NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
-import type { Sought } from "./wire.ts";
+import type { Sought } from "./messages.ts";
 
 /** Plain data, so that it can be saved. */
 export interface SearchState {
@@ -21,6 +21,8 @@ export interface SearchState {
   hasLost: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
+  /** The most rows that a complete replica has said it has. */
+  mostRows: number;
   /** The latest answer of each replica. */
   readonly answers: Map<PeerId, Pick<Sought, "state" | "rows">>;
   /** Questions to each replica since its latest answer. */
@@ -47,6 +49,7 @@ export function newSearchState(): SearchState {
     tries: 0,
     hasLost: false,
     hasCompared: false,
+    mostRows: 0,
     answers: new Map(),
     unanswered: new Map(),
     askers: new Set(),

@@ -3,7 +3,7 @@ import { RecordedEffects, Sfc32 } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { Searches } from "./searches.ts";
 import type { SearchesParts } from "./searches.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
+import type { AntiEntropyMessage } from "./messages.ts";
 
 test("a root does not ask a replica that has closed the store while it waited for its turn", () => {
   const all = Array.from({ length: 11 }, (_, i) => i as PeerId);

@@ -22,7 +22,7 @@ import { isNotAmongUnlisted, nextUnlisted } from "./peers-of-9fb040c.ts";
 import { ancestorsOf, copyOfSearchState, newSearchState } from "./search-state.ts";
 import type { SearchState } from "./search-state.ts";
 import type { StoreSearch, StoreTurn } from "./store.ts";
-import type { Seek, Sought } from "./wire.ts";
+import type { Seek, Sought } from "./messages.ts";
 
 export interface SearchesParts {
   /** The name of this node. */
@@ -151,6 +151,7 @@ export class Searches {
     state.answers.set(peer, { state: answer.state, rows: answer.rows });
     state.unanswered.delete(peer);
     if (answer.state === "complete") {
+      state.mostRows = Math.max(state.mostRows, answer.rows);
       state.queue = [];
       state.awaited?.add(peer);
       if (state.hasCompared && !isPosted) return;
@@ -324,7 +325,9 @@ export class Searches {
 
   #end(store: string, state: SearchState, context: InputContext): void {
     this.closed(store);
-    this.#searchOf(store)?.end(this.#parts.turn(store, context));
+    const search = this.#searchOf(store) as StoreSearch;
+    const lostRows = search.isFull() ? 0 : Math.max(0, state.mostRows - search.rows());
+    search.end(this.#parts.turn(store, context), lostRows);
     this.#answerAskers(store, state, context);
   }
 

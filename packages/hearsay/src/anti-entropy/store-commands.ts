@@ -5,12 +5,14 @@
 import { HearsayError, NO_PEER } from "../kernel/index.ts";
 import type { PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 import type { Changes } from "./changes.ts";
+import type { HandOvers } from "./hand-overs.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, StoreSpec, StoreTurn } from "./store.ts";
+import type { Takeovers } from "./takeovers.ts";
 import type { Comparisons } from "./comparisons.ts";
 
 interface StoreCommandsParts {
@@ -22,6 +24,8 @@ interface StoreCommandsParts {
   readonly changes: Changes;
   readonly searches: Searches;
   readonly comparisons: Comparisons;
+  readonly handOvers: HandOvers;
+  readonly takeovers: Takeovers;
   turn(store: string, context: InputContext): StoreTurn;
   startRounds(context: InputContext): void;
 }
@@ -55,6 +59,7 @@ export class StoreCommands {
     replicas.declare(store, false, context);
     changes.closed(store);
     searches.closed(store);
+    this.#review(store, context);
     notifyApplication(context, { type: "storeClosed", id, store });
   }
 
@@ -65,9 +70,11 @@ export class StoreCommands {
     const { stores, changes, turn } = this.#parts;
     this.#attempt(id, store, context, () => {
       const row = stores.find(store);
+      const wasEnding = row.store.copies?.isEnding;
       const delta = row.store.mutate(mutation, turn(store, context));
       const wanted = row.store.copies?.wanted;
       const told = delta === undefined ? 0 : changes.start(store, delta, wanted, context);
+      if (row.store.copies?.isEnding !== wasEnding) this.#review(store, context);
       notifyApplication(context, { type: "mutated", id, store, told });
     });
   }
@@ -95,6 +102,12 @@ export class StoreCommands {
     this.#parts.searches.begin(store, context);
     this.#parts.changes.settled(context);
     notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
+  }
+
+  /** A store is closed, has begun to end, or stays after all. */
+  #review(store: string, context: InputContext): void {
+    this.#parts.handOvers.review(store, context);
+    this.#parts.takeovers.review(store, context);
   }
 
   /** Some replicas of a store; unlisted members if too few are listed. */

@@ -19,7 +19,7 @@ import type { OfferedStore, OfferState, SavedOpenOffers } from "./open-offers.ts
 import type { ChangePartners } from "./change-partners.ts";
 import type { StoreOffering, StoreTurn, WantedCopies } from "./store.ts";
 import { bytesOf } from "./wire.ts";
-import type { Offer } from "./wire.ts";
+import type { Offer } from "./messages.ts";
 
 export interface StoreOffersParts {
   readonly peers: Peers;

@@ -149,8 +149,26 @@ export interface StoreSearch {
   rows(): number;
   /** How many nodes have shown in a comparison that they search too, and have nothing more. */
   others(): number;
-  /** No other node has the contents. */
-  end(turn: StoreTurn): void;
+  /** No other node has the contents. `lostRows`: a replica that has gone had so many rows more. */
+  end(turn: StoreTurn, lostRows?: number): void;
+}
+
+/** A store that hands its contents over before it ends, and takes over those of other replicas. */
+export interface StoreSuccession {
+  /** Whether it has contents to hand over. */
+  isNeeded(): boolean;
+  /** The same at two nodes that have the same contents. */
+  fingerprint(): Fingerprint;
+  /** When it last got contents that its last changes (`isLast`) will not carry. */
+  unlistedAt(): number;
+  /** The name of the replica that was last seen to have its contents. */
+  witness(): string | undefined;
+  /** The first message of a comparison with a replica. Unlike with `begin`, this node learns of its end. */
+  pull(holder: string, turn: StoreTurn): Uint8Array;
+  /** Whether that end is still to come. */
+  isPulling(holder: string): boolean;
+  /** It is no longer awaited. */
+  endPull(holder: string): void;
 }
 
 /** How two stores find out what differs. It keeps nothing; its store keeps all. */
@@ -171,6 +189,8 @@ export interface Comparison {
   readonly summary?: StoreSummary;
   /** @default the store is complete when it is opened */
   readonly search?: StoreSearch;
+  /** @default the store ends without a successor, and is none for others */
+  readonly succession?: StoreSuccession;
 }
 
 /**
@@ -259,6 +279,17 @@ export type AntiEntropyCommand =
     }
   /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
   | { readonly type: "search"; readonly id: number; readonly store: string }
+  /**
+   * Finds a listed replica that stays and has all of a store that is ending: `storeHandedOver`, also if none stays. It waits up to
+   * `copyingMs` for one that is copying, else up to `silentMs`. Then `storeRefused`, unless a replica had the contents lately.
+   */
+  | {
+      readonly type: "handOver";
+      readonly id: number;
+      readonly store: string;
+      readonly silentMs: number;
+      readonly copyingMs: number;
+    }
   /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
   | { readonly type: "list" }
   /**
@@ -271,6 +302,7 @@ export type AntiEntropyCommand =
 export type AntiEntropyEvent =
   | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
   | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
+  | { readonly type: "storeHandedOver"; readonly id: number; readonly store: string }
   /** Done here; `told` peers got it at once. */
   | {
       readonly type: "mutated";

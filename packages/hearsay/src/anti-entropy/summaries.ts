@@ -19,7 +19,7 @@ import type { InputContext } from "./input-context.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { StoreTurn } from "./store.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
-import type { Summary } from "./wire.ts";
+import type { Summary } from "./messages.ts";
 
 export interface SummariesParts {
   readonly config: AntiEntropyConfig;

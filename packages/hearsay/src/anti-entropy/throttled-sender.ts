@@ -13,7 +13,7 @@ import type { AntiEntropyConfig } from "./config.ts";
 import { ComparisonStreams } from "./comparison-streams.ts";
 import type { Answer, SavedComparisonStreams, StreamedComparison } from "./comparison-streams.ts";
 import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, TALK_PART } from "./wire.ts";
-import type { AntiEntropyMessage, TalkPart } from "./wire.ts";
+import type { AntiEntropyMessage, TalkPart } from "./messages.ts";
 
 type Effects = SessionEffects<AntiEntropyMessage>;
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { encode } from "../kernel/index.ts";
 import { ANTI_ENTROPY_MESSAGES } from "./wire.ts";
-import type { AntiEntropyMessage } from "./wire.ts";
+import type { AntiEntropyMessage } from "./messages.ts";
 
 test.each<[AntiEntropyMessage, number, number[]]>([
   [

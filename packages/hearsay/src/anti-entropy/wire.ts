@@ -15,6 +15,8 @@
  *     08 65 09 [store, is chosen]               seek        does the receiver have the contents?
  *     08 65 0a [store, state, rows]             sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
+ *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
+ *     08 65 0d [store, ticket, state]           takeover
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison, both sides in turn
  *
@@ -36,8 +38,25 @@ import {
 } from "../codec/index.ts";
 import type { Field, Reader, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, registeredChannel, Slab } from "../kernel/index.ts";
-import type { Channel, Message, MessageType } from "../kernel/index.ts";
+import type { Channel, MessageType } from "../kernel/index.ts";
 import { WHOLE_RING } from "../multicast/index.ts";
+import type {
+  AntiEntropyMessage,
+  Change,
+  ChangeEcho,
+  ChangeWave,
+  Confirmed,
+  Declined,
+  HandOver,
+  News,
+  Offer,
+  Seek,
+  Sought,
+  Summary,
+  Takeover,
+  Talk,
+  TalkPart,
+} from "./messages.ts";
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
@@ -67,127 +86,6 @@ const MAX_SUMMARY_LANES = 2048;
 export const NO_TICKET = 0;
 /** Bytes of a message around its stores' own. Prefix and headers, rounded up. */
 export const ENVELOPE_BYTES = 16;
-
-/** One store's part of a message of comparisons. */
-export interface TalkPart {
-  readonly store: string;
-  /** Messages before this one in the comparison. */
-  readonly step: number;
-  readonly words: Uint8Array | undefined;
-}
-
-/** A message of the comparisons between two nodes. */
-export interface Talk extends Message {
-  readonly type: "talk";
-  readonly parts: readonly TalkPart[];
-}
-
-/** A new write, which each node passes on once. */
-export interface News extends Message {
-  readonly type: "news";
-  readonly store: string;
-  readonly hops: number;
-  readonly delta: Uint8Array | undefined;
-}
-
-/** News that waits for copies. Only peers with the capability `rowRanges` get it. */
-export interface Offer extends Message {
-  readonly type: "offer";
-  readonly store: string;
-  readonly hops: number;
-  readonly delta: Uint8Array | undefined;
-  readonly ticket: number;
-}
-
-/** The answer to an offer: the replica has the write. */
-export interface Confirmed extends Message {
-  readonly type: "confirmed";
-  readonly store: string;
-  readonly ticket: number;
-  /** Empty in answer to a `change`: the session names the sender. */
-  readonly holder: string;
-}
-
-/** The other answer to an offer: the sender must find its copy elsewhere. */
-export interface Declined extends Message {
-  readonly type: "declined";
-  readonly store: string;
-  readonly ticket: number;
-  /** Whether the receiver has the write, but is about to end or to close the store. */
-  readonly isEnding: boolean;
-}
-
-/** A write on its way along the tree of the replicas. */
-export interface Change extends Message {
-  readonly type: "change";
-  readonly store: string;
-  readonly delta: Uint8Array | undefined;
-  /** The part of the ring for which the receiver passes it on. */
-  readonly reach: number;
-  /** 0 if the receiver is not to confirm it. */
-  readonly ticket: number;
-}
-
-/** A write that waits for all replicas. */
-export interface ChangeWave extends Message {
-  readonly type: "changeWave";
-  readonly store: string;
-  readonly delta: Uint8Array | undefined;
-  readonly reach: number;
-  /** Names it in the echo; 0 if none is wanted. */
-  readonly id: number;
-}
-
-/** The replicas within the reach of a wave have answered. */
-export interface ChangeEcho extends Message {
-  readonly type: "changeEcho";
-  readonly id: number;
-  /** How many there were, with those that were passed over. */
-  readonly holders: number;
-  /** How many of them have refused the write. */
-  readonly refusals: number;
-}
-
-/** A node that has opened a store asks whether the receiver has its contents. */
-export interface Seek extends Message {
-  readonly type: "seek";
-  readonly store: string;
-  /** All replicas search, and the receiver has the most rows: it is to end its search. */
-  readonly isChosen: boolean;
-}
-
-/** The answer to `seek`. It is sent again when the state changes. */
-export interface Sought extends Message {
-  readonly type: "sought";
-  readonly store: string;
-  /** `opening`: the sender has not read its snapshot, or does not know its members. */
-  readonly state: "opening" | "searching" | "complete" | "closed";
-  /** What it has, with its snapshot. */
-  readonly rows: number;
-}
-
-/** Fingerprints of the stores that sender and receiver both hold. */
-export interface Summary extends Message {
-  readonly type: "summary";
-  /** The sender's wall clock, in ms since 1970. */
-  readonly wallMs: number;
-  /** Two lanes for each bucket of names. */
-  readonly sums: readonly number[];
-}
-
-/** A message of anti-entropy. */
-export type AntiEntropyMessage =
-  | Talk
-  | News
-  | Offer
-  | Confirmed
-  | Declined
-  | Change
-  | ChangeWave
-  | ChangeEcho
-  | Seek
-  | Sought
-  | Summary;
 
 const NAME = text(MAX_STORE_NAME);
 /** @internal */
@@ -314,13 +212,27 @@ const TYPES = [
     wallMs: COUNT,
     sums: list(uint32(), MAX_SUMMARY_LANES),
   }),
+  channelMessage<HandOver>(ANTI_ENTROPY_CHANNEL, 12, "handOver", {
+    store: NAME,
+    ticket: TICKET,
+    high: uint32(),
+    low: uint32(),
+  }),
+  channelMessage<Takeover>(ANTI_ENTROPY_CHANNEL, 13, "takeover", {
+    store: NAME,
+    ticket: TICKET,
+    state: text(16),
+  }),
 ] as const;
 
 /** The messages of anti-entropy. */
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
 
-/** The kinds `talk`, `seek`, `sought` and `summary`. */
-const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
+const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set(
+  ["talk", "seek", "sought", "summary"].map(
+    (name) => 1 + TYPES.findIndex(({ type }) => type === name),
+  ),
+);
 
 /** Whether the message at this place of a packet searches or compares. @internal */
 export function isComparisonAt(packet: Uint8Array, at: number): boolean {

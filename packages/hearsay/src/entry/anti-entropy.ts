@@ -38,6 +38,7 @@ export type {
   StoreOffering,
   StoreSearch,
   StoreSpec,
+  StoreSuccession,
   StoreSummary,
   StoreTurn,
   Strategy,

@@ -68,7 +68,10 @@ export type ErrorCode =
   | "ERR_ARBITER"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
-  /** This node, or its snapshot, was separated from the others for very long, and a counter may have lost additions. Check its value. */
+  /**
+   * Shared data may be lost: a map's last holder was lost during this node's first copy, or a counter was separated from the others for
+   * very long. Check the contents.
+   */
   | "ERR_SEPARATED"
   /** Messages on a topic are lost for this node: it was too far behind, or their `delivery` repairs nothing. Pass `onMissed` to `subscribe`. */
   | "ERR_MISSED"

@@ -21,6 +21,7 @@ export interface SavedLastKeys {
   readonly unsent: readonly (readonly [keys: readonly string[], areWritten: boolean])[];
   readonly tickets: number;
   readonly unlistedAt: number;
+  readonly matched: string | undefined;
 }
 
 /** Above the tickets of the application and of `Folding`. */
@@ -39,6 +40,7 @@ export class LastKeys {
   #unsent: (readonly [keys: Set<string>, areWritten: boolean])[] = [];
   #tickets = 0;
   #unlistedAt = -Infinity;
+  #matched: string | undefined;
 
   /** `heardAt` is when another replica has last sent a message. */
   constructor(heardAt: () => Instant) {
@@ -66,9 +68,23 @@ export class LastKeys {
     return this.#unsent.some(([keys]) => keys.size > 0);
   }
 
+  /** When this node last got keys that are not listed here. */
+  get unlistedAt(): number {
+    return this.#unlistedAt;
+  }
+
+  /** The replica that was last seen to have all other keys. */
+  get witness(): string | undefined {
+    return this.#isListed ? this.#matched : undefined;
+  }
+
+  /** Whether the keys that are not listed here have had time to spread. */
+  get #isListed(): boolean {
+    return this.#heardAt() - this.#unlistedAt > RECENT_WRITE_MS;
+  }
+
   /** The outcome if the hand-over ended now. */
   get outcome(): HandedOn {
-    const isListed = this.#heardAt() - this.#unlistedAt > RECENT_WRITE_MS;
     let unconfirmed = [...this.#waiting.values()].filter(Boolean).length;
     const counted: Set<string>[] = [];
     for (const [keys, areWritten] of this.#unsent) {
@@ -79,12 +95,17 @@ export class LastKeys {
       ).length;
       counted.push(keys);
     }
-    return { isComplete: isListed && !this.isWaiting, unconfirmed };
+    return { isComplete: this.#isListed && !this.isWaiting, unconfirmed };
   }
 
   /** This node may have the only copy of keys that are not listed here, such as those of a snapshot. */
   unlisted(now: Instant): void {
     this.#unlistedAt = now;
+  }
+
+  /** A replica that is not copying the map has been compared with this one. */
+  matched(holder: string): void {
+    this.#matched = holder;
   }
 
   /** The keys wait for a copy from now on. */
@@ -143,10 +164,12 @@ export class LastKeys {
       unsent: this.#unsent.map(([keys, areWritten]) => [[...keys], areWritten]),
       tickets: this.#tickets,
       unlistedAt: this.#unlistedAt,
+      matched: this.#matched,
     };
   }
 
-  restore({ written, copied, waiting, unsent, tickets, unlistedAt }: SavedLastKeys): void {
+  restore({ written, copied, waiting, unsent, tickets, unlistedAt, matched }: SavedLastKeys): void {
+    this.#matched = matched;
     this.written.restore(written);
     this.copied.restore(copied);
     for (const [ticket, isWritten] of waiting) this.#waiting.set(ticket, isWritten);

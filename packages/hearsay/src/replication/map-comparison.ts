@@ -3,7 +3,13 @@
  * @module
  */
 import { HASHER, ROW_RANGES } from "../anti-entropy/index.ts";
-import type { Comparison, StoreSearch, StoreSummary, StoreTurn } from "../anti-entropy/index.ts";
+import type {
+  Comparison,
+  StoreSearch,
+  StoreSuccession,
+  StoreSummary,
+  StoreTurn,
+} from "../anti-entropy/index.ts";
 import { channelBit, includesChannels } from "../kernel/index.ts";
 import type { ChannelSet } from "../kernel/index.ts";
 import { ContextComparison } from "./peers-of-c5a98ea/context-comparison.ts";
@@ -15,6 +21,7 @@ import { RowComparison } from "./row-comparison.ts";
 export class MapComparison implements Comparison {
   readonly summary: StoreSummary;
   readonly search: StoreSearch;
+  readonly succession: StoreSuccession;
   readonly #store: MapStore;
   readonly #rows: RowComparison;
   readonly #contexts: ContextComparison;
@@ -26,6 +33,7 @@ export class MapComparison implements Comparison {
     this.#store = store;
     this.#rows = new RowComparison(holder, store);
     this.#contexts = new ContextComparison(holder, store);
+    this.succession = successionOf(store, this.#rows, this.search);
   }
 
   begin(turn: StoreTurn): Uint8Array {
@@ -61,6 +69,7 @@ function summaryOf(store: MapStore): StoreSummary {
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallOf({ wallMs }), turn);
       store.nothingMissing(holder, turn);
+      store.copies.last.matched(holder);
     },
   };
 }
@@ -73,9 +82,24 @@ function searchOf(store: MapStore): StoreSearch {
     isFull: () => store.map.isFull || store.room.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
     others: () => store.search.others,
-    end(turn) {
+    end(turn, lostRows = 0) {
       store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
       turn.notify<MapEvent>({ type: "mapSearchEnded", map: store.name });
+      if (lostRows > 0) turn.notify<MapEvent>({ type: "mapPartial", map: store.name, lostRows });
     },
+  };
+}
+
+function successionOf(store: MapStore, rows: RowComparison, search: StoreSearch): StoreSuccession {
+  const { pulls } = store.transfer;
+  return {
+    // A store that searches has only its latest keys of its own, and a full one hardly answers comparisons.
+    isNeeded: () => store.index.tree.size > 0 && !search.isOn() && !search.isFull(),
+    fingerprint: () => store.index.tree.total,
+    unlistedAt: () => store.copies.last.unlistedAt,
+    witness: () => store.copies.last.witness,
+    pull: (holder, turn) => rows.pull(holder, turn),
+    isPulling: (holder) => pulls.has(holder),
+    endPull: (holder) => void pulls.delete(holder),
   };
 }

@@ -114,6 +114,8 @@ export type MapEvent =
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
   /** No other node has more of the map, or there is no room for it. */
   | { readonly type: "mapSearchEnded"; readonly map: string }
+  /** The search has ended without rows that another replica had. */
+  | { readonly type: "mapPartial"; readonly map: string; readonly lostRows: number }
   /** The node knows the stores of all members that answer. */
   | { readonly type: "storesListed" }
   /** This node's clock differs from the others by more than clocks may, or no longer does. */

@@ -29,6 +29,8 @@ const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
  */
 const ROW_MARGIN_BYTES = 4096;
 const TWO_32 = 0x1_0000_0000;
+/** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
+const PULL_IDS = 0x1_0000;
 
 /** The comparison that a message belongs to. */
 interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
@@ -39,6 +41,8 @@ interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
    * it has seen. Later messages are about parts, and rows elsewhere may have come to that node in the meantime.
    */
   readonly isFirst?: boolean;
+  /** Whether the sender awaits the end of the comparison. */
+  readonly isPull?: boolean;
 }
 
 export class RowComparison {
@@ -61,6 +65,15 @@ export class RowComparison {
       comparisonId,
       this.#ranges.begin("ranges", true, takes, roomFor(turn)),
     );
+  }
+
+  /** Begins a comparison whose end this node awaits, or begins it again. */
+  pull(holder: string, turn: StoreTurn): Uint8Array {
+    const { pulls } = this.#store.transfer;
+    const comparisonId = pulls.get(holder) ?? turn.rng.below(PULL_IDS);
+    pulls.set(holder, comparisonId);
+    const head = { to: "", comparisonId, takes: true, isPull: true };
+    return this.#message(turn, head, this.#ranges.begin("ranges", true, true, roomFor(turn)));
   }
 
   /** @throws DecodeError */
@@ -90,8 +103,9 @@ export class RowComparison {
       store.transfer.goesOn(sender, heard.comparisonId, turn.now);
     }
     const isOver = reply.words === undefined && !asks && !asksContext;
-    const comparisonId = { to: heard.replica, comparisonId: heard.comparisonId, takes };
-    return isOver ? undefined : this.#message(turn, comparisonId, reply.words, context);
+    const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
+    const isPull = this.#isPull(heard);
+    return isOver ? undefined : this.#message(turn, { ...head, isPull }, reply.words, context);
   }
 
   /** Up to half of a message, and always room for the largest row beside it. */
@@ -101,7 +115,14 @@ export class RowComparison {
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
   }
 
-  #hasEverythingOf({ sender, comparisonId, asks }: RowMessage, turn: StoreTurn): void {
+  #isPull({ sender, comparisonId }: RowMessage): boolean {
+    return this.#store.transfer.pulls.get(sender) === comparisonId;
+  }
+
+  #hasEverythingOf(heard: RowMessage, turn: StoreTurn): void {
+    const { sender, comparisonId, asks } = heard;
+    if (this.#isPull(heard)) this.#store.transfer.pulls.delete(sender);
+    if (!asks) this.#store.copies.last.matched(sender);
     this.#store.transfer.ends(sender);
     this.#store.map.noteSeen(this.#store.forgetting.seenBefore(comparisonId));
     this.#store.nothingMissing(sender, turn, asks);
@@ -113,13 +134,13 @@ export class RowComparison {
    */
   #message(
     turn: StoreTurn,
-    { to, comparisonId, takes, isFirst = false }: ComparisonHead,
+    { to, comparisonId, takes, isFirst = false, isPull = false }: ComparisonHead,
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
     const { search, isInStep, transfer, forgetting, folding, codec, map } = this.#store;
     const mayAsk = takes && ranges !== undefined;
-    const lacks = transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
+    const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
     const asksContext = mayAsk && isFirst && forgetting.wantsContext;
     const [sender, wallMs] = [this.#self, wallOf(turn)];

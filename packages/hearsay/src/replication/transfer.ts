@@ -21,9 +21,12 @@ export interface SavedTransfer {
   readonly comparisonId: number;
   readonly until: Instant;
   readonly isOpen: boolean;
+  readonly pulls: readonly (readonly [holder: string, comparisonId: number])[];
 }
 
 export class Transfer {
+  /** The comparisons whose end this node awaits, by the name of the other node. */
+  readonly pulls: Map<string, number> = new Map();
   #from = "";
   /** The number of the comparison. */
   #comparisonId = 0;
@@ -72,10 +75,12 @@ export class Transfer {
       comparisonId: this.#comparisonId,
       until: this.#until,
       isOpen: this.#isOpen,
+      pulls: [...this.pulls],
     };
   }
 
-  restore({ from, comparisonId, until, isOpen }: SavedTransfer): void {
+  restore({ from, comparisonId, until, isOpen, pulls }: SavedTransfer): void {
+    for (const [holder, id] of pulls) this.pulls.set(holder, id);
     this.#from = from;
     this.#comparisonId = comparisonId;
     this.#until = until;

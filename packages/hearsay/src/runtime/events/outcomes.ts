@@ -29,6 +29,7 @@ export function settle(event: Outcome, commands: OpenCommands): boolean {
       return true;
     case "storeOpened":
     case "storeClosed":
+    case "storeHandedOver":
     case "mutated":
     case "reconciling":
     case "tagsSet":

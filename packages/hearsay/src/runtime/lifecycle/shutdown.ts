@@ -4,7 +4,7 @@
  *                                                                  close, until    leave, at most   stop, at most
  *     1  end jobs and locks                                        5 s             stopWithinMs     stopWithinMs
  *        run hooks (`onClose`), end the handlers that run now      5 s             ·                2 s, hooks only
- *     2  flush messages and writes                                 6 s             ·                ·
+ *     2  flush messages and writes, hand over maps                 6 s             ·                ·
  *     3  give up keys and votes; flush what was begun since 1      6.5 s           1 s              in step 6
  *     4  announce the leave                                        7 s             5 s + 5 s        ·
  *     5  send the last answers                                     7.25 s          10 s + 1 s       ·
@@ -140,7 +140,7 @@ export class Shutdown {
       this.#runHooks(run, { inOrder: Infinity, all: Infinity }),
       this.#endHandlers(run, handlers),
       // Earlier writes need not wait for a stuck job: the platform may kill the process sooner.
-      this.#flushWrites(run, this.#limit("work")),
+      this.#flushWrites(run, this.#limit("work"), false),
     ]);
     await this.#flushAll(run, this.#limit("handOn"));
     const joined = this.#node.firstJoin();
@@ -305,13 +305,13 @@ export class Shutdown {
     run.cut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
   }
 
-  async #flushWrites(run: ShutdownRun, limit: Limit): Promise<void> {
-    const unconfirmed = this.#node.subsystems.maps?.handOn(this.#deadline.leftMs(limit));
+  /** With `isWhole`, it also waits for a holder that has all of each map. */
+  async #flushWrites(run: ShutdownRun, limit: Limit, isWhole = true): Promise<void> {
+    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), isWhole);
     if (unconfirmed === undefined) return;
     // The maps have their own timeout, after which they name the unconfirmed ones.
     const isDone = await this.#deadline.wait(unconfirmed, this.#limit("snapshots"));
-    const names = isDone ? (await unconfirmed).map((name) => JSON.stringify(name)) : ["maps"];
-    run.cut(names.map((name) => `the latest writes to ${name}`));
+    run.cut(isDone ? await unconfirmed : ["the latest writes to maps"]);
   }
 
   /** Returns whether another member has received the leave. Each protocol has its own timeout. */

@@ -1,8 +1,8 @@
 /**
  * Closes maps without a loss.
  *
- *     close ──▶ hand on the latest keys ─┬─ a replica that stays has confirmed them ──▶ delete the snapshot ─┬─▶ close the store
- *                                        └─ none has ───────────────────────────────▶ write the snapshot ──┘
+ *     close ──▶ hand on the latest keys, ─┬─ a replica that stays has all ──▶ delete the snapshot ─┬─▶ close the store
+ *               find a successor          └─ none has ──────────────────────▶ write the snapshot ──┘
  *
  * A program that opens the map again meanwhile gets the same store.
  * @module
@@ -10,7 +10,7 @@
 import type { HearsayError } from "../../kernel/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
 import type { LastWrites } from "./last-writes.ts";
-import { unconfirmedError } from "./map-troubles.ts";
+import { noSuccessorError, shownName, unconfirmedError } from "./map-troubles.ts";
 import type { MapWrites } from "./map-writes.ts";
 import type { CloseOptions } from "./shared-value.ts";
 
@@ -21,6 +21,8 @@ export interface ClosingPorts {
 
 /** How long `close` waits for a copy of the latest keys, ms. As long as `leave` waits. */
 const CLOSE_TIMEOUT_MS = 1000;
+/** How long it waits for a holder that is copying the map, ms. Our choice: about as long as `ready` waits for a silent one. */
+const COPY_TIMEOUT_MS = 60_000;
 
 export class ClosingMaps {
   readonly #ports: ClosingPorts;
@@ -38,9 +40,17 @@ export class ClosingMaps {
     this.#lastWrites = lastWrites;
   }
 
-  /** The stores that are being handed on. */
-  get stores(): Iterable<string> {
-    return this.#handing.keys();
+  /**
+   * The node ends: hands on these open stores, and those that are being closed. Resolves with the names of the open ones that are not
+   * confirmed. A map that is being closed reports for itself.
+   */
+  async all(
+    open: ReadonlyMap<string, unknown>,
+    handOn: (store: string) => Promise<boolean>,
+  ): Promise<string[]> {
+    const one = async (store: string): Promise<string[]> =>
+      (await handOn(store)) || !open.has(store) ? [] : [shownName(store)];
+    return (await Promise.all([...open.keys(), ...this.#handing.keys()].map(one))).flat();
   }
 
   /** Writes that still wait for copies at the end reject with `closed`. */
@@ -66,7 +76,7 @@ export class ClosingMaps {
 
   /** The node stops, and its time to hand on is over. Resolves when all these maps are closed. */
   async finish(): Promise<void> {
-    for (const store of this.stores) this.#lastWrites.giveUp(store);
+    for (const store of this.#handing.keys()) this.#lastWrites.giveUp(store);
     await Promise.all(this.#underWay);
   }
 
@@ -74,18 +84,18 @@ export class ClosingMaps {
     const { host, trouble } = this.#ports;
     const isShared = this.#lastWrites.isShared(store);
     const needsHolder = keepSnapshot === undefined && host.snapshots !== undefined && isShared;
-    if (!needsHolder && !this.#lastWrites.hasAny(store)) {
+    if (!isShared && !this.#lastWrites.hasAny(store)) {
       return this.drop(store, closed, keepSnapshot ?? true);
     }
     this.#handing.set(store, closed);
-    const { isComplete, unconfirmed } = await this.#lastWrites.handOn(
-      store,
-      CLOSE_TIMEOUT_MS,
-      needsHolder,
-    );
+    const [{ isComplete, unconfirmed }, isTaken] = await Promise.all([
+      this.#lastWrites.handOn(store, CLOSE_TIMEOUT_MS, needsHolder),
+      this.#lastWrites.handOver(store, CLOSE_TIMEOUT_MS, COPY_TIMEOUT_MS),
+    ]);
     if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed));
+    else if (!isTaken) trouble(noSuccessorError(store));
     if (this.#handing.get(store) !== closed) return;
     this.#handing.delete(store);
-    await this.drop(store, closed, keepSnapshot ?? !(needsHolder && isComplete));
+    await this.drop(store, closed, keepSnapshot ?? !(needsHolder && isComplete && isTaken));
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Waits, within the caller's time limit, while the machine hands on the latest keys of a map.
- * @see replication/last-keys.ts
+ * Waits, within the caller's time limit, while the machine hands on the latest keys of a map, or finds a successor for it.
+ * @see replication/last-keys.ts, anti-entropy/hand-overs.ts
  * @module
  */
+import type { HearsayError } from "../../kernel/index.ts";
 import { mutationOf } from "../../replication/index.ts";
 import type { HandedOn, MapMutation, NodeMapHost } from "../../replication/index.ts";
 import type { MapWrites } from "./map-writes.ts";
@@ -69,10 +70,22 @@ export class LastWrites {
     });
   }
 
-  /** The same for one of all the maps of a node that ends. */
-  handOnInTurn(name: string, limitMs: number): Promise<HandedOn> {
-    return new Promise((resolve) => {
+  /** The same for one of all the maps of a node that ends. Resolves with `false` if writes are unconfirmed. */
+  async handOnInTurn(name: string, limitMs: number): Promise<boolean> {
+    const { unconfirmed } = await new Promise<HandedOn>((resolve) => {
       this.#slices.add(SHARES.check, () => resolve(this.handOn(name, limitMs)));
+    });
+    return unconfirmed === 0;
+  }
+
+  /** Resolves with `false` if no other holder has confirmed in time that it has all of an ending store. */
+  handOver(store: string, silentMs: number, copyingMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#slices.add(SHARES.check, () => {
+        this.#ports.host.command({ type: "handOver", store, silentMs, copyingMs }, (error) => {
+          resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
+        });
+      });
     });
   }
 
@@ -84,6 +97,7 @@ export class LastWrites {
   /** Ends the wait for a store at once. */
   giveUp(store: string): void {
     if (this.#waiters.has(store)) this.#mutate(store, { type: "giveUp" });
+    void this.handOver(store, 0, 0);
   }
 
   /** The node has stopped. */

@@ -29,6 +29,25 @@ export function unconfirmedError(store: string, keys: number): HearsayError {
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
+export function noSuccessorError(store: string): HearsayError {
+  const message = `this node closes ${JSON.stringify(shownName(store))}, and no other holder has confirmed that it has all of it: keys may be lost`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+/** What a node that ends has cut short: of maps with unconfirmed writes, and of others without a successor. */
+export function unconfirmedParts(written: readonly string[], whole: readonly string[]): string[] {
+  const others = whole.filter((name) => !written.includes(name));
+  return [
+    ...written.map((name) => `the latest writes to ${JSON.stringify(name)}`),
+    ...others.map((name) => `the hand-over of ${JSON.stringify(name)}`),
+  ];
+}
+
+export function partialError(store: string, lostRows: number): HearsayError {
+  const message = `${JSON.stringify(shownName(store))} is ready without about ${lostRows} keys: their holder was lost during the first copy`;
+  return new HearsayError("ERR_SEPARATED", message);
+}
+
 /** The name that the application has given a store. */
 export function shownName(store: string): string {
   return readStoreName(store)?.name ?? store;

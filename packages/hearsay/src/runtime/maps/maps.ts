@@ -13,14 +13,14 @@ import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
-import { ClockReports } from "./clock-reports.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { HeldMaps, MAX_MAPS } from "./held-maps.ts";
 import { KindReports, describeKind } from "./kind-reports.ts";
 import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { fullError, separatedError, shownName } from "./map-troubles.ts";
+import { MapReports } from "./map-reports.ts";
+import { unconfirmedParts } from "./map-troubles.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapLookups } from "./map-lookups.ts";
 import { MapUpdates } from "./map-updates.ts";
@@ -57,7 +57,7 @@ export class Maps implements Subsystem {
   readonly #writes: MapWrites;
   readonly #lastWrites: LastWrites;
   readonly #closing: ClosingMaps;
-  readonly #clocks: ClockReports;
+  readonly #reports: MapReports;
   readonly #kinds: KindReports;
   readonly #lookups: MapLookups;
   readonly #held: HeldMaps;
@@ -80,7 +80,7 @@ export class Maps implements Subsystem {
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#lastWrites = new LastWrites(ports, this.#writes);
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
-    this.#clocks = new ClockReports(trouble);
+    this.#reports = new MapReports(trouble, host.now);
     this.#kinds = new KindReports(trouble);
     this.#lookups = new MapLookups(ports, this.#hosted, (name) => this.#named(name) !== undefined);
     this.#held = new HeldMaps(ports, {
@@ -93,7 +93,7 @@ export class Maps implements Subsystem {
   }
 
   get clockOffMs(): number {
-    return this.#clocks.offMs;
+    return this.#reports.clocks.offMs;
   }
 
   /** Values can be updated by requests to the owners of their keys. */
@@ -204,7 +204,7 @@ export class Maps implements Subsystem {
         this.#lookups.listed();
         return true;
       default:
-        return this.#reportTrouble(event);
+        return this.#reports.report(event);
     }
   }
 
@@ -212,14 +212,16 @@ export class Maps implements Subsystem {
    * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
    * of the maps that still have unconfirmed writes. From now on, the node declines the offers of others.
    */
-  async handOn(limitMs: number): Promise<readonly string[]> {
+  handOn(limitMs: number): Promise<readonly string[]> {
     this.#isEnding = true;
-    const handOn = async (store: string): Promise<string[]> => {
-      const { unconfirmed } = await this.#lastWrites.handOnInTurn(store, limitMs);
-      // A map that is being closed reports for itself.
-      return unconfirmed > 0 && this.#open.has(store) ? [shownName(store)] : [];
-    };
-    return (await Promise.all([...this.#open.keys(), ...this.#closing.stores].map(handOn))).flat();
+    return this.#closing.all(this.#open, (store) => this.#lastWrites.handOnInTurn(store, limitMs));
+  }
+
+  /** The same, and with `isWhole` it waits for a successor of each map. Resolves with words for what is unconfirmed. @internal */
+  async flushAll(ms: number, isWhole: boolean): Promise<string[]> {
+    const handOver = (store: string): Promise<boolean> => this.#lastWrites.handOver(store, ms, ms);
+    const both = [this.handOn(ms), isWhole ? this.#closing.all(this.#open, handOver) : []] as const;
+    return unconfirmedParts(...(await Promise.all(both)));
   }
 
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
@@ -374,18 +376,6 @@ export class Maps implements Subsystem {
     if (this.#updates !== undefined) return this.#updates;
     const message = "updates need requests: remove the option `requests: false`";
     throw new HearsayError("ERR_STATE", message);
-  }
-
-  /** Returns false for an event of another protocol. */
-  #reportTrouble(event: MapEvent): boolean {
-    const { host, trouble } = this.#ports;
-    if (event.type === "mapClockOff") this.#clocks.off(event.offMs);
-    else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
-    else if (event.type === "mapFromFuture") {
-      this.#clocks.fromFuture(shownName(event.map), event.rows, host.now());
-    } else if (event.type !== "mapFull") return false;
-    else if (event.isFull) trouble(fullError(event.map, event.shortage));
-    return true;
   }
 
   #openAs({ label }: KindNames, name: string): void {

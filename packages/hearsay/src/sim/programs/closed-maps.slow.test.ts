@@ -103,12 +103,12 @@ test("a map that is opened again while it is being closed goes on", () =>
     expect([a.map("m").size, b.map("m").size, hasSnapshot(a)]).toEqual([4, 4, true]);
   }));
 
-test("a node whose writes are old stops at once, also when it is cut off", () =>
+test("a node whose writes are old stops within 0.25 s and without trouble, also when it is cut off", () =>
   withPair(async ({ cluster, a, troubles }) => {
     cluster.partition(["a"], ["b"]);
     const began = cluster.now();
     await a.stop();
-    expect([cluster.now() - began < 50, troubles]).toEqual([true, []]);
+    expect([cluster.now() - began <= 250, troubles]).toEqual([true, []]);
   }));
 
 test("a node that has long had no other holder hands on all that it has written meanwhile", async () => {

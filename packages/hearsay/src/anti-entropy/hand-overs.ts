@@ -1,0 +1,227 @@
+/**
+ * A store that ends looks for a successor: a replica that stays, and has all that this one has.
+ *
+ *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
+ *                           ├─ comparing ─▶ complete ────────▶ done
+ *                           ├─ searching ─▶ … ─▶ complete ───▶ done; meanwhile further replicas are asked
+ *                           └─ refused, or silent ───────────▶ further replicas
+ *
+ * A successor looks for one itself when it ends, and a store that ends refuses. So the contents move on until they are at a node that
+ * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster.
+ *
+ * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
+ * @see takeovers.ts
+ * @module
+ */
+import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import type { HostedStores } from "./hosted-stores.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
+import type { Takeover } from "./messages.ts";
+
+export interface HandOversParts {
+  readonly peers: Peers;
+  readonly replicas: ListedReplicas;
+  readonly stores: HostedStores;
+}
+
+type Answer = Takeover["state"] | "waiting";
+
+interface HandOverState {
+  readonly ticket: number;
+  readonly since: Instant;
+  /** When the wait ends if no replica is copying, and if one is. */
+  silentUntil: Instant;
+  copyingUntil: Instant;
+  /** When further replicas are asked. */
+  askAt: Instant;
+  /** The commands that wait. None when it is over. */
+  ids: number[];
+  readonly answers: Map<PeerId, Answer>;
+}
+
+export interface SavedHandOvers {
+  readonly tickets: number;
+  readonly states: readonly (readonly [store: string, state: HandOverState])[];
+  readonly due: readonly (readonly [store: string, at: Instant])[];
+}
+
+/** After this time without a successor, so many times as many replicas are asked. Our choice: 16 within the 250 ms of `stop`. */
+const WIDENING = { afterMs: 100, times: 4 } as const;
+/**
+ * Replicas that are asked if there was a witness: that one, and the next on the ring. So each replica that stays is asked by those before
+ * it, and a cluster that ends at once opens no connection between every two. Our choice.
+ */
+const MAX_ASKED = 16;
+/** The longest wait for a silent witness. Our choice: as long as `stop` waits for the last writes. */
+const WITNESS_MS = 250;
+
+export class HandOvers {
+  readonly #parts: HandOversParts;
+  readonly #states = new Map<string, HandOverState>();
+  readonly #due = new Deadlines<string>();
+  #tickets = 0;
+
+  constructor(parts: HandOversParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.#due.next;
+  }
+
+  /** Joins the hand-over that is under way. One that is over counts until the store gets contents that its last changes lack. */
+  begin(
+    { id, store, silentMs, copyingMs }: Extract<AntiEntropyCommand, { type: "handOver" }>,
+    context: InputContext,
+  ): void {
+    const { now } = context;
+    const succession = this.#successionOf(store);
+    let state = this.#states.get(store);
+    const isOver = state?.ids.length === 0 && state.since >= (succession?.unlistedAt() ?? 0);
+    if (isOver || !this.#isEnding(store) || succession?.isNeeded() !== true) {
+      return notifyApplication(context, { type: "storeHandedOver", id, store });
+    }
+    if (state === undefined || state.ids.length === 0) {
+      const times = { since: now, silentUntil: NEVER, copyingUntil: NEVER, askAt: now };
+      state = { ticket: ++this.#tickets, ...times, ids: [], answers: new Map() };
+      this.#states.set(store, state);
+    }
+    state.ids.push(id);
+    state.silentUntil = earlier(state.silentUntil, later(now, silentMs));
+    state.copyingUntil = earlier(state.copyingUntil, later(now, copyingMs));
+    this.#advance(store, context);
+  }
+
+  /** Ends the hand-over of a store that is closed, or that stays after all. */
+  review(store: string, context: InputContext): void {
+    const state = this.#states.get(store);
+    if (state === undefined || this.#isEnding(store)) return;
+    this.#end(store, state, false, context);
+    this.#states.delete(store);
+  }
+
+  onTakeover({ store, ticket, state }: Takeover, peer: PeerId, context: InputContext): void {
+    if (this.#states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onReplica(store: string, peer: PeerId, context: InputContext): void {
+    this.#answered(store, peer, undefined, context);
+  }
+
+  onSession(input: SessionInput, context: InputContext): void {
+    if (input.type !== "sessionDown") return;
+    const { peer, reason } = input;
+    const isGone = reason === "dead" || reason === "refused" || reason === "incapable";
+    for (const [store, { answers }] of this.#states) {
+      if (!answers.has(peer)) continue;
+      // The question or its answer may be lost. It is asked again after a pause.
+      if (isGone) this.#answered(store, peer, "refused", context);
+      else answers.delete(peer);
+    }
+  }
+
+  timeout(context: InputContext): void {
+    for (let store; (store = this.#due.takeDue(context.now)) !== undefined;) {
+      this.#advance(store, context);
+    }
+  }
+
+  save(): SavedHandOvers {
+    const states = Array.from(this.#states, ([store, state]) => [store, copyOf(state)] as const);
+    return { tickets: this.#tickets, states, due: this.#due.entries() };
+  }
+
+  restore({ tickets, states, due }: SavedHandOvers): void {
+    this.#tickets = tickets;
+    for (const [store, state] of states) this.#states.set(store, copyOf(state));
+    for (const [store, at] of due) this.#due.set(store, at);
+  }
+
+  #isEnding(store: string): boolean {
+    return this.#parts.stores.get(store)?.store.copies?.isEnding === true;
+  }
+
+  #successionOf(store: string): StoreSuccession | undefined {
+    return this.#parts.stores.get(store)?.comparison.succession;
+  }
+
+  /** Without an answer, the peer counts as not asked. */
+  #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
+    const state = this.#states.get(store);
+    if (state === undefined || state.ids.length === 0) return;
+    if (answer === "complete") return this.#end(store, state, false, context);
+    if (answer === undefined) state.answers.delete(peer);
+    else state.answers.set(peer, answer);
+    this.#advance(store, context);
+  }
+
+  #advance(store: string, context: InputContext): void {
+    const { now } = context;
+    const state = this.#states.get(store) as HandOverState;
+    const { answers } = state;
+    const [witness, candidates] = this.#candidatesOf(store);
+    const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
+    if (now >= state.askAt || !has("waiting")) {
+      state.askAt = later(now, WIDENING.afterMs);
+      if (!has("comparing")) this.#ask(store, state, candidates, context);
+    }
+    if (candidates.every((peer) => answers.get(peer) === "refused")) {
+      this.#end(store, state, false, context);
+      // A replica may appear before the node ends.
+      if (candidates.length === 0) this.#states.delete(store);
+      return;
+    }
+    const ofWitness = witness === undefined ? "refused" : answers.get(witness);
+    const isWitnessed = ofWitness !== "refused" && ofWitness !== "searching";
+    const silentUntil = isWitnessed ? later(state.since, WITNESS_MS) : NEVER;
+    const isCopying = has("comparing") || has("searching");
+    const until = isCopying ? state.copyingUntil : earlier(state.silentUntil, silentUntil);
+    if (now >= until) this.#end(store, state, !isWitnessed, context);
+    else this.#due.set(store, earlier(until, state.askAt));
+  }
+
+  /** The witness, if it is still listed, and the replicas in the order in which they are asked. */
+  #candidatesOf(store: string): readonly [witness: PeerId | undefined, all: PeerId[]] {
+    const { peers, replicas } = this.#parts;
+    const name = this.#successionOf(store)?.witness();
+    const next = replicas.treeOf(store).successors(name === undefined ? Infinity : MAX_ASKED - 1);
+    const witness = replicas.of(store).find((peer) => peers.nameOf(peer) === name);
+    return [witness, witness === undefined ? next : [...new Set([witness, ...next])]];
+  }
+
+  #ask(
+    store: string,
+    { ticket, answers }: HandOverState,
+    candidates: readonly PeerId[],
+    { effects }: InputContext,
+  ): void {
+    const count = Math.max(1, (WIDENING.times - 1) * answers.size);
+    for (const peer of candidates.filter((one) => !answers.has(one)).slice(0, count)) {
+      const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
+      answers.set(peer, "waiting");
+      effects.post(peer, { type: "handOver", store, ticket, high, low });
+    }
+  }
+
+  /** Only the first command reports a loss. */
+  #end(store: string, state: HandOverState, mayBeLost: boolean, context: InputContext): void {
+    this.#due.delete(store);
+    state.answers.clear();
+    const first = mayBeLost ? state.ids.shift() : undefined;
+    for (const id of state.ids.splice(0)) {
+      notifyApplication(context, { type: "storeHandedOver", id, store });
+    }
+    if (first === undefined) return;
+    const error = { code: "ERR_TIMEOUT", message: "no other replica has all of the store" };
+    notifyApplication(context, { type: "storeRefused", id: first, store, ...error });
+  }
+}
+
+function copyOf(state: HandOverState): HandOverState {
+  return { ...state, ids: [...state.ids], answers: new Map(state.answers) };
+}

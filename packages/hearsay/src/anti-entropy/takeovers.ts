@@ -1,0 +1,141 @@
+/**
+ * A replica is asked to be the successor of a store that ends. It says how far it is, and fetches what it lacks.
+ *
+ *     ends too, is full, or is not open ──▶ refused
+ *     makes its first copy ───────────────▶ searching, then as below
+ *     has the same fingerprint ───────────▶ complete
+ *     has another ────────────────────────▶ comparing ── a comparison with the sender ──▶ complete
+ *
+ * That comparison begins after the question, so it covers all that the sender had then.
+ * @see hand-overs.ts
+ * @module
+ */
+import { Deadlines, later } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers } from "../kernel/index.ts";
+import type { Comparisons } from "./comparisons.ts";
+import { sameFingerprint } from "./fingerprint.ts";
+import type { HostedStores } from "./hosted-stores.ts";
+import type { InputContext } from "./input-context.ts";
+import type { StoreTurn } from "./store.ts";
+import type { HandOver, Takeover } from "./messages.ts";
+
+export interface TakeoversParts {
+  readonly peers: Peers;
+  readonly stores: HostedStores;
+  readonly comparisons: Comparisons;
+  turn(store: string, context: InputContext): StoreTurn;
+}
+
+interface Asker {
+  readonly question: HandOver;
+  readonly name: string;
+  /** When it has certainly stopped waiting. */
+  readonly until: Instant;
+  /** The latest answer to it. */
+  state: Takeover["state"] | undefined;
+}
+
+export interface SavedTakeovers {
+  readonly askers: readonly (readonly [peer: PeerId, asker: Asker])[];
+  readonly due: readonly (readonly [store: string, at: Instant])[];
+}
+
+/** A comparison that has broken off is begun again after this time. Our choice: half a round. */
+const RETRY_MS = 500;
+/** An asker is forgotten after this time. Our choice: twice as long as `map.close` waits. */
+const MAX_TAKEOVER_MS = 120_000;
+
+export class Takeovers {
+  readonly #parts: TakeoversParts;
+  readonly #askers = new Map<string, Map<PeerId, Asker>>();
+  readonly #due = new Deadlines<string>();
+
+  constructor(parts: TakeoversParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.#due.next;
+  }
+
+  onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
+    const name = this.#parts.peers.nameOf(peer);
+    const until = later(context.now, MAX_TAKEOVER_MS);
+    this.forget(question.store, peer);
+    this.#add(peer, { question, name, until, state: undefined });
+    this.#due.set(question.store, later(context.now, RETRY_MS));
+    this.review(question.store, context);
+  }
+
+  /** The store has changed. Tells the askers what is new for them. */
+  review(store: string, context: InputContext): void {
+    const askers = this.#askers.get(store);
+    if (askers === undefined) return;
+    for (const [peer, asker] of askers) {
+      const state = this.#stateFor(asker, context);
+      if (state === asker.state) continue;
+      asker.state = state;
+      context.effects.post(peer, { type: "takeover", store, ticket: asker.question.ticket, state });
+      if (state === "comparing") this.#compare(peer, asker, context);
+      else if (state !== "searching") this.forget(store, peer);
+    }
+  }
+
+  /** A peer no longer waits. */
+  forget(store: string, peer: PeerId): void {
+    const askers = this.#askers.get(store);
+    const asker = askers?.get(peer);
+    if (askers === undefined || asker === undefined) return;
+    this.#parts.stores.get(store)?.comparison.succession?.endPull(asker.name);
+    askers.delete(peer);
+    if (askers.size > 0) return;
+    this.#askers.delete(store);
+    this.#due.delete(store);
+  }
+
+  timeout(context: InputContext): void {
+    const { now } = context;
+    for (let store; (store = this.#due.takeDue(now)) !== undefined;) {
+      this.#due.set(store, later(now, RETRY_MS));
+      const search = this.#parts.stores.get(store)?.comparison.search;
+      for (const [peer, asker] of this.#askers.get(store) ?? []) {
+        if (!this.#parts.peers.has(peer)) this.forget(store, peer);
+        else if (asker.state === "comparing" && search?.isReceiving(now) === false)
+          this.#compare(peer, asker, context);
+      }
+      this.review(store, context);
+    }
+  }
+
+  save(): SavedTakeovers {
+    const all = [...this.#askers.values()].flatMap((askers) => [...askers]);
+    return { askers: all.map(([peer, asker]) => [peer, { ...asker }]), due: this.#due.entries() };
+  }
+
+  restore({ askers, due }: SavedTakeovers): void {
+    for (const [peer, asker] of askers) this.#add(peer, { ...asker });
+    for (const [store, at] of due) this.#due.set(store, at);
+  }
+
+  #add(peer: PeerId, asker: Asker): void {
+    const { store } = asker.question;
+    this.#askers.set(store, (this.#askers.get(store) ?? new Map<PeerId, Asker>()).set(peer, asker));
+  }
+
+  #stateFor({ question, name, until, state }: Asker, { now }: InputContext): Takeover["state"] {
+    const row = this.#parts.stores.get(question.store);
+    const { search, succession } = row?.comparison ?? {};
+    if (succession === undefined || row?.store.copies?.isEnding === true || now > until)
+      return "refused";
+    if (search?.isFull() === true) return "refused";
+    if (search?.isOn() === true) return "searching";
+    if (sameFingerprint(question, succession.fingerprint())) return "complete";
+    return state === "comparing" && !succession.isPulling(name) ? "complete" : "comparing";
+  }
+
+  #compare(peer: PeerId, { question: { store }, name }: Asker, context: InputContext): void {
+    const { stores, comparisons, turn } = this.#parts;
+    const words = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
+    comparisons.sendParts([{ store, step: 0, words }], peer, true, context);
+  }
+}
