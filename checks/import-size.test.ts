@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { expect, test } from "vitest";
 
-const MAX_BYTES = 385_000;
+const MAX_BYTES = 387_000;
 
 test("an import of the library reads three files of limited size, and no protocols", () => {
   const files = new Set([new URL("../packages/hearsay/dist/index.js", import.meta.url).href]);

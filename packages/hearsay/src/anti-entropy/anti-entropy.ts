@@ -272,6 +272,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         if (input.signal.type === "peerDown" && input.signal.reason === "failed") {
           this.#searches.onFailed(now);
         }
+        this.#handOvers.onSignal(input.signal, context);
         return this.#changes.onSignal(input.signal, context);
       default:
         return;
@@ -297,7 +298,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       if (this.#stores.get(store) !== undefined) {
         this.#changes.onListedReplica(store, peer, isOpen, context);
         this.#searches.onReplica(store, peer, isOpen);
-        this.#handOvers.onReplica(store, peer, context);
+        this.#handOvers.onReplica(store, peer, isOpen, context);
         if (!isOpen) this.#takeovers.forget(store, peer);
       } else if (isOpen && this.#replicas.of(store).length === 1)
         notifyApplication(context, { type: "storeUnknown", store });

@@ -7,14 +7,17 @@
  *                           └─ refused, or silent ───────────▶ further replicas
  *
  * A successor looks for one itself when it ends, and a store that ends refuses. So the contents move on until they are at a node that
- * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster.
+ * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster. Members
+ * that have just joined are asked too: they may not be listed yet.
  *
  * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
  * @see takeovers.ts
  * @module
  */
 import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import { HolderChanges } from "./holder-changes.ts";
+import type { SavedHolderChanges } from "./holder-changes.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
@@ -38,13 +41,16 @@ interface HandOverState {
   copyingUntil: Instant;
   /** When further replicas are asked. */
   askAt: Instant;
-  /** The commands that wait. None when it is over. */
+  /** The commands that wait. */
   ids: number[];
+  /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
+  isOver: boolean;
   readonly answers: Map<PeerId, Answer>;
 }
 
 export interface SavedHandOvers {
   readonly tickets: number;
+  readonly holders: SavedHolderChanges;
   readonly states: readonly (readonly [store: string, state: HandOverState])[];
   readonly due: readonly (readonly [store: string, at: Instant])[];
 }
@@ -58,11 +64,14 @@ const WIDENING = { afterMs: 100, times: 4 } as const;
 const MAX_ASKED = 16;
 /** The longest wait for a silent witness. Our choice: as long as `stop` waits for the last writes. */
 const WITNESS_MS = 250;
+/** The same for a new member that is not listed. Our choice: a dial and a round trip between continents. */
+const NEWCOMER_MS = 500;
 
 export class HandOvers {
   readonly #parts: HandOversParts;
   readonly #states = new Map<string, HandOverState>();
   readonly #due = new Deadlines<string>();
+  readonly #holders = new HolderChanges();
   #tickets = 0;
 
   constructor(parts: HandOversParts) {
@@ -81,13 +90,15 @@ export class HandOvers {
     const { now } = context;
     const succession = this.#successionOf(store);
     let state = this.#states.get(store);
-    const isOver = state?.ids.length === 0 && state.since >= (succession?.unlistedAt() ?? 0);
-    if (isOver || !this.#isEnding(store) || succession?.isNeeded() !== true) {
+    if (state?.ids.length === 0 && state.since < (succession?.unlistedAt() ?? 0)) state = undefined;
+    if (state?.isOver === true || !this.#isEnding(store) || succession?.isNeeded() !== true) {
       return notifyApplication(context, { type: "storeHandedOver", id, store });
     }
     if (state === undefined || state.ids.length === 0) {
       const times = { since: now, silentUntil: NEVER, copyingUntil: NEVER, askAt: now };
-      state = { ticket: ++this.#tickets, ...times, ids: [], answers: new Map() };
+      const refusals = [...(state?.answers ?? [])].filter(([, answer]) => answer === "refused");
+      const answers = new Map(refusals);
+      state = { ticket: ++this.#tickets, ...times, ids: [], isOver: false, answers };
       this.#states.set(store, state);
     }
     state.ids.push(id);
@@ -98,6 +109,7 @@ export class HandOvers {
 
   /** Ends the hand-over of a store that is closed, or that stays after all. */
   review(store: string, context: InputContext): void {
+    if (this.#parts.stores.get(store) === undefined) this.#holders.closed(store);
     const state = this.#states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
     this.#end(store, state, false, context);
@@ -109,8 +121,13 @@ export class HandOvers {
   }
 
   /** A member has opened or closed a store, or has come or gone with it. */
-  onReplica(store: string, peer: PeerId, context: InputContext): void {
-    this.#answered(store, peer, undefined, context);
+  onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
+    this.#holders.onReplica(store, isOpen, context.now);
+    this.#answered(store, peer, isOpen ? undefined : "refused", context);
+  }
+
+  onSignal(signal: NodeSignal, { now }: InputContext): void {
+    this.#holders.onSignal(signal, now);
   }
 
   onSession(input: SessionInput, context: InputContext): void {
@@ -133,10 +150,16 @@ export class HandOvers {
 
   save(): SavedHandOvers {
     const states = Array.from(this.#states, ([store, state]) => [store, copyOf(state)] as const);
-    return { tickets: this.#tickets, states, due: this.#due.entries() };
+    return {
+      tickets: this.#tickets,
+      holders: this.#holders.save(),
+      states,
+      due: this.#due.entries(),
+    };
   }
 
-  restore({ tickets, states, due }: SavedHandOvers): void {
+  restore({ tickets, holders, states, due }: SavedHandOvers): void {
+    this.#holders.restore(holders);
     this.#tickets = tickets;
     for (const [store, state] of states) this.#states.set(store, copyOf(state));
     for (const [store, at] of due) this.#due.set(store, at);
@@ -153,33 +176,39 @@ export class HandOvers {
   /** Without an answer, the peer counts as not asked. */
   #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
     const state = this.#states.get(store);
-    if (state === undefined || state.ids.length === 0) return;
+    if (state === undefined) return;
     if (answer === "complete") return this.#end(store, state, false, context);
     if (answer === undefined) state.answers.delete(peer);
     else state.answers.set(peer, answer);
-    this.#advance(store, context);
+    if (state.ids.length > 0) this.#advance(store, context);
   }
 
   #advance(store: string, context: InputContext): void {
     const { now } = context;
     const state = this.#states.get(store) as HandOverState;
     const { answers } = state;
-    const [witness, candidates] = this.#candidatesOf(store);
+    const [witness, listed] = this.#candidatesOf(store);
+    const newcomers = this.#holders.newcomers(now).filter((one) => this.#parts.replicas.lists(one));
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
     if (now >= state.askAt || !has("waiting")) {
       state.askAt = later(now, WIDENING.afterMs);
-      if (!has("comparing")) this.#ask(store, state, candidates, context);
+      if (!has("comparing")) this.#ask(store, state, new Set([...listed, ...newcomers]), context);
     }
-    if (candidates.every((peer) => answers.get(peer) === "refused")) {
-      this.#end(store, state, false, context);
-      // A replica may appear before the node ends.
-      if (candidates.length === 0) this.#states.delete(store);
-      return;
+    const mayAccept = (peer: PeerId): boolean => answers.get(peer) !== "refused";
+    const isCopying = has("comparing") || has("searching");
+    if (!isCopying && !listed.some(mayAccept)) {
+      const waitMs = newcomers.some(mayAccept) ? NEWCOMER_MS : 0;
+      const until = earlier(state.silentUntil, later(state.since, waitMs));
+      if (now < until) return this.#due.set(store, earlier(until, state.askAt));
+      // The rest of the ring is asked by others.
+      for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
+      const wroteAt = this.#successionOf(store)?.wroteAt() ?? -Infinity;
+      const mayBeLost = this.#holders.lacksWrite(store, wroteAt, now);
+      return this.#end(store, state, mayBeLost, context, mayBeLost);
     }
     const ofWitness = witness === undefined ? "refused" : answers.get(witness);
     const isWitnessed = ofWitness !== "refused" && ofWitness !== "searching";
     const silentUntil = isWitnessed ? later(state.since, WITNESS_MS) : NEVER;
-    const isCopying = has("comparing") || has("searching");
     const until = isCopying ? state.copyingUntil : earlier(state.silentUntil, silentUntil);
     if (now >= until) this.#end(store, state, !isWitnessed, context);
     else this.#due.set(store, earlier(until, state.askAt));
@@ -197,11 +226,11 @@ export class HandOvers {
   #ask(
     store: string,
     { ticket, answers }: HandOverState,
-    candidates: readonly PeerId[],
+    candidates: Iterable<PeerId>,
     { effects }: InputContext,
   ): void {
     const count = Math.max(1, (WIDENING.times - 1) * answers.size);
-    for (const peer of candidates.filter((one) => !answers.has(one)).slice(0, count)) {
+    for (const peer of [...candidates].filter((one) => !answers.has(one)).slice(0, count)) {
       const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
       answers.set(peer, "waiting");
       effects.post(peer, { type: "handOver", store, ticket, high, low });
@@ -209,9 +238,16 @@ export class HandOvers {
   }
 
   /** Only the first command reports a loss. */
-  #end(store: string, state: HandOverState, mayBeLost: boolean, context: InputContext): void {
+  #end(
+    store: string,
+    state: HandOverState,
+    mayBeLost: boolean,
+    context: InputContext,
+    isOver = true,
+  ): void {
     this.#due.delete(store);
-    state.answers.clear();
+    state.isOver = isOver;
+    if (isOver) state.answers.clear();
     const first = mayBeLost ? state.ids.shift() : undefined;
     for (const id of state.ids.splice(0)) {
       notifyApplication(context, { type: "storeHandedOver", id, store });

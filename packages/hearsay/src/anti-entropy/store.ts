@@ -161,6 +161,8 @@ export interface StoreSuccession {
   fingerprint(): Fingerprint;
   /** When it last got contents that its last changes (`isLast`) will not carry. */
   unlistedAt(): number;
+  /** When this node last wrote to it. */
+  wroteAt(): number;
   /** The name of the replica that was last seen to have its contents. */
   witness(): string | undefined;
   /** The first message of a comparison with a replica. Unlike with `begin`, this node learns of its end. */

@@ -15,6 +15,7 @@ import type { Instant, PeerId, Peers } from "../kernel/index.ts";
 import type { Comparisons } from "./comparisons.ts";
 import { sameFingerprint } from "./fingerprint.ts";
 import type { HostedStores } from "./hosted-stores.ts";
+import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { StoreTurn } from "./store.ts";
 import type { HandOver, Takeover } from "./messages.ts";
@@ -42,6 +43,8 @@ export interface SavedTakeovers {
 
 /** A comparison that has broken off is begun again after this time. Our choice: half a round. */
 const RETRY_MS = 500;
+/** Time for a node that holds all stores to open one that it hears of. Our choice: some turns of the event loop. */
+const OPENING_MS = 50;
 /** An asker is forgotten after this time. Our choice: twice as long as `map.close` waits. */
 const MAX_TAKEOVER_MS = 120_000;
 
@@ -63,8 +66,11 @@ export class Takeovers {
     const until = later(context.now, MAX_TAKEOVER_MS);
     this.forget(question.store, peer);
     this.#add(peer, { question, name, until, state: undefined });
-    this.#due.set(question.store, later(context.now, RETRY_MS));
-    this.review(question.store, context);
+    const { store } = question;
+    const isOpen = this.#parts.stores.get(store) !== undefined;
+    this.#due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
+    if (isOpen) this.review(store, context);
+    else notifyApplication(context, { type: "storeUnknown", store });
   }
 
   /** The store has changed. Tells the askers what is new for them. */

@@ -22,6 +22,7 @@ export interface SavedLastKeys {
   readonly tickets: number;
   readonly unlistedAt: number;
   readonly matched: string | undefined;
+  readonly wroteAt: number;
 }
 
 /** Above the tickets of the application and of `Folding`. */
@@ -33,6 +34,8 @@ export class LastKeys {
   readonly written: RecentKeys;
   /** What this node has confirmed, or has asked others to confirm. */
   readonly copied: RecentKeys;
+  /** When this node last wrote a key. */
+  wroteAt: number = -Infinity;
   readonly #heardAt: () => Instant;
   /** By ticket: whether the key is a recent one of `written`. */
   readonly #waiting = new Map<number, boolean>();
@@ -165,10 +168,13 @@ export class LastKeys {
       tickets: this.#tickets,
       unlistedAt: this.#unlistedAt,
       matched: this.#matched,
+      wroteAt: this.wroteAt,
     };
   }
 
-  restore({ written, copied, waiting, unsent, tickets, unlistedAt, matched }: SavedLastKeys): void {
+  restore(saved: SavedLastKeys): void {
+    const { written, copied, waiting, unsent, tickets, unlistedAt, matched, wroteAt } = saved;
+    this.wroteAt = wroteAt;
     this.#matched = matched;
     this.written.restore(written);
     this.copied.restore(copied);

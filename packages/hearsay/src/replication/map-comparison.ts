@@ -97,6 +97,7 @@ function successionOf(store: MapStore, rows: RowComparison, search: StoreSearch)
     isNeeded: () => store.index.tree.size > 0 && !search.isOn() && !search.isFull(),
     fingerprint: () => store.index.tree.total,
     unlistedAt: () => store.copies.last.unlistedAt,
+    wroteAt: () => store.copies.last.wroteAt,
     witness: () => store.copies.last.witness,
     pull: (holder, turn) => rows.pull(holder, turn),
     isPulling: (holder) => pulls.has(holder),

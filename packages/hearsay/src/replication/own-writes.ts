@@ -199,6 +199,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const offered = asked.type === "add" ? OWN_SUMS : key;
     if (awaited !== undefined) this.#awaited.add(awaited, offered, row);
     (awaited === undefined ? this.last.written : this.last.copied).add(offered, turn.now);
+    this.last.wroteAt = turn.now;
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gathered.add(key, awaited?.ticket);

@@ -84,7 +84,8 @@ export class ClosingMaps {
     const { host, trouble } = this.#ports;
     const isShared = this.#lastWrites.isShared(store);
     const needsHolder = keepSnapshot === undefined && host.snapshots !== undefined && isShared;
-    if (!isShared && !this.#lastWrites.hasAny(store)) {
+    // A member that has just joined may hold the map without being listed.
+    if (!isShared && !host.others && !this.#lastWrites.hasAny(store)) {
       return this.drop(store, closed, keepSnapshot ?? true);
     }
     this.#handing.set(store, closed);

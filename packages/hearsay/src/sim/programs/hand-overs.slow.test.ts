@@ -148,3 +148,42 @@ test("a map that is opened again during its hand-over stays, and can be a succes
     await newcomer.close();
     expect([old.map("m").size, stage.troubles]).toEqual([KEYS, []]);
   }));
+
+test.each(["node", "map"])(
+  "holders that close the %s when a member has just joined ask it",
+  (what) =>
+    play(1, async ({ cluster, launch, troubles }) => {
+      const olds = [await launch("a"), await launch("b")];
+      await Promise.all(olds.map((node) => node.map("m").ready()));
+      await fill(olds[0], 10);
+      await cluster.sleep("40s");
+      const newcomer = cluster.createNode({ name: "new", seeds: ["a"] });
+      const joined = new Promise((resolve) => olds[0].once("join", resolve));
+      await newcomer.start();
+      newcomer.map("m");
+      await joined;
+      await Promise.all(olds.map((node) => (what === "node" ? node : node.map("m")).close()));
+      expect([await sizeWhenReady(newcomer), troubles]).toEqual([10, []]);
+    }),
+);
+
+describe("holders that are cut off for so long that they take the others for dead", () => {
+  test.each([
+    [1, true],
+    [2, true],
+    [2, false],
+  ])("%i of them, report it if they have written: %s", (count, writes) =>
+    play(1, async ({ cluster, launch, troubles }) => {
+      const nodes = [await launch("a"), await launch("b"), await launch("c"), await launch("d")];
+      await Promise.all(nodes.map((node) => node.map("m").ready()));
+      await fill(nodes[0], 10);
+      await cluster.sleep("1m");
+      cluster.partition(nodes.slice(0, count), nodes.slice(count));
+      if (writes) await nodes[0].map("m").set("late", 1);
+      await cluster.sleep("1m");
+      await Promise.all(nodes.slice(0, count).map((node) => node.close()));
+      const reported = troubles.filter((one) => one.includes('"m"'));
+      expect(reported).toEqual(writes ? [expect.stringMatching(/^a ERR_TIMEOUT/u)] : []);
+    }),
+  );
+});

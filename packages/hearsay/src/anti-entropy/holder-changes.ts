@@ -1,0 +1,64 @@
+/**
+ * What the list of replicas does not say to a store that ends: members that are too new to be listed, and replicas that were declared
+ * dead, but may only be cut off.
+ * @module
+ */
+import type { Instant, NodeSignal, PeerId } from "../kernel/index.ts";
+
+export interface SavedHolderChanges {
+  readonly joined: readonly (readonly [peer: PeerId, at: Instant])[];
+  readonly failedAt: number;
+  readonly lost: readonly (readonly [store: string, at: Instant])[];
+}
+
+/** The latest members count as new for this time. Our choice: the directory holds a newcomer's declaration back for up to 2 s. */
+const NEWCOMERS = { count: 4, ms: 3000 } as const;
+/** A dead replica is missed for this time. The default of `forgetAfterMs`. */
+const MISSED_MS = 86_400_000;
+/** A replica may have been cut off for so long when it is declared dead. Our choice: longer than that takes with the preset `lan`. */
+const DETECTION_MS = 30_000;
+
+export class HolderChanges {
+  #joined: SavedHolderChanges["joined"] = [];
+  #failedAt = -Infinity;
+  /** When a store has lost a replica by a failure, unless it has got one since. */
+  #lost = new Map<string, Instant>();
+
+  newcomers(now: Instant): PeerId[] {
+    return this.#joined.filter(([, at]) => now - at < NEWCOMERS.ms).map(([peer]) => peer);
+  }
+
+  /** Whether a replica that may still live lacks a write of this time. */
+  lacksWrite(store: string, wroteAt: number, now: Instant): boolean {
+    const at = this.#lost.get(store);
+    return at !== undefined && now - at < MISSED_MS && wroteAt > at - DETECTION_MS;
+  }
+
+  onSignal(signal: NodeSignal, now: Instant): void {
+    if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
+    const others = this.#joined.filter(([peer]) => peer !== signal.peer);
+    if (signal.type === "peerUp") others.push([signal.peer, now]);
+    else if (signal.reason === "failed") this.#failedAt = now;
+    this.#joined = others.slice(-NEWCOMERS.count);
+  }
+
+  /** The directory reports the names of a dead member in the same input as its death. */
+  onReplica(store: string, isOpen: boolean, now: Instant): void {
+    if (isOpen) this.#lost.delete(store);
+    else if (now === this.#failedAt && !this.#lost.has(store)) this.#lost.set(store, now);
+  }
+
+  closed(store: string): void {
+    this.#lost.delete(store);
+  }
+
+  save(): SavedHolderChanges {
+    return { joined: this.#joined, failedAt: this.#failedAt, lost: [...this.#lost] };
+  }
+
+  restore({ joined, failedAt, lost }: SavedHolderChanges): void {
+    this.#joined = joined;
+    this.#failedAt = failedAt;
+    this.#lost = new Map(lost);
+  }
+}
