@@ -61,7 +61,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   seek: { store: "m", isChosen: true },
   sought: { store: "m", state: "searching", rows: 2 },
   handOver: { store: "m", ticket: 1, high: 7, low: 9 },
-  takeover: { store: "m", ticket: 1, state: "comparing" },
+  handOverAnswer: { store: "m", ticket: 1, state: "comparing" },
   summary: { wallMs: 1_700_000_000_000, sums: [7, 9] },
   delta: { more: true, publications: [published] },
   flood: published,

@@ -57,8 +57,8 @@ import type { SavedThrottledSender } from "./throttled-sender.ts";
 import type { AntiEntropyCommand, Store, StoreTurn } from "./store.ts";
 import { StoreCommands } from "./store-commands.ts";
 import { Summaries } from "./summaries.ts";
-import { Takeovers } from "./takeovers.ts";
-import type { SavedTakeovers } from "./takeovers.ts";
+import { HandOverAnswers } from "./hand-over-answers.ts";
+import type { SavedHandOverAnswers } from "./hand-over-answers.ts";
 import { Comparisons } from "./comparisons.ts";
 import {
   ANTI_ENTROPY_CHANNEL,
@@ -76,7 +76,7 @@ interface SavedAntiEntropy {
   readonly changes: SavedChanges;
   readonly searches: SavedSearches;
   readonly handOvers: SavedHandOvers;
-  readonly takeovers: SavedTakeovers;
+  readonly handOverAnswers: SavedHandOverAnswers;
   readonly summaries: readonly string[];
   readonly isListing: boolean;
   readonly roundAt: Instant;
@@ -105,7 +105,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #changes: Changes;
   readonly #searches: Searches;
   readonly #handOvers: HandOvers;
-  readonly #takeovers: Takeovers;
+  readonly #handOverAnswers: HandOverAnswers;
   readonly #comparisons: Comparisons;
   readonly #summaries: Summaries;
   readonly #dispatch: MessageDispatch;
@@ -151,7 +151,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       ...parts,
       searches,
       unknown: (store, context) => changes.unknown(store, context),
-      answered: (store, context) => this.#takeovers.review(store, context),
+      answered: (store, context) => this.#handOverAnswers.review(store, context),
     });
     this.#searches = searches;
     this.#changes = changes;
@@ -162,9 +162,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       compare: (rows, peer, context) => comparisons.begin(rows, peer, context),
     });
     const handOvers = (this.#handOvers = new HandOvers(parts));
-    const takeovers = (this.#takeovers = new Takeovers({ ...parts, comparisons }));
+    const handOverAnswers = (this.#handOverAnswers = new HandOverAnswers({
+      ...parts,
+      comparisons,
+    }));
     const summaries = this.#summaries;
-    const all = { ...parts, changes, searches, comparisons, summaries, handOvers, takeovers };
+    const all = { ...parts, changes, searches, comparisons, summaries, handOvers, handOverAnswers };
     this.#dispatch = new MessageDispatch(all);
     this.#commands = new StoreCommands({
       ...all,
@@ -174,7 +177,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   get deadline(): Instant {
     const usual = earlier(earlier(this.#roundAt, this.#searches.deadline), this.#changes.deadline);
-    return earlier(usual, earlier(this.#handOvers.deadline, this.#takeovers.deadline));
+    return earlier(usual, earlier(this.#handOvers.deadline, this.#handOverAnswers.deadline));
   }
 
   /** Names of the stores of this node. */
@@ -220,7 +223,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       changes: this.#changes.save(),
       searches: this.#searches.save(),
       handOvers: this.#handOvers.save(),
-      takeovers: this.#takeovers.save(),
+      handOverAnswers: this.#handOverAnswers.save(),
       summaries: this.#summaries.save(),
       isListing: this.#isListing,
       roundAt: this.#roundAt,
@@ -235,7 +238,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#changes.restore(changes);
     this.#searches.restore(rest.searches);
     this.#handOvers.restore(rest.handOvers);
-    this.#takeovers.restore(rest.takeovers);
+    this.#handOverAnswers.restore(rest.handOverAnswers);
     this.#summaries.restore(rest.summaries);
     this.#isListing = rest.isListing;
     this.#roundAt = roundAt;
@@ -258,7 +261,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         if (now >= this.#roundAt) this.#round(context);
         this.#searches.timeout(context);
         this.#handOvers.timeout(context);
-        this.#takeovers.timeout(context);
+        this.#handOverAnswers.timeout(context);
         return this.#changes.timeout(context);
       case "command":
         return this.#onCommand(input.command, context);
@@ -299,7 +302,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         this.#changes.onListedReplica(store, peer, isOpen, context);
         this.#searches.onReplica(store, peer, isOpen);
         this.#handOvers.onReplica(store, peer, isOpen, context);
-        if (!isOpen) this.#takeovers.forget(store, peer);
+        if (!isOpen) this.#handOverAnswers.forget(store, peer);
       } else if (isOpen && this.#replicas.of(store).length === 1)
         notifyApplication(context, { type: "storeUnknown", store });
     }

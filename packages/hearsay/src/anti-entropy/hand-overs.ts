@@ -11,7 +11,7 @@
  * that have just joined are asked too: they may not be listed yet.
  *
  * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
- * @see takeovers.ts
+ * @see hand-over-answers.ts
  * @module
  */
 import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
@@ -23,7 +23,7 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
 import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
-import type { Takeover } from "./messages.ts";
+import type { HandOverAnswer } from "./messages.ts";
 
 export interface HandOversParts {
   readonly peers: Peers;
@@ -31,7 +31,7 @@ export interface HandOversParts {
   readonly stores: HostedStores;
 }
 
-type Answer = Takeover["state"] | "waiting";
+type Answer = HandOverAnswer["state"] | "waiting";
 
 interface HandOverState {
   readonly ticket: number;
@@ -116,7 +116,7 @@ export class HandOvers {
     this.#states.delete(store);
   }
 
-  onTakeover({ store, ticket, state }: Takeover, peer: PeerId, context: InputContext): void {
+  onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
     if (this.#states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
   }
 

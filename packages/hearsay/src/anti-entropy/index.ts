@@ -58,7 +58,7 @@ export type {
   Seek,
   Sought,
   Summary,
-  Takeover,
+  HandOverAnswer,
   Talk,
   TalkPart,
 } from "./messages.ts";

@@ -14,7 +14,7 @@ import { answerUnposted, unpostedAnswer } from "./peers-of-9fb040c.ts";
 import type { Searches } from "./searches.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { Summaries } from "./summaries.ts";
-import type { Takeovers } from "./takeovers.ts";
+import type { HandOverAnswers } from "./hand-over-answers.ts";
 import type { Comparisons } from "./comparisons.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
 
@@ -29,7 +29,7 @@ interface DispatchParts {
   readonly summaries: Summaries;
   readonly comparisons: Comparisons;
   readonly handOvers: HandOvers;
-  readonly takeovers: Takeovers;
+  readonly handOverAnswers: HandOverAnswers;
 }
 
 export class MessageDispatch {
@@ -57,9 +57,9 @@ export class MessageDispatch {
       case "sought":
         return searches.onSought(message, peer, isPosted === true, context);
       case "handOver":
-        return this.#parts.takeovers.onHandOver(message, peer, context);
-      case "takeover":
-        return this.#parts.handOvers.onTakeover(message, peer, context);
+        return this.#parts.handOverAnswers.onHandOver(message, peer, context);
+      case "handOverAnswer":
+        return this.#parts.handOvers.onAnswer(message, peer, context);
       case "talk":
         comparisons.sendParts(
           comparisons.answers(message, context),

@@ -122,8 +122,8 @@ export interface HandOver extends Message {
 }
 
 /** The answer to `handOver`. It is sent again when the state changes, until that is `complete` or `refused`. */
-export interface Takeover extends Message {
-  readonly type: "takeover";
+export interface HandOverAnswer extends Message {
+  readonly type: "handOverAnswer";
   readonly store: string;
   readonly ticket: number;
   readonly state: "searching" | "comparing" | "complete" | "refused";
@@ -143,4 +143,4 @@ export type AntiEntropyMessage =
   | Sought
   | Summary
   | HandOver
-  | Takeover;
+  | HandOverAnswer;

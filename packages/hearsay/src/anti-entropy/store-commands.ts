@@ -12,7 +12,7 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, StoreSpec, StoreTurn } from "./store.ts";
-import type { Takeovers } from "./takeovers.ts";
+import type { HandOverAnswers } from "./hand-over-answers.ts";
 import type { Comparisons } from "./comparisons.ts";
 
 interface StoreCommandsParts {
@@ -25,7 +25,7 @@ interface StoreCommandsParts {
   readonly searches: Searches;
   readonly comparisons: Comparisons;
   readonly handOvers: HandOvers;
-  readonly takeovers: Takeovers;
+  readonly handOverAnswers: HandOverAnswers;
   turn(store: string, context: InputContext): StoreTurn;
   startRounds(context: InputContext): void;
 }
@@ -107,7 +107,7 @@ export class StoreCommands {
   /** A store is closed, has begun to end, or stays after all. */
   #review(store: string, context: InputContext): void {
     this.#parts.handOvers.review(store, context);
-    this.#parts.takeovers.review(store, context);
+    this.#parts.handOverAnswers.review(store, context);
   }
 
   /** Some replicas of a store; unlisted members if too few are listed. */

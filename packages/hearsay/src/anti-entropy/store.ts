@@ -153,7 +153,7 @@ export interface StoreSearch {
   end(turn: StoreTurn, lostRows?: number): void;
 }
 
-/** A store that hands its contents over before it ends, and takes over those of other replicas. */
+/** A store that hands its contents over before it ends, and takes over those of other replicas. @internal */
 export interface StoreSuccession {
   /** Whether it has contents to hand over. */
   isNeeded(): boolean;
@@ -191,7 +191,7 @@ export interface Comparison {
   readonly summary?: StoreSummary;
   /** @default the store is complete when it is opened */
   readonly search?: StoreSearch;
-  /** @default the store ends without a successor, and is none for others */
+  /** @default the store ends without a successor, and is none for others @internal */
   readonly succession?: StoreSuccession;
 }
 

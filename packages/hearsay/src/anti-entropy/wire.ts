@@ -16,7 +16,7 @@
  *     08 65 0a [store, state, rows]             sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
  *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
- *     08 65 0d [store, ticket, state]           takeover
+ *     08 65 0d [store, ticket, state]           handOverAnswer
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison, both sides in turn
  *
@@ -53,7 +53,7 @@ import type {
   Seek,
   Sought,
   Summary,
-  Takeover,
+  HandOverAnswer,
   Talk,
   TalkPart,
 } from "./messages.ts";
@@ -218,7 +218,7 @@ const TYPES = [
     high: uint32(),
     low: uint32(),
   }),
-  channelMessage<Takeover>(ANTI_ENTROPY_CHANNEL, 13, "takeover", {
+  channelMessage<HandOverAnswer>(ANTI_ENTROPY_CHANNEL, 13, "handOverAnswer", {
     store: NAME,
     ticket: TICKET,
     state: text(16),

@@ -38,7 +38,6 @@ export type {
   StoreOffering,
   StoreSearch,
   StoreSpec,
-  StoreSuccession,
   StoreSummary,
   StoreTurn,
   Strategy,

@@ -18,9 +18,9 @@ import type { HostedStores } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { StoreTurn } from "./store.ts";
-import type { HandOver, Takeover } from "./messages.ts";
+import type { HandOver, HandOverAnswer } from "./messages.ts";
 
-export interface TakeoversParts {
+export interface HandOverAnswersParts {
   readonly peers: Peers;
   readonly stores: HostedStores;
   readonly comparisons: Comparisons;
@@ -33,10 +33,10 @@ interface Asker {
   /** When it has certainly stopped waiting. */
   readonly until: Instant;
   /** The latest answer to it. */
-  state: Takeover["state"] | undefined;
+  state: HandOverAnswer["state"] | undefined;
 }
 
-export interface SavedTakeovers {
+export interface SavedHandOverAnswers {
   readonly askers: readonly (readonly [peer: PeerId, asker: Asker])[];
   readonly due: readonly (readonly [store: string, at: Instant])[];
 }
@@ -46,14 +46,14 @@ const RETRY_MS = 500;
 /** Time for a node that holds all stores to open one that it hears of. Our choice: some turns of the event loop. */
 const OPENING_MS = 50;
 /** An asker is forgotten after this time. Our choice: twice as long as `map.close` waits. */
-const MAX_TAKEOVER_MS = 120_000;
+const MAX_ASKER_MS = 120_000;
 
-export class Takeovers {
-  readonly #parts: TakeoversParts;
+export class HandOverAnswers {
+  readonly #parts: HandOverAnswersParts;
   readonly #askers = new Map<string, Map<PeerId, Asker>>();
   readonly #due = new Deadlines<string>();
 
-  constructor(parts: TakeoversParts) {
+  constructor(parts: HandOverAnswersParts) {
     this.#parts = parts;
   }
 
@@ -63,7 +63,7 @@ export class Takeovers {
 
   onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
     const name = this.#parts.peers.nameOf(peer);
-    const until = later(context.now, MAX_TAKEOVER_MS);
+    const until = later(context.now, MAX_ASKER_MS);
     this.forget(question.store, peer);
     this.#add(peer, { question, name, until, state: undefined });
     const { store } = question;
@@ -81,7 +81,12 @@ export class Takeovers {
       const state = this.#stateFor(asker, context);
       if (state === asker.state) continue;
       asker.state = state;
-      context.effects.post(peer, { type: "takeover", store, ticket: asker.question.ticket, state });
+      context.effects.post(peer, {
+        type: "handOverAnswer",
+        store,
+        ticket: asker.question.ticket,
+        state,
+      });
       if (state === "comparing") this.#compare(peer, asker, context);
       else if (state !== "searching") this.forget(store, peer);
     }
@@ -113,12 +118,15 @@ export class Takeovers {
     }
   }
 
-  save(): SavedTakeovers {
+  save(): SavedHandOverAnswers {
     const all = [...this.#askers.values()].flatMap((askers) => [...askers]);
-    return { askers: all.map(([peer, asker]) => [peer, { ...asker }]), due: this.#due.entries() };
+    return {
+      askers: Array.from(all, ([peer, asker]) => [peer, { ...asker }]),
+      due: this.#due.entries(),
+    };
   }
 
-  restore({ askers, due }: SavedTakeovers): void {
+  restore({ askers, due }: SavedHandOverAnswers): void {
     for (const [peer, asker] of askers) this.#add(peer, { ...asker });
     for (const [store, at] of due) this.#due.set(store, at);
   }
@@ -128,7 +136,10 @@ export class Takeovers {
     this.#askers.set(store, (this.#askers.get(store) ?? new Map<PeerId, Asker>()).set(peer, asker));
   }
 
-  #stateFor({ question, name, until, state }: Asker, { now }: InputContext): Takeover["state"] {
+  #stateFor(
+    { question, name, until, state }: Asker,
+    { now }: InputContext,
+  ): HandOverAnswer["state"] {
     const row = this.#parts.stores.get(question.store);
     const { search, succession } = row?.comparison ?? {};
     if (succession === undefined || row?.store.copies?.isEnding === true || now > until)
