@@ -119,11 +119,11 @@ export class HandOverAnswers {
   }
 
   save(): SavedHandOverAnswers {
-    const all = [...this.#askers.values()].flatMap((askers) => [...askers]);
-    return {
-      askers: Array.from(all, ([peer, asker]) => [peer, { ...asker }]),
-      due: this.#due.entries(),
-    };
+    const askers: [PeerId, Asker][] = [];
+    for (const ofStore of this.#askers.values()) {
+      for (const [peer, asker] of ofStore) askers.push([peer, { ...asker }]);
+    }
+    return { askers, due: this.#due.entries() };
   }
 
   restore({ askers, due }: SavedHandOverAnswers): void {
