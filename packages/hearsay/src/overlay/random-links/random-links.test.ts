@@ -147,14 +147,15 @@ describe("a node that nobody uses", () => {
 });
 
 describe("a wish", () => {
-  test("is refused by whoever has twice as many links as it looks for, unless the other has none", () => {
+  test("is refused by whoever has twice as many links as it looks for, unless the other has none: then another link is closed", () => {
     // One other member: one link is looked for, two are room.
     const bench = new Bench("a");
     bench.hears("a", WISH);
     bench.hears("x", WISH);
     expect(bench.hears("y", WISH)).toEqual(["y: refused"]);
-    expect(bench.hears("z", { type: "neighbour", priority: WANT.high })).toContain("neighbourUp z");
-    expect(bench.neighbours).toBe("axz");
+    const effects = bench.hears("z", { type: "neighbour", priority: WANT.high });
+    expect(effects).toEqual(expect.arrayContaining(["a: disconnect", "unlink a", "neighbourUp z"]));
+    expect(bench.neighbours).toBe("xz");
   });
 
   test("that is refused goes to another member, and to the same one after a while", () => {

@@ -205,8 +205,10 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   /** A peer asks for a link. */
   #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.#neighbours.has(peer);
-    if (isNew && priority === WANT.low && this.#neighbours.size >= this.#room()) {
-      return effects.sendLinked(peer, { type: "refused" });
+    if (isNew && this.#neighbours.size >= this.#room()) {
+      if (priority === WANT.low) return effects.sendLinked(peer, { type: "refused" });
+      // A node without any link is never refused, and newcomers ask their seed first.
+      this.#giveUpOne(rng, effects);
     }
     this.#requests.end(peer);
     effects.link(peer);
