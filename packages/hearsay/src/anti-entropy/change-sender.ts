@@ -6,7 +6,14 @@
  *
  * @module
  */
-import type { Instant, PeerId, Peers, PeerSampler, SessionInput } from "../kernel/index.ts";
+import type {
+  Instant,
+  PeerId,
+  Peers,
+  PeerSampler,
+  SessionEnd,
+  SessionInput,
+} from "../kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { InputContext } from "./input-context.ts";
 import { readableBy } from "./peers-of-9fb040c.ts";
@@ -39,6 +46,11 @@ export interface SavedChangeSender {
  * trip.
  */
 const CONNECTED_MS = 50_000;
+
+/** Whether a new session would bring no answer either. */
+export function isPeerGone(reason: SessionEnd): boolean {
+  return reason === "dead" || reason === "refused" || reason === "incapable";
+}
 
 export class ChangeSender {
   readonly #parts: ChangeSenderParts;

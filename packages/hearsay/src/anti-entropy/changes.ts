@@ -12,12 +12,14 @@
  */
 import { earlier, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, SessionInput } from "../kernel/index.ts";
-import { ChangeSender } from "./change-sender.ts";
+import { ChangeSender, isPeerGone } from "./change-sender.ts";
 import type { ChangeSenderParts, SavedChangeSender } from "./change-sender.ts";
 import { ChangeTree } from "./change-tree.ts";
 import type { SavedChangeTree } from "./change-tree.ts";
 import { ChangeWaves } from "./change-waves.ts";
 import type { Reached, SavedChangeWaves } from "./change-waves.ts";
+import { DeclinedOffers } from "./declined-offers.ts";
+import type { SavedDeclinedOffers } from "./declined-offers.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import { guarded } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
@@ -55,14 +57,8 @@ export interface SavedChanges {
   readonly tree: SavedChangeTree;
   readonly waves: SavedChangeWaves;
   readonly offers: readonly (readonly [store: string, offers: SavedStoreOffers])[];
-  readonly declined: readonly (readonly [store: string, peer: PeerId])[];
+  readonly declined: SavedDeclinedOffers;
 }
-
-/**
- * Pairs of a store that is not open and a peer that has offered a change of it. Beyond it, the oldest is forgotten. Our choice: a
- * forgotten pair only waits for the next round.
- */
-const MAX_DECLINED = 64;
 
 export class Changes {
   readonly #parts: ChangesParts;
@@ -72,7 +68,7 @@ export class Changes {
   readonly #waves: ChangeWaves;
   /** Of the stores that can wait for copies. */
   readonly #offers = new Map<string, StoreOffers>();
-  #declined: SavedChanges["declined"] = [];
+  readonly #declined = new DeclinedOffers();
   #offersAt: Instant = NEVER;
 
   constructor(parts: ChangesParts) {
@@ -95,10 +91,9 @@ export class Changes {
   opened(store: string, context: InputContext): void {
     this.#addOffers(store);
     const { peers, compare } = this.#parts;
-    for (const [name, peer] of this.#declined) {
-      if (name === store && peers.has(peer)) compare(store, peer, context);
+    for (const peer of this.#declined.take(store)) {
+      if (peers.has(peer)) compare(store, peer, context);
     }
-    this.#declined = this.#declined.filter(([name]) => name !== store);
   }
 
   closed(store: string): void {
@@ -190,7 +185,7 @@ export class Changes {
     const { store } = offer;
     this.onNews(offer, from, context);
     const isUnknown = this.#parts.stores.get(store) === undefined;
-    if (isUnknown && from !== NO_PEER) this.#noteDeclined(store, from);
+    if (isUnknown && from !== NO_PEER) this.#declined.add(store, from);
     return this.#answerTo(offer, context);
   }
 
@@ -269,9 +264,7 @@ export class Changes {
         if (mayHold) offers.appeared(peer, [], context);
       }
     } else if (input.type === "sessionDown") {
-      const { reason } = input;
-      const isGone = reason === "dead" || reason === "refused" || reason === "incapable";
-      const state = isGone ? "declined" : "postponed";
+      const state = isPeerGone(input.reason) ? "declined" : "postponed";
       for (const offers of this.#offers.values()) offers.lost(peer, state, context);
     }
   }
@@ -301,7 +294,7 @@ export class Changes {
       tree: this.#tree.save(),
       waves: this.#waves.save(),
       offers: Array.from(this.#offers, ([store, offers]) => [store, offers.save()]),
-      declined: this.#declined,
+      declined: this.#declined.save(),
     };
   }
 
@@ -313,7 +306,7 @@ export class Changes {
     this.#partners.restore(partners);
     this.#sender.restore(sender);
     for (const [store, saved] of offers) this.#addOffers(store)?.restore(saved);
-    this.#declined = declined;
+    this.#declined.restore(declined);
   }
 
   #start(
@@ -399,10 +392,5 @@ export class Changes {
     const offers = new StoreOffers(store, offering, parts);
     this.#offers.set(store, offers);
     return offers;
-  }
-
-  #noteDeclined(store: string, from: PeerId): void {
-    if (this.#declined.some(([name, peer]) => name === store && peer === from)) return;
-    this.#declined = [...this.#declined.slice(1 - MAX_DECLINED), [store, from]];
   }
 }

@@ -16,6 +16,7 @@
  */
 import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import { isPeerGone } from "./change-sender.ts";
 import { HolderChanges } from "./holder-changes.ts";
 import type { SavedHolderChanges } from "./holder-changes.ts";
 import type { HostedStores } from "./hosted-stores.ts";
@@ -133,11 +134,10 @@ export class HandOvers {
   onSession(input: SessionInput, context: InputContext): void {
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
-    const isGone = reason === "dead" || reason === "refused" || reason === "incapable";
     for (const [store, { answers }] of this.#states) {
       if (!answers.has(peer)) continue;
       // The question or its answer may be lost. It is asked again after a pause.
-      if (isGone) this.#answered(store, peer, "refused", context);
+      if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
       else answers.delete(peer);
     }
   }

@@ -147,7 +147,7 @@ describe("a node that nobody uses", () => {
 });
 
 describe("a wish", () => {
-  test("is refused by whoever has twice as many links as it looks for, unless the other has none: then another link is closed", () => {
+  test("is refused by a full node, which closes a link only for a peer that has none", () => {
     // One other member: one link is looked for, two are room.
     const bench = new Bench("a");
     bench.hears("a", WISH);
