@@ -62,6 +62,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   sought: { store: "m", state: "searching", rows: 2 },
   handOver: { store: "m", ticket: 1, high: 7, low: 9 },
   handOverAnswer: { store: "m", ticket: 1, state: "comparing" },
+  handOverHint: { store: "m", ticket: 1, member: "b" },
   summary: { wallMs: 1_700_000_000_000, sums: [7, 9] },
   delta: { more: true, publications: [published] },
   flood: published,

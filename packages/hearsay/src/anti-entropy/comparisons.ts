@@ -8,6 +8,7 @@ import type { HostedStores, StoreRow } from "./hosted-stores.ts";
 import { guarded } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Searches } from "./searches.ts";
+import { COMPARISON_FLOW } from "./throttled-sender.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { StoreTurn } from "./store.ts";
 import { bytesOf, ENVELOPE_BYTES } from "./wire.ts";
@@ -26,9 +27,6 @@ export interface ComparisonsParts {
   answered(store: string, context: InputContext): void;
 }
 
-/** In a session, large messages must not hold up changes. */
-const COMPARISON_FLOW = 2;
-
 export class Comparisons {
   readonly #parts: ComparisonsParts;
 
@@ -41,7 +39,8 @@ export class Comparisons {
     const { config, peers, throttled, searches } = this.#parts;
     const parts: TalkPart[] = [];
     for (const { spec, comparison } of rows) {
-      if (throttled.isComparing(spec.store, peer) || searches.isTooEarly(spec.store)) continue;
+      const isStreamed = !isPosted && throttled.isComparing(spec.store, peer);
+      if (isStreamed || searches.isTooEarly(spec.store)) continue;
       const room = config.packetBytes - ENVELOPE_BYTES - 3 * spec.store.length;
       const turn = this.#parts.turn(spec.store, context, room);
       const words =

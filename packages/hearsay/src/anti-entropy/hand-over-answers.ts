@@ -1,7 +1,8 @@
 /**
  * A replica is asked to be the successor of a store that ends. It says how far it is, and fetches what it lacks.
  *
- *     ends too, is full, or is not open ──▶ refused
+ *     ends too, or is full ───────────────▶ refused
+ *     is not open ────────────────────────▶ refused, and names a replica
  *     makes its first copy ───────────────▶ searching, then as below
  *     has the same fingerprint ───────────▶ complete
  *     has another ────────────────────────▶ comparing ── a comparison with the sender ──▶ complete
@@ -17,11 +18,13 @@ import { sameFingerprint } from "./fingerprint.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
 import type { StoreTurn } from "./store.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 
 export interface HandOverAnswersParts {
   readonly peers: Peers;
+  readonly replicas: ListedReplicas;
   readonly stores: HostedStores;
   readonly comparisons: Comparisons;
   turn(store: string, context: InputContext): StoreTurn;
@@ -81,6 +84,7 @@ export class HandOverAnswers {
       const state = this.#stateFor(asker, context);
       if (state === asker.state) continue;
       asker.state = state;
+      if (state === "refused") this.#redirect(peer, asker, context);
       context.effects.post(peer, {
         type: "handOverAnswer",
         store,
@@ -109,10 +113,10 @@ export class HandOverAnswers {
     for (let store; (store = this.#due.takeDue(now)) !== undefined;) {
       this.#due.set(store, later(now, RETRY_MS));
       const search = this.#parts.stores.get(store)?.comparison.search;
+      const isIdle = search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
       for (const [peer, asker] of this.#askers.get(store) ?? []) {
         if (!this.#parts.peers.has(peer)) this.forget(store, peer);
-        else if (asker.state === "comparing" && search?.isReceiving(now) === false)
-          this.#compare(peer, asker, context);
+        else if (asker.state === "comparing" && isIdle) this.#compare(peer, asker, context);
       }
       this.review(store, context);
     }
@@ -148,6 +152,14 @@ export class HandOverAnswers {
     if (search?.isOn() === true) return "searching";
     if (sameFingerprint(question, succession.fingerprint())) return "complete";
     return state === "comparing" && !succession.isPulling(name) ? "complete" : "comparing";
+  }
+
+  /** The asker may not have heard of a replica yet that this node lists. */
+  #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
+    const { peers, replicas, stores } = this.#parts;
+    const other = replicas.of(store).find((one) => one !== peer);
+    if (other === undefined || stores.get(store) !== undefined) return;
+    effects.post(peer, { type: "handOverHint", store, ticket, member: peers.nameOf(other) });
   }
 
   #compare(peer: PeerId, { question: { store }, name }: Asker, context: InputContext): void {

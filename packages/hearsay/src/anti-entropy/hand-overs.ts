@@ -7,8 +7,10 @@
  *                           └─ refused, or silent ───────────▶ further replicas
  *
  * A successor looks for one itself when it ends, and a store that ends refuses. So the contents move on until they are at a node that
- * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster. Members
- * that have just joined are asked too: they may not be listed yet.
+ * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster.
+ *
+ * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks any one
+ * member, which names a replica that it knows.
  *
  * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
  * @see hand-over-answers.ts
@@ -16,6 +18,7 @@
  */
 import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import { PROBE_TICKET } from "../multicast/index.ts";
 import { isPeerGone } from "./change-sender.ts";
 import { HolderChanges } from "./holder-changes.ts";
 import type { SavedHolderChanges } from "./holder-changes.ts";
@@ -24,7 +27,7 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
 import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
-import type { HandOverAnswer } from "./messages.ts";
+import type { HandOverAnswer, HandOverHint } from "./messages.ts";
 
 export interface HandOversParts {
   readonly peers: Peers;
@@ -46,6 +49,8 @@ interface HandOverState {
   ids: number[];
   /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
   isOver: boolean;
+  /** A replica that another member has named. */
+  named: string;
   readonly answers: Map<PeerId, Answer>;
 }
 
@@ -65,8 +70,8 @@ const WIDENING = { afterMs: 100, times: 4 } as const;
 const MAX_ASKED = 16;
 /** The longest wait for a silent witness. Our choice: as long as `stop` waits for the last writes. */
 const WITNESS_MS = 250;
-/** The same for a new member that is not listed. Our choice: a dial and a round trip between continents. */
-const NEWCOMER_MS = 500;
+/** The same for a member that is not listed. Our choice: a dial and a round trip between continents. */
+const UNLISTED_MS = 500;
 
 export class HandOvers {
   readonly #parts: HandOversParts;
@@ -99,7 +104,7 @@ export class HandOvers {
       const times = { since: now, silentUntil: NEVER, copyingUntil: NEVER, askAt: now };
       const refusals = [...(state?.answers ?? [])].filter(([, answer]) => answer === "refused");
       const answers = new Map(refusals);
-      state = { ticket: ++this.#tickets, ...times, ids: [], isOver: false, answers };
+      state = { ticket: ++this.#tickets, ...times, ids: [], isOver: false, named: "", answers };
       this.#states.set(store, state);
     }
     state.ids.push(id);
@@ -119,6 +124,11 @@ export class HandOvers {
 
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
     if (this.#states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
+  }
+
+  onHint({ store, ticket, member }: HandOverHint): void {
+    const state = this.#states.get(store);
+    if (state?.ticket === ticket && state.named === "") state.named = member;
   }
 
   /** A member has opened or closed a store, or has come or gone with it. */
@@ -187,17 +197,17 @@ export class HandOvers {
     const { now } = context;
     const state = this.#states.get(store) as HandOverState;
     const { answers } = state;
-    const [witness, listed] = this.#candidatesOf(store);
-    const newcomers = this.#holders.newcomers(now).filter((one) => this.#parts.replicas.lists(one));
+    const [witness, listed] = this.#candidatesOf(store, state);
+    const unlisted = this.#unlistedCandidates(store, now);
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
     if (now >= state.askAt || !has("waiting")) {
       state.askAt = later(now, WIDENING.afterMs);
-      if (!has("comparing")) this.#ask(store, state, new Set([...listed, ...newcomers]), context);
+      if (!has("comparing")) this.#ask(store, state, new Set([...listed, ...unlisted]), context);
     }
     const mayAccept = (peer: PeerId): boolean => answers.get(peer) !== "refused";
     const isCopying = has("comparing") || has("searching");
     if (!isCopying && !listed.some(mayAccept)) {
-      const waitMs = newcomers.some(mayAccept) ? NEWCOMER_MS : 0;
+      const waitMs = unlisted.some(mayAccept) ? UNLISTED_MS : 0;
       const until = earlier(state.silentUntil, later(state.since, waitMs));
       if (now < until) return this.#due.set(store, earlier(until, state.askAt));
       // The rest of the ring is asked by others.
@@ -215,12 +225,24 @@ export class HandOvers {
   }
 
   /** The witness, if it is still listed, and the replicas in the order in which they are asked. */
-  #candidatesOf(store: string): readonly [witness: PeerId | undefined, all: PeerId[]] {
+  #candidatesOf(
+    store: string,
+    { named }: HandOverState,
+  ): readonly [witness: PeerId | undefined, all: PeerId[]] {
     const { peers, replicas } = this.#parts;
     const name = this.#successionOf(store)?.witness();
     const next = replicas.treeOf(store).successors(name === undefined ? Infinity : MAX_ASKED - 1);
     const witness = replicas.of(store).find((peer) => peers.nameOf(peer) === name);
-    return [witness, witness === undefined ? next : [...new Set([witness, ...next])]];
+    const all = [witness, ...next, replicas.named(named)].filter((peer) => peer !== undefined);
+    return [witness, [...new Set(all)]];
+  }
+
+  #unlistedCandidates(store: string, now: Instant): PeerId[] {
+    const { replicas } = this.#parts;
+    const lists = (peer: PeerId): boolean => replicas.lists(peer);
+    const newcomers = this.#holders.newcomers(now).filter(lists);
+    if (newcomers.length > 0 || replicas.of(store).length > 0) return newcomers;
+    return this.#holders.latest.filter(lists).slice(0, 1);
   }
 
   #ask(
@@ -230,6 +252,8 @@ export class HandOvers {
     { effects }: InputContext,
   ): void {
     const count = Math.max(1, (WIDENING.times - 1) * answers.size);
+    const [silent] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
+    if (silent !== undefined) probe(silent, effects);
     for (const peer of [...candidates].filter((one) => !answers.has(one)).slice(0, count)) {
       const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
       answers.set(peer, "waiting");
@@ -256,6 +280,15 @@ export class HandOvers {
     const error = { code: "ERR_TIMEOUT", message: "no other replica has all of the store" };
     notifyApplication(context, { type: "storeRefused", id: first, store, ...error });
   }
+}
+
+/**
+ * The link to a silent peer may be broken, and `stop` and `leave` end before its session would notice that. If the question has arrived,
+ * the answer may be stuck: the peer turns to the relay when something new comes that way.
+ */
+function probe(peer: PeerId, effects: InputContext["effects"]): void {
+  if (effects.isRelayed?.(peer) === true) effects.flush(peer, PROBE_TICKET);
+  else effects.hurry?.(peer);
 }
 
 function copyOf(state: HandOverState): HandOverState {

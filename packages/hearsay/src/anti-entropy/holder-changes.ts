@@ -28,6 +28,11 @@ export class HolderChanges {
     return this.#joined.filter(([, at]) => now - at < NEWCOMERS.ms).map(([peer]) => peer);
   }
 
+  /** The members that have joined last, however long ago; the latest first. */
+  get latest(): PeerId[] {
+    return this.#joined.map(([peer]) => peer).reverse();
+  }
+
   /** Whether a replica that may still live lacks a write of this time. */
   lacksWrite(store: string, wroteAt: number, now: Instant): boolean {
     const at = this.#lost.get(store);

@@ -59,6 +59,7 @@ export type {
   Sought,
   Summary,
   HandOverAnswer,
+  HandOverHint,
   Talk,
   TalkPart,
 } from "./messages.ts";

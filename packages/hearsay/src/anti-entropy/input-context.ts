@@ -3,7 +3,7 @@
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
-import type { Instant, Rng, SessionEffects } from "../kernel/index.ts";
+import type { Instant, Rng, RouteEffects, SessionEffects } from "../kernel/index.ts";
 import type { AntiEntropyEvent } from "./store.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
 
@@ -11,7 +11,7 @@ import type { AntiEntropyMessage } from "./messages.ts";
 export interface InputContext {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: SessionEffects<AntiEntropyMessage>;
+  readonly effects: SessionEffects<AntiEntropyMessage> & RouteEffects;
 }
 
 /** Runs a store or a comparison on bytes of the network. Bytes that it cannot read are counted. */

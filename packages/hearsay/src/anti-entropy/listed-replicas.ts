@@ -59,6 +59,11 @@ export class ListedReplicas {
     return this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
+  /** The living member with this name, if it has a directory. */
+  named(name: string): PeerId | undefined {
+    return this.#directory?.member(name);
+  }
+
   /** Whether a replica is in the zone of this node. */
   isNear(peer: PeerId): boolean {
     return this.#directory?.zoneOf(peer) === this.#directory?.zone;

@@ -60,6 +60,8 @@ export class MessageDispatch {
         return this.#parts.handOverAnswers.onHandOver(message, peer, context);
       case "handOverAnswer":
         return this.#parts.handOvers.onAnswer(message, peer, context);
+      case "handOverHint":
+        return this.#parts.handOvers.onHint(message);
       case "talk":
         comparisons.sendParts(
           comparisons.answers(message, context),

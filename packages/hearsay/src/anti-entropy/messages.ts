@@ -129,6 +129,14 @@ export interface HandOverAnswer extends Message {
   readonly state: "searching" | "comparing" | "complete" | "refused";
 }
 
+/** Comes before the refusal of a node that does not hold the store, and names a member that does. */
+export interface HandOverHint extends Message {
+  readonly type: "handOverHint";
+  readonly store: string;
+  readonly ticket: number;
+  readonly member: string;
+}
+
 /** A message of anti-entropy. */
 export type AntiEntropyMessage =
   | Talk
@@ -143,4 +151,5 @@ export type AntiEntropyMessage =
   | Sought
   | Summary
   | HandOver
-  | HandOverAnswer;
+  | HandOverAnswer
+  | HandOverHint;

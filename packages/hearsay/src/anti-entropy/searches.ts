@@ -48,8 +48,8 @@ export interface SavedSearches {
  */
 const TRY_MS = { first: 200, longest: 1000 } as const;
 /**
- * In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. Our
- * choice: sessions cost connections.
+ * In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. So
+ * does each try while a stream is stalled. Our choice: sessions cost connections.
  */
 const THOROUGH_EVERY = 3;
 /**
@@ -135,8 +135,7 @@ export class Searches {
       return this.#end(store, state, context);
     }
     state?.askers.add(peer);
-    if (isPosted) context.effects.post(peer, this.#answer(store));
-    else context.effects.send(peer, this.#answer(store));
+    send(peer, this.#answer(store), context, isPosted);
   }
 
   onSought(
@@ -240,11 +239,13 @@ export class Searches {
     if (!search.isOn()) return this.review(store, context);
     if (search.isFull() || now - state.since > MAX_SEARCH_MS)
       return this.#end(store, state, context);
-    if (search.isReceiving(now)) {
-      [state.since, state.tries, state.awaited] = [now, 0, undefined];
+    const isReceiving = search.isReceiving(now);
+    if (isReceiving) state.since = now;
+    if (isReceiving && (now < this.#busyUntil || !search.isStalled(now))) {
+      [state.tries, state.awaited] = [0, undefined];
       return;
     }
-    const isThorough = ++state.tries % THOROUGH_EVERY === 0;
+    const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
     [state.awaited, state.queue] = [undefined, []];
     if (this.#asksAncestor(store, state, isThorough, context)) return;
     this.#askAll(store, state, isThorough, context);
@@ -303,8 +304,7 @@ export class Searches {
   ): void {
     const seek: Seek = { type: "seek", store, isChosen: false };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
-    if (isPosted) context.effects.post(peer, seek);
-    else context.effects.send(peer, seek);
+    send(peer, seek, context, isPosted);
   }
 
   /** If all replicas search, none has more than its snapshot and its first writes. The one with the most goes first. */
@@ -320,7 +320,12 @@ export class Searches {
       return this.#end(store, state, context);
     }
     state.awaited.add(richest);
-    context.effects.send(richest, { type: "seek", store, isChosen: true });
+    send(
+      richest,
+      { type: "seek", store, isChosen: true },
+      context,
+      state.tries % THOROUGH_EVERY === 0,
+    );
   }
 
   #end(store: string, state: SearchState, context: InputContext): void {
@@ -331,9 +336,9 @@ export class Searches {
     this.#answerAskers(store, state, context);
   }
 
-  #answerAskers(store: string, { askers }: SearchState, { effects }: InputContext): void {
+  #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
     const answer = this.#answer(store);
-    for (const peer of askers) if (this.#parts.peers.has(peer)) effects.send(peer, answer);
+    for (const peer of askers) if (this.#parts.peers.has(peer)) send(peer, answer, context);
   }
 
   #answer(store: string): Sought {
@@ -343,4 +348,15 @@ export class Searches {
     }
     return { type: "sought", store, state: phase, rows: this.#searchOf(store)?.rows() ?? 0 };
   }
+}
+
+/** In a datagram, unless the session is asked for or goes round a broken link. */
+function send(
+  peer: PeerId,
+  message: Seek | Sought,
+  { effects }: InputContext,
+  isPosted = false,
+): void {
+  if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
+  else effects.send(peer, message);
 }

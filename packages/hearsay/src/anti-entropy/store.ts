@@ -143,6 +143,8 @@ export interface StoreSearch {
   isFound(): boolean;
   /** Whether contents are on their way here. */
   isReceiving(now: Instant): boolean;
+  /** Whether they come on a stream that has fallen silent: its link may be broken. */
+  isStalled(now: Instant): boolean;
   /** Whether it has no room for more. */
   isFull(): boolean;
   /** How much it has by itself, with its snapshot. */

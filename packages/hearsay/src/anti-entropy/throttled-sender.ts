@@ -4,9 +4,11 @@
  *     messages of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
  *     changes ──▶ packets or sessions: see `ChangeSender`
  *
+ * Only a session finds a way round a broken link. While it uses one, comparisons go with it.
  * @module
  */
-import type { ExchangeId, ExchangeInput, PeerId, Peers, SessionEffects } from "../kernel/index.ts";
+import type { ExchangeId, ExchangeInput, PeerId, Peers } from "../kernel/index.ts";
+import type { InputContext } from "./input-context.ts";
 import { RoundBudget } from "./round-budget.ts";
 import type { SavedRoundBudget } from "./round-budget.ts";
 import type { AntiEntropyConfig } from "./config.ts";
@@ -15,7 +17,10 @@ import type { Answer, SavedComparisonStreams, StreamedComparison } from "./compa
 import { ENVELOPE_BYTES, MAX_TALKS, sizeOfMessage, TALK_PART } from "./wire.ts";
 import type { AntiEntropyMessage, TalkPart } from "./messages.ts";
 
-type Effects = SessionEffects<AntiEntropyMessage>;
+type Effects = InputContext["effects"];
+
+/** In a session, large messages must not hold up changes. */
+export const COMPARISON_FLOW = 2;
 
 export interface SavedThrottledSender {
   readonly budget: SavedRoundBudget;
@@ -72,6 +77,10 @@ export class ThrottledSender {
 
   /** In a datagram; a comparison that fits none over a stream. Returns false if it is not sent at all. */
   send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
+    const isComparison = message.type === "talk" || message.type === "summary";
+    if (isComparison && effects.isRelayed?.(peer) === true) {
+      return this.post(message, peer, effects, COMPARISON_FLOW);
+    }
     const size = this.#allowedSize(message, effects);
     if (size === undefined) return false;
     if (message.type === "talk" && size > this.#config.packetBytes) {

@@ -17,6 +17,7 @@
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
  *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
  *     08 65 0d [store, ticket, state]           handOverAnswer
+ *     08 65 0e [store, ticket, member]          handOverHint
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison, both sides in turn
  *
@@ -54,6 +55,7 @@ import type {
   Sought,
   Summary,
   HandOverAnswer,
+  HandOverHint,
   Talk,
   TalkPart,
 } from "./messages.ts";
@@ -222,6 +224,11 @@ const TYPES = [
     store: NAME,
     ticket: TICKET,
     state: text(16),
+  }),
+  channelMessage<HandOverHint>(ANTI_ENTROPY_CHANNEL, 14, "handOverHint", {
+    store: NAME,
+    ticket: TICKET,
+    member: HOLDER,
   }),
 ] as const;
 

@@ -152,6 +152,14 @@ export class BoundEffects implements DirectoryEffects {
     this.#sessions.expect(this.#tenant, peer, isExpected);
   }
 
+  isRelayed(peer: PeerId): boolean {
+    return this.#sessions.isRelayed(peer);
+  }
+
+  hurry(peer: PeerId): void {
+    this.#sessions.hurry(peer);
+  }
+
   signal(signal: NodeSignal): void {
     this.#sessions.handleSignal(signal);
     this.#fallback.handleSignal(signal, this.#call);

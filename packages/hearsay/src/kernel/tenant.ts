@@ -279,6 +279,14 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
   signalDirectory(input: DirectoryInput): void;
 }
 
+/** The effects of a tenant that knows about relays. Only a node has them. @internal */
+export interface RouteEffects {
+  /** Whether the session with the peer uses a relay. Datagrams and streams then probably do not arrive. */
+  isRelayed?(peer: PeerId): boolean;
+  /** The tenant cannot wait long for what it has posted to the peer: relays are tried at once. */
+  hurry?(peer: PeerId): void;
+}
+
 /** Signals between tenants. */
 export type NodeSignal =
   | { readonly type: "peerUp"; readonly peer: PeerId }

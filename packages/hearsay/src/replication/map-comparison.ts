@@ -79,6 +79,7 @@ function searchOf(store: MapStore): StoreSearch {
     isOn: () => store.search.isOn,
     isFound: () => store.isInStep,
     isReceiving: (now) => store.transfer.mayGoOn(now),
+    isStalled: (now) => store.transfer.isStalled(now),
     isFull: () => store.map.isFull || store.room.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
     others: () => store.search.others,

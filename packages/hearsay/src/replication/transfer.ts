@@ -20,7 +20,7 @@ export interface SavedTransfer {
   readonly from: string;
   readonly comparisonId: number;
   readonly until: Instant;
-  readonly isOpen: boolean;
+  readonly streamedAt: Instant | undefined;
   readonly pulls: readonly (readonly [holder: string, comparisonId: number])[];
 }
 
@@ -31,8 +31,8 @@ export class Transfer {
   /** The number of the comparison. */
   #comparisonId = 0;
   #until: Instant = 0 as Instant;
-  /** Whether a stream carries a comparison. */
-  #isOpen = false;
+  /** When a stream was last heard of; `undefined` if none carries a comparison. */
+  #streamedAt: Instant | undefined;
 
   /** A part has come, and there is more. */
   goesOn(from: string, comparisonId: number, now: Instant): void {
@@ -43,7 +43,7 @@ export class Transfer {
 
   /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
-    this.#isOpen = isOpen;
+    this.#streamedAt = isOpen ? now : undefined;
     if (hasCome && this.#until > 0) this.#until = later(now, SILENCE_MS);
   }
 
@@ -58,7 +58,11 @@ export class Transfer {
 
   /** Whether the rest may still come: on a busy node, or from one, that takes long. A silent stream is ended by the node. */
   mayGoOn(now: Instant): boolean {
-    return this.#isOpen || this.isUnderWay(now);
+    return this.#streamedAt !== undefined || this.isUnderWay(now);
+  }
+
+  isStalled(now: Instant): boolean {
+    return !this.isUnderWay(now) && now - (this.#streamedAt ?? now) >= SILENCE_MS;
   }
 
   /**
@@ -74,16 +78,16 @@ export class Transfer {
       from: this.#from,
       comparisonId: this.#comparisonId,
       until: this.#until,
-      isOpen: this.#isOpen,
+      streamedAt: this.#streamedAt,
       pulls: [...this.pulls],
     };
   }
 
-  restore({ from, comparisonId, until, isOpen, pulls }: SavedTransfer): void {
+  restore({ from, comparisonId, until, streamedAt, pulls }: SavedTransfer): void {
     for (const [holder, id] of pulls) this.pulls.set(holder, id);
     this.#from = from;
     this.#comparisonId = comparisonId;
     this.#until = until;
-    this.#isOpen = isOpen;
+    this.#streamedAt = streamedAt;
   }
 }

@@ -76,7 +76,7 @@ export class FrameReceiver {
     if (session === undefined) return;
     if (kind === RESET) return this.#parts.end(session, "replaced");
     session.isClosedOnPurpose = kind === REST;
-    if (to !== 0) this.#onAcknowledged(session, header.received);
+    if (to !== 0) this.#onAcknowledged(session, route, header.received);
     const isWorking = route === peer && to !== 0 && kind !== REST;
     if (isWorking && session.route === NO_PEER) routes.take(session, route);
     if (kind === DATA) this.#onData(session, route, count, frame);
@@ -125,12 +125,12 @@ export class FrameReceiver {
     return undefined;
   }
 
-  #onAcknowledged(session: Session, received: number): void {
+  #onAcknowledged(session: Session, route: PeerId, received: number): void {
     const { queue } = session;
     const count = unwrap(received, queue.acknowledged);
     if (count <= queue.acknowledged) return;
     const pieces = queue.acknowledge(count);
-    this.#parts.routes.progress(session);
+    this.#parts.routes.progress(session, route);
     if (!queue.isEmpty) this.#parts.wake(session);
     for (const piece of pieces) this.#parts.quotas.settle(session, piece);
   }

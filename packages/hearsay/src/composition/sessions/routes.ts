@@ -111,16 +111,24 @@ export class Routes {
     this.#round(session, session.search);
   }
 
+  /** Asks relays without waiting for `STALL_MS`. */
+  hurry(peer: PeerId): void {
+    const session = this.#parts.sessions.get(peer);
+    if (session === undefined || session.queue.isEmpty) return;
+    this.search(session);
+    if (session.search?.relays.length === 0) this.#askRelays(session, session.search);
+  }
+
   /** Starts the stall timer, when pieces are sent after a pause. */
   watch(session: Session): void {
     session.progressAt = this.#parts.call.now;
     if (this.#timers.get(session.peer) === Infinity) this.#scheduleCheck(session, STALL_MS);
   }
 
-  /** The peer has acknowledged more: the route works. */
-  progress(session: Session): void {
+  /** The peer has acknowledged more. On another route, that does not show that this one works in both directions. */
+  progress(session: Session, route: PeerId): void {
     session.progressAt = this.#parts.call.now;
-    if (session.search !== undefined && session.route !== NO_PEER) this.#found(session);
+    if (session.search !== undefined && session.route === route) this.#found(session);
   }
 
   /** A pong has arrived on a route. `isLacking`: pieces that were sent before the ping are lost. */
@@ -128,7 +136,7 @@ export class Routes {
     if (route === session.route) {
       if (isLacking) session.queue.rewind();
       session.hasRelayedPong = true;
-      this.progress(session);
+      this.progress(session, route);
     } else if (route === session.peer || session.search !== undefined) this.take(session, route);
   }
 

@@ -23,7 +23,7 @@ import { Forwarder } from "./forwarder.ts";
 import { Routes } from "./routes.ts";
 import type { BrokenLink } from "./routes.ts";
 import type { SavedSessions } from "./saved-sessions.ts";
-import { newSession, restoreSession, saveSession } from "./session.ts";
+import { isRelayed, newSession, restoreSession, saveSession } from "./session.ts";
 import type { Session } from "./session.ts";
 import { Quotas } from "./quotas.ts";
 import * as wire from "./wire.ts";
@@ -155,6 +155,15 @@ export class Sessions {
   expect(tenant: number, peer: PeerId, isExpected: boolean): void {
     const session = isExpected ? this.#use(peer) : this.#sessions.get(peer);
     if (session !== undefined) this.#quotas.of(session, tenant).isExpecting = isExpected;
+  }
+
+  isRelayed(peer: PeerId): boolean {
+    const session = this.#sessions.get(peer);
+    return session !== undefined && isRelayed(session);
+  }
+
+  hurry(peer: PeerId): void {
+    this.#deferred.push(() => this.#routes.hurry(peer));
   }
 
   handleSignal(signal: NodeSignal): void {

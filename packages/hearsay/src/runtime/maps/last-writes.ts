@@ -118,7 +118,8 @@ export class LastWrites {
     const { search, copies } = store;
     const wasShared = this.isShared(name);
     const isShared = wasShared || search.isOn || copies.last.copied.hasAny;
-    const isUrgent = needsHolder || (isShared && copies.last.hasRecent);
+    const { hasRecent } = copies.last;
+    const isUrgent = needsHolder || (isShared && hasRecent);
     const joined = firstJoin();
     const waiters = this.#waiters.get(name) ?? new Set();
     this.#waiters.set(name, waiters);
@@ -145,9 +146,15 @@ export class LastWrites {
       });
     };
     const ms = isUrgent || joined !== undefined ? limitMs : Math.min(limitMs, SHORT_WAIT_MS);
-    const cancel = host.after(ms, () => {
+    const giveUp = (): void => {
       waiter({ ...copies.last.outcome, isComplete: false }, true);
       if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
+    };
+    let cancel = host.after(ms, () => {
+      // A holder may have appeared meanwhile.
+      if (ms < limitMs && hasRecent && this.isShared(name))
+        cancel = host.after(limitMs - ms, giveUp);
+      else giveUp();
     });
     waiters.add(waiter);
     if (joined === undefined) send(true);
