@@ -91,7 +91,11 @@ export class ChangeWaves {
         if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
         else context.effects.post(peer, { type: "changeEcho", id, ...reached });
       },
-      probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
+      probe: (peer, { effects }) => {
+        effects.flush(peer, PROBE_TICKET);
+        // The wave would pass over a replica behind a broken link before its session finds a relay.
+        effects.hurry?.(peer);
+      },
       passedOver: () => PASSED_OVER,
     });
   }

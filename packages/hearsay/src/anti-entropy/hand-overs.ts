@@ -9,8 +9,8 @@
  * A successor looks for one itself when it ends, and a store that ends refuses. So the contents move on until they are at a node that
  * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster.
  *
- * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks any one
- * member, which names a replica that it knows.
+ * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
+ * members, which name a replica that they know.
  *
  * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
  * @see hand-over-answers.ts
@@ -104,7 +104,14 @@ export class HandOvers {
       const times = { since: now, silentUntil: NEVER, copyingUntil: NEVER, askAt: now };
       const refusals = [...(state?.answers ?? [])].filter(([, answer]) => answer === "refused");
       const answers = new Map(refusals);
-      state = { ticket: ++this.#tickets, ...times, ids: [], isOver: false, named: "", answers };
+      state = {
+        ticket: ++this.#tickets,
+        ...times,
+        ids: [],
+        isOver: false,
+        named: "",
+        answers,
+      };
       this.#states.set(store, state);
     }
     state.ids.push(id);
@@ -128,7 +135,8 @@ export class HandOvers {
 
   onHint({ store, ticket, member }: HandOverHint): void {
     const state = this.#states.get(store);
-    if (state?.ticket === ticket && state.named === "") state.named = member;
+    if (state?.ticket !== ticket || this.#holders.hasGone(member)) return;
+    state.named ||= member;
   }
 
   /** A member has opened or closed a store, or has come or gone with it. */
@@ -138,7 +146,7 @@ export class HandOvers {
   }
 
   onSignal(signal: NodeSignal, { now }: InputContext): void {
-    this.#holders.onSignal(signal, now);
+    this.#holders.onSignal(signal, this.#parts.peers, now);
   }
 
   onSession(input: SessionInput, context: InputContext): void {
@@ -206,7 +214,7 @@ export class HandOvers {
     }
     const mayAccept = (peer: PeerId): boolean => answers.get(peer) !== "refused";
     const isCopying = has("comparing") || has("searching");
-    if (!isCopying && !listed.some(mayAccept)) {
+    if (!isCopying && !this.#isUnheardOf(state.named) && !listed.some(mayAccept)) {
       const waitMs = unlisted.some(mayAccept) ? UNLISTED_MS : 0;
       const until = earlier(state.silentUntil, later(state.since, waitMs));
       if (now < until) return this.#due.set(store, earlier(until, state.askAt));
@@ -224,6 +232,12 @@ export class HandOvers {
     else this.#due.set(store, earlier(until, state.askAt));
   }
 
+  /** Whether the news that this member has joined is still on its way. */
+  #isUnheardOf(name: string): boolean {
+    const isMember = this.#parts.replicas.named(name) !== undefined;
+    return name !== "" && !isMember && !this.#holders.hasGone(name);
+  }
+
   /** The witness, if it is still listed, and the replicas in the order in which they are asked. */
   #candidatesOf(
     store: string,
@@ -239,10 +253,8 @@ export class HandOvers {
 
   #unlistedCandidates(store: string, now: Instant): PeerId[] {
     const { replicas } = this.#parts;
-    const lists = (peer: PeerId): boolean => replicas.lists(peer);
-    const newcomers = this.#holders.newcomers(now).filter(lists);
-    if (newcomers.length > 0 || replicas.of(store).length > 0) return newcomers;
-    return this.#holders.latest.filter(lists).slice(0, 1);
+    const all = replicas.of(store).length > 0 ? this.#holders.newcomers(now) : this.#holders.latest;
+    return all.filter((peer) => replicas.lists(peer));
   }
 
   #ask(

@@ -3,10 +3,11 @@
  * dead, but may only be cut off.
  * @module
  */
-import type { Instant, NodeSignal, PeerId } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 
 export interface SavedHolderChanges {
   readonly joined: readonly (readonly [peer: PeerId, at: Instant])[];
+  readonly gone: readonly (readonly [member: string, at: Instant])[];
   readonly failedAt: number;
   readonly lost: readonly (readonly [store: string, at: Instant])[];
 }
@@ -20,6 +21,8 @@ const DETECTION_MS = 30_000;
 
 export class HolderChanges {
   #joined: SavedHolderChanges["joined"] = [];
+  /** Members that others may still list, the earliest first. */
+  #gone = new Map<string, Instant>();
   #failedAt = -Infinity;
   /** When a store has lost a replica by a failure, unless it has got one since. */
   #lost = new Map<string, Instant>();
@@ -33,18 +36,29 @@ export class HolderChanges {
     return this.#joined.map(([peer]) => peer).reverse();
   }
 
+  hasGone(member: string): boolean {
+    return this.#gone.has(member);
+  }
+
   /** Whether a replica that may still live lacks a write of this time. */
   lacksWrite(store: string, wroteAt: number, now: Instant): boolean {
     const at = this.#lost.get(store);
     return at !== undefined && now - at < MISSED_MS && wroteAt > at - DETECTION_MS;
   }
 
-  onSignal(signal: NodeSignal, now: Instant): void {
+  onSignal(signal: NodeSignal, peers: Peers, now: Instant): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const others = this.#joined.filter(([peer]) => peer !== signal.peer);
     if (signal.type === "peerUp") others.push([signal.peer, now]);
     else if (signal.reason === "failed") this.#failedAt = now;
     this.#joined = others.slice(-NEWCOMERS.count);
+    const member = peers.nameOf(signal.peer);
+    this.#gone.delete(member);
+    if (signal.type === "peerDown") this.#gone.set(member, now);
+    for (const [one, at] of this.#gone) {
+      if (now - at < DETECTION_MS) break;
+      this.#gone.delete(one);
+    }
   }
 
   /** The directory reports the names of a dead member in the same input as its death. */
@@ -58,11 +72,17 @@ export class HolderChanges {
   }
 
   save(): SavedHolderChanges {
-    return { joined: this.#joined, failedAt: this.#failedAt, lost: [...this.#lost] };
+    return {
+      joined: this.#joined,
+      gone: [...this.#gone],
+      failedAt: this.#failedAt,
+      lost: [...this.#lost],
+    };
   }
 
-  restore({ joined, failedAt, lost }: SavedHolderChanges): void {
+  restore({ joined, gone, failedAt, lost }: SavedHolderChanges): void {
     this.#joined = joined;
+    this.#gone = new Map(gone);
     this.#failedAt = failedAt;
     this.#lost = new Map(lost);
   }

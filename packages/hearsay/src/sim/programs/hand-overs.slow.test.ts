@@ -194,3 +194,23 @@ describe("holders that are cut off for so long that they take the others for dea
     }),
   );
 });
+
+test.each([0, 100, 300, 600])(
+  "the last holder does not wait for one that has left %i ms ago, and that others still list",
+  (ms) =>
+    play(1, async ({ cluster, launch, troubles }) => {
+      const [a, b] = [await launch("a"), await launch("b")];
+      for (let i = 0; i < 6; i++) await launch(`other-${i}`);
+      await Promise.all([a, b].map((node) => node.map("m").ready()));
+      await fill(a, 10);
+      await cluster.sleep("40s");
+      const gone = new Promise((resolve) => a.once("leave", resolve));
+      void b.close();
+      await gone;
+      await cluster.sleep(ms);
+      const since = cluster.now();
+      await a.map("m").close();
+      expect(cluster.now() - since).toBeLessThanOrEqual(500);
+      expect(troubles).toEqual([]);
+    }),
+);

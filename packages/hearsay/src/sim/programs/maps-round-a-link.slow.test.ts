@@ -62,6 +62,14 @@ describe.each(DIRECTIONS)("cut: $ways", ({ ways }) => {
       }));
   });
 
+  test('a write with copies: "all" waits for the relay', () =>
+    play(ways, 300, async ({ a, b, cut }) => {
+      await b.map("m").ready();
+      cut();
+      await a.map("m").set("last 0", "x".repeat(100), { copies: "all" });
+      expect(b.map("m").has("last 0")).toBe(true);
+    }));
+
   test("a first copy goes on through the relay", () =>
     play(ways, 10_000, async ({ cluster, a, b, cut }) => {
       const map = b.map("m");
