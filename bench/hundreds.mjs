@@ -212,8 +212,10 @@ class Trial {
     this.#entries.push([this.#stage.now(), ...entry]);
   }
 
+  /** Roles have places at equal distances. With the remainder alone, one process would get all newcomers and all jobs. */
   #siteOf(place) {
-    return this.#sites[place % this.#sites.length];
+    const { length } = this.#sites;
+    return this.#sites[(place + Math.floor(place / length)) % length];
   }
 
   #atAll(ask) {

@@ -11,11 +11,14 @@ const NONE: readonly PeerId[] = [];
 /* v8 ignore next -- @preserve: without a directory, a tree has no member whose place it could ask for */
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
+type ByZone = readonly [near: readonly PeerId[], far: readonly PeerId[]];
+
 export class ListedReplicas {
   readonly #peers: Peers;
   readonly #directory: DirectoryView | undefined;
   /** By the directory's list, which is replaced when it changes. */
   #trees = new WeakMap<readonly PeerId[], MulticastTree>();
+  #byZone = new WeakMap<readonly PeerId[], ByZone>();
 
   constructor(directory: DirectoryView | undefined, peers: Peers) {
     this.#peers = peers;
@@ -50,6 +53,18 @@ export class ListedReplicas {
       this.#trees.set(replicas, tree);
     }
     return tree;
+  }
+
+  /** The replicas in the zone of this node, and the others. */
+  byZone(store: string): ByZone {
+    const all = this.of(store);
+    let both = this.#byZone.get(all);
+    if (both === undefined) {
+      const far = all.filter((peer) => !this.isNear(peer));
+      both = [far.length === 0 ? all : all.filter((peer) => this.isNear(peer)), far];
+      this.#byZone.set(all, both);
+    }
+    return both;
   }
 
   /** Whether the directory says which stores this peer holds. */
@@ -87,5 +102,6 @@ export class ListedReplicas {
 
   zonesChanged(): void {
     this.#trees = new WeakMap();
+    this.#byZone = new WeakMap();
   }
 }

@@ -108,11 +108,8 @@ export class Summaries {
 
   /** About one replica of each zone asks another zone in a round. */
   #partnerOf(store: string, rng: Rng): PeerId {
-    const { replicas } = this.#parts;
-    const all = replicas.of(store);
-    const near = all.filter((peer) => replicas.isNear(peer));
-    const isCrossing = near.length < all.length && rng.below(near.length + 1) === 0;
-    const group = isCrossing ? all.filter((peer) => !replicas.isNear(peer)) : near;
+    const [near, far] = this.#parts.replicas.byZone(store);
+    const group = far.length > 0 && rng.below(near.length + 1) === 0 ? far : near;
     return group[rng.below(group.length)] as PeerId;
   }
 

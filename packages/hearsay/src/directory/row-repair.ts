@@ -15,7 +15,7 @@ import type { MissingRows } from "./missing-rows.ts";
 import type { OwnRow } from "./own-row.ts";
 import type { PacedPosts } from "./paced-posts.ts";
 import type { MemberRing } from "./member-ring.ts";
-import { sumOfVersions } from "./table.ts";
+import { hashOf } from "./table.ts";
 import type { DirectoryTable } from "./table.ts";
 import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage, DirectoryRow, RowVersion } from "./wire.ts";
@@ -92,8 +92,8 @@ export class RowRepair {
   onMessage(message: RepairMessage, peer: PeerId, context: DirectoryContext): void {
     switch (message.type) {
       case "check": {
+        if (this.#sum() === message.sum) return;
         const versions = this.#versions();
-        if (sumOfVersions(versions) === message.sum) return;
         return this.#parts.posts.add(peer, { type: "versions", versions, isAll: true }, context);
       }
       case "versions":
@@ -126,9 +126,13 @@ export class RowRepair {
     return versions;
   }
 
+  #sum(): number {
+    return (this.#parts.table.sum + hashOf(this.#parts.own)) >>> 0;
+  }
+
   #check(peers: readonly PeerId[], context: DirectoryContext): void {
     if (peers.length === 0) return;
-    const check = { type: "check", sum: sumOfVersions(this.#versions()) } as const;
+    const check = { type: "check", sum: this.#sum() } as const;
     for (const peer of peers) this.#parts.posts.add(peer, check, context);
   }
 

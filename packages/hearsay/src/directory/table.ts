@@ -46,6 +46,7 @@ export class DirectoryTable {
   readonly #index = new Map<string, readonly PeerId[]>();
   /** When each such row is forgotten, the soonest first. */
   readonly #absent = new Map<string, Instant>();
+  #sum = 0;
 
   constructor(ring: MemberRing) {
     this.#ring = ring;
@@ -53,6 +54,11 @@ export class DirectoryTable {
 
   get keys(): Iterable<string> {
     return this.#index.keys();
+  }
+
+  /** The sum of `versions()`. */
+  get sum(): number {
+    return this.#sum;
   }
 
   membersWith(key: string): readonly PeerId[] {
@@ -89,7 +95,7 @@ export class DirectoryTable {
     if (row !== undefined && version <= row.version) return true;
     if (base === 0 || base === run) return this.replace(changes, context);
     if (row?.run !== run || row.version < base) return false;
-    row.version = version;
+    this.#update(member, row, version, row.peer);
     this.#close(row, changes.closed, context);
     this.#open(row, changes.keys, context);
     return true;
@@ -106,7 +112,7 @@ export class DirectoryTable {
       context.effects.signalDirectory({ type: "restarted", peer: row.peer });
     }
     row.run = run;
-    row.version = version;
+    this.#update(member, row, version, row.peer);
     this.#close(row, closed, context);
     this.#open(row, opened, context);
     return true;
@@ -117,7 +123,7 @@ export class DirectoryTable {
     const row = this.#rows.get(member);
     if (row === undefined) return;
     this.#absent.delete(member);
-    row.peer = peer;
+    this.#update(member, row, row.version, peer);
     this.#list(peer, [...row.keys], context);
   }
 
@@ -126,7 +132,7 @@ export class DirectoryTable {
     const row = this.#rows.get(member);
     if (row === undefined) return;
     this.#unlist(row.peer, [...row.keys], context);
-    row.peer = NO_PEER;
+    this.#update(member, row, row.version, NO_PEER);
     this.#setAbsent(member, context.now);
   }
 
@@ -150,6 +156,7 @@ export class DirectoryTable {
     for (const { member, run, version, keys, peer } of rows) {
       this.#rows.set(member, { run, version, keys: new Set(keys), peer });
     }
+    this.#sum = this.versions().reduce((sum, one) => (sum + hashOf(one)) >>> 0, 0);
     for (const [key, peers] of index) this.#index.set(key, peers);
     for (const [member, until] of absent) this.#absent.set(member, until);
   }
@@ -160,6 +167,14 @@ export class DirectoryTable {
     this.#rows.set(member, row);
     if (peer === NO_PEER) this.#setAbsent(member, now);
     return row;
+  }
+
+  #update(member: string, row: KeptRow, version: number, peer: PeerId): void {
+    const before = row.peer === NO_PEER ? 0 : hashOf({ member, version: row.version });
+    const after = peer === NO_PEER ? 0 : hashOf({ member, version });
+    this.#sum = (this.#sum - before + after) >>> 0;
+    row.version = version;
+    row.peer = peer;
   }
 
   #setAbsent(member: string, now: Instant): void {
@@ -200,13 +215,9 @@ export class DirectoryTable {
   }
 }
 
-/** Equal for equal sets of versions, in any order. */
-export function sumOfVersions(versions: readonly RowVersion[]): number {
-  let sum = 0;
-  for (const { member, version } of versions) {
-    sum = (sum + ringPlaceOf(`${version} ${member}`)) >>> 0;
-  }
-  return sum;
+/** What a row adds to a sum of versions, modulo 2^32. Without a version, there is no row. */
+export function hashOf({ member, version }: RowVersion): number {
+  return version === 0 ? 0 : ringPlaceOf(`${version} ${member}`);
 }
 
 function report(

@@ -49,8 +49,8 @@ export class ClusterTime {
   readonly #maxDriftMs: number;
   /** The wall clock of each other node when the own monotonic clock was 0; the latest reading is the last. */
   readonly #origins = new Map<string, number>();
-  /** The same, ascending; empty until it is asked for. */
-  #sorted: readonly number[] = [];
+  /** The same, ascending. */
+  readonly #sorted: number[] = [];
 
   /** This node's wall clock, when the own monotonic clock was 0, as it was when it last agreed with others. */
   #agreed: number | undefined;
@@ -67,17 +67,12 @@ export class ClusterTime {
 
   /** A message shows the wall clock of its sender. */
   heard(node: string, wallMs: number, now: Instant): void {
-    this.#sorted = [];
-    this.#origins.delete(node);
-    this.#origins.set(node, wallMs - now);
-    const [oldest] = this.#origins.keys();
-    if (this.#origins.size > MAX_CLOCKS && oldest !== undefined) this.#origins.delete(oldest);
+    this.#remove(node);
+    this.#add(node, wallMs - now);
+    if (this.#origins.size > MAX_CLOCKS) this.#remove(this.#origins.keys().next().value as string);
   }
 
   read(wallMs: number, now: Instant): ClockReading {
-    if (this.#sorted.length < this.#origins.size) {
-      this.#sorted = [...this.#origins.values()].sort((a, b) => a - b);
-    }
     const origins = this.#sorted;
     const count = origins.length;
     const shown = (at: number): number => Math.max(0, (origins[at] ?? wallMs - now) + now);
@@ -107,8 +102,19 @@ export class ClusterTime {
   }
 
   restore({ origins, agreed, follows }: SavedClusterTime): void {
-    for (const [node, origin] of origins) this.#origins.set(node, origin);
+    for (const [node, origin] of origins) this.#add(node, origin);
     this.#agreed = agreed;
     this.#follows = follows;
+  }
+
+  #add(node: string, origin: number): void {
+    this.#origins.set(node, origin);
+    this.#sorted.splice(this.#sorted.findLastIndex((one) => one < origin) + 1, 0, origin);
+  }
+
+  #remove(node: string): void {
+    const origin = this.#origins.get(node);
+    if (origin !== undefined) this.#sorted.splice(this.#sorted.indexOf(origin), 1);
+    this.#origins.delete(node);
   }
 }

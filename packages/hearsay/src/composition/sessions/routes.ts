@@ -16,6 +16,8 @@ import type { Instant, NodeEvent, PeerId, Peers } from "../../kernel/index.ts";
 import type { SessionEnd, StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
+import { FalseAlarms, STALL_MS } from "./false-alarms.ts";
+import type { SavedFalseAlarms } from "./false-alarms.ts";
 import type { FrameSender } from "./frame-sender.ts";
 import { IDLE_MS } from "./link-pool.ts";
 import type { LinkPool } from "./link-pool.ts";
@@ -24,8 +26,6 @@ import { isExpecting, isRelayed } from "./session.ts";
 import type { RouteSearch, Session } from "./session.ts";
 import { SESSION_PING } from "./wire.ts";
 
-/** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
-const STALL_MS = 1000;
 /**
  * Longest pause between two rounds of a search for a route. Our choice: longer sends less in a
  * partition, but notices its end later.
@@ -78,6 +78,7 @@ export interface RoutesParts {
 export interface SavedRoutes {
   readonly timers: readonly (readonly [PeerId, Instant])[];
   readonly viaRelay: readonly PeerId[];
+  readonly falseAlarms: SavedFalseAlarms;
 }
 
 export class Routes {
@@ -85,6 +86,7 @@ export class Routes {
   readonly #timers = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
   readonly #viaRelay = new Set<Session>();
+  readonly #falseAlarms = new FalseAlarms();
 
   constructor(parts: RoutesParts) {
     this.#parts = parts;
@@ -104,17 +106,20 @@ export class Routes {
   search(session: Session): void {
     if (session.search !== undefined) return;
     const { now } = this.#parts.call;
-    session.search = { since: now, round: 0, isRefused: false, relays: [], isUnreachable: false };
+    const since = session.route === NO_PEER ? now : session.progressAt;
+    const flags = { isLate: false, isRefused: false, isUnreachable: false };
+    session.search = { since, round: 0, relays: [], ...flags };
     const pauseMs = session.dialedAt + REDIAL_MS - now;
     if (pauseMs > 0 && !this.#parts.links.isUp(session.peer))
       return this.#scheduleCheck(session, pauseMs);
     this.#round(session, session.search);
   }
 
-  /** Asks relays without waiting for `STALL_MS`. */
+  /** Asks relays without waiting for `STALL_MS`, unless peers are often late. */
   hurry(peer: PeerId): void {
     const session = this.#parts.sessions.get(peer);
     if (session === undefined || session.queue.isEmpty) return;
+    if (this.#falseAlarms.waitMs(this.#parts.call.now) > STALL_MS) return;
     this.search(session);
     if (session.search?.relays.length === 0) this.#askRelays(session, session.search);
   }
@@ -142,7 +147,11 @@ export class Routes {
 
   /** Switches to this route, and retransmits all unacknowledged pieces. */
   take(session: Session, route: PeerId): void {
-    if (route === session.peer) session.relayedChecks = 0;
+    if (route === session.peer) {
+      const wasBrief = isRelayed(session) && session.relayedChecks < BROKEN_AFTER_CHECKS;
+      if (wasBrief) this.#falseAlarms.add(this.#parts.call.now);
+      session.relayedChecks = 0;
+    }
     session.route = route;
     session.hasRelayedPong = true;
     session.isInDoubt = false;
@@ -206,15 +215,19 @@ export class Routes {
   }
 
   save(): SavedRoutes {
-    return { timers: this.#timers.entries(), viaRelay: Array.from(this.#viaRelay, (s) => s.peer) };
+    const viaRelay = Array.from(this.#viaRelay, ({ peer }) => peer);
+    return { timers: this.#timers.entries(), viaRelay, falseAlarms: this.#falseAlarms.save() };
   }
 
-  restore({ timers, viaRelay }: SavedRoutes): void {
+  restore({ timers, viaRelay, falseAlarms }: SavedRoutes): void {
+    this.#falseAlarms.restore(falseAlarms);
     for (const [peer, at] of timers) this.#timers.set(peer, at);
     for (const peer of viaRelay) this.#viaRelay.add(this.#parts.sessions.get(peer) as Session);
   }
 
   #found(session: Session): void {
+    const isFalseAlarm = session.search?.isLate === true && !isRelayed(session);
+    if (isFalseAlarm) this.#falseAlarms.add(this.#parts.call.now);
     session.search = undefined;
     if (isRelayed(session)) this.#viaRelay.add(session);
     else this.#viaRelay.delete(session);
@@ -242,9 +255,9 @@ export class Routes {
 
   #round(session: Session, search: RouteSearch): void {
     const { call, pool } = this.#parts;
-    const hasRoute = session.route !== NO_PEER;
-    const isLate = hasRoute || later(search.since, STALL_MS) <= call.now;
-    const mayUseRelay = (isLate || session.relayedChecks > 0) && !pool.isWaiting(session.peer);
+    search.isLate ||= later(search.since, this.#falseAlarms.waitMs(call.now)) <= call.now;
+    const mayUseRelay =
+      (search.isLate || session.relayedChecks > 0) && !pool.isWaiting(session.peer);
     this.#reach(session, session.peer);
     if (isRelayed(session)) this.#ping(session, session.route);
     if (mayUseRelay) this.#askRelays(session, search);

@@ -18,8 +18,11 @@ export interface TenantQuota {
 
 /** The search for a route that works. */
 export interface RouteSearch {
+  /** When the wait for the peer began. */
   readonly since: Instant;
   round: number;
+  /** Whether the peer has been silent for so long that relays are asked. */
+  isLate: boolean;
   /** Whether the peer's address has refused the latest dial. */
   isRefused: boolean;
   /** Members that were asked to pass on a ping, and have not failed. */
