@@ -10,6 +10,7 @@ import { milliseconds } from "./children.mjs";
 
 export class VirtualStage {
   startsAtOnce = 50;
+  replacesAtOnce = Infinity;
   #cluster;
   /** By name. */
   #nodes = new Map();
@@ -54,6 +55,7 @@ export class VirtualStage {
 export class SocketStage {
   /** The nodes share few cores. With more, they would be so late that they suspect each other. */
   startsAtOnce = 4;
+  replacesAtOnce = 1;
   /** Addresses of one side of the cut. */
   #side = new Set();
   #held = [];

@@ -27,7 +27,7 @@ const LEAST_NODES = 10;
 const SEEDS = 3;
 /** Nodes on sockets in one process. With a link to each of 200 members, they need 10,000 file descriptors. */
 const SITE_NODES = 50;
-/** Nodes are replaced in so many groups. */
+/** Nodes are replaced in at least so many groups. */
 const WAVES = 10;
 const WAVE_PAUSE_MS = 2000;
 /** The start and the repair go on for this time after all nodes see each other: their gossip is over by then. */
@@ -127,7 +127,7 @@ class Trial {
 
   /** New instances are ready before the old ones of their places close. */
   async #deploy() {
-    for (const places of wavesOf(this.#replaced)) {
+    for (const places of wavesOf(this.#replaced, this.#stage.replacesAtOnce)) {
       const staying = this.#placed.filter(({ place }) => !places.includes(place));
       const seeds = staying.slice(0, SEEDS).map(({ address }) => address);
       const replace = async (place) => {
@@ -229,9 +229,10 @@ function scattered(count, size) {
   return Array.from({ length }, (_, i) => Math.floor((i * size) / length));
 }
 
-function wavesOf(places) {
-  return Array.from({ length: WAVES }, (_, wave) => {
-    return places.filter((_place, i) => Math.floor((i * WAVES) / places.length) === wave);
+function wavesOf(places, most) {
+  const length = Math.max(WAVES, Math.ceil(places.length / most));
+  return Array.from({ length }, (_, wave) => {
+    return places.filter((_place, i) => Math.floor((i * length) / places.length) === wave);
   });
 }
 

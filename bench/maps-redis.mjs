@@ -1,15 +1,16 @@
 /**
  * A shared map beside Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
  *
- *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 10000]
+ *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 10000] [--holders 3]
  *
- * hearsay: three processes, each with the map. Redis: a server with one replica, and two processes with a client each. It starts
+ * hearsay: `--holders` processes, each with the map; with 2, it keeps as many copies as Redis. Redis: a server with one replica,
+ * and two processes with a client each. It starts
  * `redis-server` twice on free ports of 127.0.0.1, without persistence, and stops both at the end. Both run all the time, and take
  * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
  *
  * One process reads and writes 1,000 keys: one call after the other, and with 100 calls at a time. An acknowledged write has a copy
  * at another node (`copies: 1`), or at the replica (`SET`, then `WAIT 1`).
- * With `copies: "all"` it has two copies, and at Redis still one. Another process watches the map, or has
+ * With `copies: "all"` it has one at each other holder, and at Redis still one. Another process watches the map, or has
  * Redis notify it of the key, and reads the value: the time is from the call of `set` to the value there.
  * @module
  */
@@ -44,10 +45,11 @@ async function lead(args) {
   const rounds = Number(option(args, "rounds", 5));
   const only = option(args, "only", "");
   const warm = Number(option(args, "warm", WARM_CALLS));
+  const holders = Number(option(args, "holders", 3));
   const calls = CALLS.filter(([words]) => words.includes(only));
   const [seconds = 2] = args.map(Number);
   printMachine();
-  const systems = [await startNodes(), await startServers()];
+  const systems = [await startNodes(holders), await startServers()];
   try {
     await sleep(2000);
     for (const system of systems) await warmUp(system, calls, warm, bytes);
@@ -91,8 +93,8 @@ async function warmUp({ children }, kinds, warm, bytes) {
   }
 }
 
-async function startNodes() {
-  const children = Array.from({ length: 3 }, () => new Child(FILE));
+async function startNodes(holders) {
+  const children = Array.from({ length: holders }, () => new Child(FILE));
   const [first, ...others] = children;
   const { address } = await first.ask({ type: "start", system: "hearsay" });
   await askAll(others, { type: "start", system: "hearsay", at: address });

@@ -19,8 +19,10 @@ export interface SavedHeldChanges {
   readonly latestAt: number;
 }
 
-/** Writes that follow each other faster than this are held, and so long at most. Our choice: it delays the other replicas by little. */
-const HOLD_MS = 4;
+/** Writes that follow each other faster than this are held. Our choice: several round trips in a data centre. */
+const FREQUENT_MS = 4;
+/** They are held so long at most. Our choice: half of the 20 ms within which every replica has a write. */
+const HOLD_MS = 10;
 /** Larger changes are worth a system call of their own. Our choice: about a packet. */
 const HELD_BYTES = 2048;
 
@@ -31,7 +33,7 @@ export class HeldChanges {
 
   /** A write waits for copies. Returns whether its other receivers can wait. */
   mayHold(delta: Uint8Array, now: Instant): boolean {
-    const isFrequent = now - this.#latestAt < HOLD_MS;
+    const isFrequent = now - this.#latestAt < FREQUENT_MS;
     this.#latestAt = now;
     return isFrequent && delta.length <= HELD_BYTES;
   }

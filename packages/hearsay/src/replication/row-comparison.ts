@@ -177,7 +177,9 @@ function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
 function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
   const { index, codec } = store;
   return {
-    tree: index.tree,
+    get tree() {
+      return index.tree;
+    },
     field: codec.rows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,

@@ -13,12 +13,23 @@ import type { Row, RowObserver } from "../crdt/index.ts";
 /** A million rows at four to a leaf, and twice as many at eight. */
 const DEEPEST_LEVEL = 18;
 
+/** Rows that are replaced enter the tree together, so that a single write does not wait for it. Our choice: that takes some µs. */
+const BATCH_ROWS = 32;
+
 export class RowIndex implements RowObserver {
-  readonly tree: FingerprintTree = new FingerprintTree(DEEPEST_LEVEL);
+  readonly #tree = new FingerprintTree(DEEPEST_LEVEL);
+  readonly #replaced: (readonly [old: Row<unknown>, row: Row<unknown>])[] = [];
   readonly #rows: (Row<unknown> | undefined)[] = [];
   readonly #free: number[] = [];
 
+  /** Valid until the next change of the map. */
+  get tree(): FingerprintTree {
+    this.#catchUp();
+    return this.#tree;
+  }
+
   added(row: Row<unknown>): void {
+    this.#catchUp();
     const slot = this.#free.pop() ?? this.#rows.length;
     this.#rows[slot] = row;
     const position = positionOf(row);
@@ -35,11 +46,20 @@ export class RowIndex implements RowObserver {
   }
 
   replaced(old: Row<unknown>, row: Row<unknown>): void {
+    if (this.#replaced.push([old, row]) === BATCH_ROWS) this.#catchUp();
+  }
+
+  #catchUp(): void {
+    if (this.#replaced.length === 0) return;
+    for (const [old, row] of this.#replaced.splice(0)) this.#replace(old, row);
+  }
+
+  #replace(old: Row<unknown>, row: Row<unknown>): void {
     const slot = this.#slotOf(old);
     if (slot === NO_SLOT) return this.added(row);
     this.#rows[slot] = row;
     const { high, low } = rowVersion(row);
-    this.tree.change(slot, high, low);
+    this.#tree.change(slot, high, low);
   }
 
   #slotOf(row: Row<unknown>): number {
@@ -50,6 +70,7 @@ export class RowIndex implements RowObserver {
   }
 
   at(slot: number): Row<unknown> {
+    this.#catchUp();
     return this.#rows[slot] as Row<unknown>;
   }
 }
