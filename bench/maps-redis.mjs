@@ -3,8 +3,8 @@
  *
  *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 10000] [--holders 3]
  *
- * hearsay: `--holders` processes, each with the map; with 2, it keeps as many copies as Redis. Redis: a server with one replica,
- * and two processes with a client each. It starts
+ * hearsay: `--holders` processes, each with the map; with 2, it keeps as many copies as Redis.
+ * Redis: a server with one replica, and two processes with a client each. It starts
  * `redis-server` twice on free ports of 127.0.0.1, without persistence, and stops both at the end. Both run all the time, and take
  * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
  *

@@ -15,7 +15,7 @@ import type { MissingRows } from "./missing-rows.ts";
 import type { OwnRow } from "./own-row.ts";
 import type { PacedPosts } from "./paced-posts.ts";
 import type { MemberRing } from "./member-ring.ts";
-import { hashOf } from "./table.ts";
+import { versionHash } from "./table.ts";
 import type { DirectoryTable } from "./table.ts";
 import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage, DirectoryRow, RowVersion } from "./wire.ts";
@@ -127,7 +127,7 @@ export class RowRepair {
   }
 
   #sum(): number {
-    return (this.#parts.table.sum + hashOf(this.#parts.own)) >>> 0;
+    return (this.#parts.table.sum + versionHash(this.#parts.own)) >>> 0;
   }
 
   #check(peers: readonly PeerId[], context: DirectoryContext): void {

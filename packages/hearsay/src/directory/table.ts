@@ -156,7 +156,7 @@ export class DirectoryTable {
     for (const { member, run, version, keys, peer } of rows) {
       this.#rows.set(member, { run, version, keys: new Set(keys), peer });
     }
-    this.#sum = this.versions().reduce((sum, one) => (sum + hashOf(one)) >>> 0, 0);
+    this.#sum = this.versions().reduce((sum, one) => (sum + versionHash(one)) >>> 0, 0);
     for (const [key, peers] of index) this.#index.set(key, peers);
     for (const [member, until] of absent) this.#absent.set(member, until);
   }
@@ -170,8 +170,8 @@ export class DirectoryTable {
   }
 
   #update(member: string, row: KeptRow, version: number, peer: PeerId): void {
-    const before = row.peer === NO_PEER ? 0 : hashOf({ member, version: row.version });
-    const after = peer === NO_PEER ? 0 : hashOf({ member, version });
+    const before = row.peer === NO_PEER ? 0 : versionHash({ member, version: row.version });
+    const after = peer === NO_PEER ? 0 : versionHash({ member, version });
     this.#sum = (this.#sum - before + after) >>> 0;
     row.version = version;
     row.peer = peer;
@@ -216,7 +216,7 @@ export class DirectoryTable {
 }
 
 /** What a row adds to a sum of versions, modulo 2^32. Without a version, there is no row. */
-export function hashOf({ member, version }: RowVersion): number {
+export function versionHash({ member, version }: RowVersion): number {
   return version === 0 ? 0 : ringPlaceOf(`${version} ${member}`);
 }
 

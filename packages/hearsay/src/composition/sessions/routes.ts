@@ -102,6 +102,17 @@ export class Routes {
     return [...this.#viaRelay].filter(isBroken).map((session) => this.#brokenLink(session));
   }
 
+  /** The peer that a relayed frame names: one that is a member, or has a session or a link. */
+  peerNamed(name: string): PeerId {
+    const { peers, links, members, sessions } = this.#parts;
+    let known = NO_PEER;
+    for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
+      if (members.has(peer)) return peer;
+      if (sessions.has(peer) || links.isUp(peer)) known = peer;
+    }
+    return known;
+  }
+
   /** Begins to look for a route. */
   search(session: Session): void {
     if (session.search !== undefined) return;

@@ -203,7 +203,7 @@ export class Sessions {
     this.#pool.touch(link, false);
     if (bytes[0] === wire.SESSION_FRAME) return this.#receiver.receive(link, link, bytes);
     const { kind, name, frame } = wire.readRelayed(bytes);
-    const peer = this.#named(name);
+    const peer = this.#routes.peerNamed(name);
     if (kind === wire.FORWARD) return this.#forwarder.forward(link, name, peer, frame);
     if (peer === NO_PEER || peer === link) return this.#parts.call.drop("stranger");
     if (kind === wire.FORWARDED) return this.#receiver.receive(peer, link, frame);
@@ -388,16 +388,5 @@ export class Sessions {
     if (session === undefined || session.otherId === 0) return;
     session.isClosedOnPurpose = true;
     this.#sender.send(session, peer, wire.REST);
-  }
-
-  /** The peer with this name that is a member, or has a session or a link. */
-  #named(name: string): PeerId {
-    const { peers, links } = this.#parts;
-    let known = NO_PEER;
-    for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
-      if (this.#members.has(peer)) return peer;
-      if (this.#sessions.has(peer) || links.isUp(peer)) known = peer;
-    }
-    return known;
   }
 }
