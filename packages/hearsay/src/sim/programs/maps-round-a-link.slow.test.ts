@@ -17,7 +17,7 @@ interface Stage {
 function play(ways: string[], keys: number, tell: (stage: Stage) => Promise<void>): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [5, 30] } });
   return cluster.run(async () => {
-    const [a, b] = (await cluster.form(["a", "b", "c"])) as [HearsayNode, HearsayNode];
+    const [a, b] = await cluster.form(["a", "b", "c"]);
     const troubles: string[] = [];
     for (const node of [a, b]) node.on("trouble", ({ error }) => troubles.push(error.code));
     await fill(a, keys, "old");
