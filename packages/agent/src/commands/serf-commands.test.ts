@@ -42,16 +42,18 @@ async function run(...line: string[]) {
 
 it("sends an event to all", async () => {
   const heard: string[] = [];
-  nodes[1]!.serf.on("event", ({ name, payload, coalesce }) => {
-    heard.push(`${name} ${Buffer.from(payload)} ${coalesce}`);
-  });
+  const flags: boolean[] = [];
+  nodes[1]!.serf.on("event", ({ name, payload }) => heard.push(`${name} ${Buffer.from(payload)}`));
+  // At the sender: a state exchange may reach the other node first, and it has no field for the flag.
+  nodes[0]!.serf.on("event", ({ coalesce }) => flags.push(coalesce));
   expect(await run("event", "deploy", "v1", "now")).toEqual({
     status: 0,
     stdout: "sent event deploy with 6 bytes\n",
     stderr: "",
   });
   expect((await run("event", "reload", "--coalesce")).status).toBe(0);
-  await until(() => expect(heard.toSorted()).toEqual(["deploy v1 now false", "reload  true"]));
+  await until(() => expect(heard.toSorted()).toEqual(["deploy v1 now", "reload "]));
+  expect(flags).toEqual([false, true]);
   const refused = await run("event", "large", "x".repeat(600));
   expect(refused.status).toBe(1);
   expect(refused.stderr).toMatch(/512/u);

@@ -50,7 +50,10 @@ export interface SerfUserEvent {
   readonly payload: Uint8Array;
   /** Lamport time. */
   readonly ltime: number;
-  /** Whether its sender lets receivers keep only the latest event of this name. */
+  /**
+   * Whether its sender lets receivers keep only the latest event of this name. It is `false` if the
+   * event came with a state exchange, where Serf's wire has no field for it.
+   */
   readonly coalesce: boolean;
   readonly at: Instant;
 }
