@@ -1,16 +1,17 @@
 /**
  * A shared map beside Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
  *
- *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 10000] [--holders 3]
+ *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 50000]
+ *         [--holders 3] [--replicas holders−1]
  *
- * hearsay: `--holders` processes, each with the map; with 2, it keeps as many copies as Redis.
- * Redis: a server with one replica, and two processes with a client each. It starts
- * `redis-server` twice on free ports of 127.0.0.1, without persistence, and stops both at the end. Both run all the time, and take
+ * hearsay: `--holders` processes, each with the map.
+ * Redis: a server with `--replicas` replicas, by default as many copies as hearsay keeps, and two processes with a client each. It starts
+ * `redis-server` on free ports of 127.0.0.1, without persistence, and stops it at the end. Both systems run all the time, and take
  * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
  *
  * One process reads and writes 1,000 keys: one call after the other, and with 100 calls at a time. An acknowledged write has a copy
- * at another node (`copies: 1`), or at the replica (`SET`, then `WAIT 1`).
- * With `copies: "all"` it has one at each other holder, and at Redis still one. Another process watches the map, or has
+ * at another node (`copies: 1`), or at a replica (`SET`, then `WAIT 1`).
+ * With `copies: "all"` it has one at each other holder, or at each replica. Another process watches the map, or has
  * Redis notify it of the key, and reads the value: the time is from the call of `set` to the value there.
  * @module
  */
@@ -25,8 +26,8 @@ const KEYS = 1000;
 const AT_ONCE = 100;
 /** Calls between two looks at the clock. */
 const BATCH = 100;
-/** Calls of each kind before the first that is measured; ten times as many of those that come 100 at a time. */
-const WARM_CALLS = 10_000;
+/** Calls of each kind before the first that is measured; V8 compiles hearsay's path for that long. */
+const WARM_CALLS = 50_000;
 const SIGHTINGS = 300;
 
 const CALLS = [
@@ -46,10 +47,11 @@ async function lead(args) {
   const only = option(args, "only", "");
   const warm = Number(option(args, "warm", WARM_CALLS));
   const holders = Number(option(args, "holders", 3));
+  const replicas = Number(option(args, "replicas", holders - 1));
   const calls = CALLS.filter(([words]) => words.includes(only));
   const [seconds = 2] = args.map(Number);
   printMachine();
-  const systems = [await startNodes(holders), await startServers()];
+  const systems = [await startNodes(holders), await startServers(replicas)];
   try {
     await sleep(2000);
     for (const system of systems) await warmUp(system, calls, warm, bytes);
@@ -86,9 +88,8 @@ async function lead(args) {
 }
 
 /** The engine compiles what runs often: a program that has just started would be measured by that. */
-async function warmUp({ children }, kinds, warm, bytes) {
+async function warmUp({ children }, kinds, calls, bytes) {
   for (const [, act, atOnce] of kinds) {
-    const calls = atOnce === 1 ? warm : 10 * warm;
     await children[0].ask({ type: "run", act, atOnce, bytes, calls });
   }
 }
@@ -101,13 +102,15 @@ async function startNodes(holders) {
   return { children, servers: [], end: () => children.forEach((child) => child.end()) };
 }
 
-async function startServers() {
+async function startServers(replicas) {
   const server = await startRedis("--notify-keyspace-events", "K$");
   const from = ["--replicaof", `127.0.0.1 ${server.port}`];
-  const replica = await startRedis(...from, "--repl-diskless-load", "on-empty-db");
-  const servers = [server, replica];
+  const servers = [server];
+  while (servers.length <= replicas) {
+    servers.push(await startRedis(...from, "--repl-diskless-load", "on-empty-db"));
+  }
   const children = Array.from({ length: 2 }, () => new Child(FILE));
-  await askAll(children, { type: "start", system: "redis", at: server.port });
+  await askAll(children, { type: "start", system: "redis", at: server.port, replicas });
   return { children, servers, end: () => [...children, ...servers].forEach((one) => one.end()) };
 }
 
@@ -155,19 +158,19 @@ const clients = {
       },
     };
   },
-  async redis(port) {
+  async redis(port, replicas) {
     const { default: Redis } = await import("ioredis");
     const client = new Redis({ port, host: "127.0.0.1" });
-    const keep = async (key, value) => {
-      const [, copies] = await Promise.all([client.set(key, value), client.wait(1, 10_000)]);
-      if (copies !== 1) throw new Error("the replica does not answer");
+    const keepAt = (wanted) => async (key, value) => {
+      const [, copies] = await Promise.all([client.set(key, value), client.wait(wanted, 10_000)]);
+      if (copies < wanted) throw new Error("a replica does not answer");
     };
     return {
       address: port,
       get: (key) => client.getBuffer(key),
       set: (key, value) => client.set(key, value),
-      keep,
-      share: keep,
+      keep: keepAt(1),
+      share: keepAt(replicas),
       async watch(onValue) {
         const listener = new Redis({ port, host: "127.0.0.1" });
         listener.on("message", async (channel) => {
@@ -185,8 +188,8 @@ function answersOfChild() {
   let watches = false;
   let seen = [];
   return {
-    async start({ system, at }) {
-      client = await clients[system](at);
+    async start({ system, at, replicas }) {
+      client = await clients[system](at, replicas);
       return { address: client.address };
     },
     cpu() {

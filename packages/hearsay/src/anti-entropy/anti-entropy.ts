@@ -57,6 +57,7 @@ import type { SavedThrottledSender } from "./throttled-sender.ts";
 import type { AntiEntropyCommand, Store, StoreTurn } from "./store.ts";
 import { StoreCommands } from "./store-commands.ts";
 import { Summaries } from "./summaries.ts";
+import type { SavedSummaries } from "./summaries.ts";
 import { HandOverAnswers } from "./hand-over-answers.ts";
 import type { SavedHandOverAnswers } from "./hand-over-answers.ts";
 import { Comparisons } from "./comparisons.ts";
@@ -77,7 +78,7 @@ interface SavedAntiEntropy {
   readonly searches: SavedSearches;
   readonly handOvers: SavedHandOvers;
   readonly handOverAnswers: SavedHandOverAnswers;
-  readonly summaries: readonly string[];
+  readonly summaries: SavedSummaries;
   readonly isListing: boolean;
   readonly roundAt: Instant;
   readonly wallOrigin: number | undefined;

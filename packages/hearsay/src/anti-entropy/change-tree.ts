@@ -14,6 +14,7 @@ import type { Branch } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import { HeldChanges } from "./held-changes.ts";
 import type { SavedHeldChanges } from "./held-changes.ts";
+import type { HostedStores } from "./hosted-stores.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
 import type { InputContext } from "./input-context.ts";
 import type { WantedCopies } from "./store.ts";
@@ -44,13 +45,15 @@ const REDIAL_MS = 1000;
 
 export class ChangeTree {
   readonly #replicas: ListedReplicas;
+  readonly #stores: HostedStores;
   readonly #sender: ChangeSender;
   /** Replicas that have failed and have sent nothing since, each with the time until which it gets no change. */
   readonly #unreliable = new Map<PeerId, Instant>();
   readonly #early = new Map<string, EarlyChanges>();
   readonly #held = new HeldChanges();
 
-  constructor(replicas: ListedReplicas, sender: ChangeSender) {
+  constructor(replicas: ListedReplicas, stores: HostedStores, sender: ChangeSender) {
+    this.#stores = stores;
     this.#replicas = replicas;
     this.#sender = sender;
   }
@@ -79,31 +82,33 @@ export class ChangeTree {
     const isAwaited = missing > 0 && missing !== Infinity;
     const mayHold = isAwaited && this.#held.mayHold(delta, context.now);
     if (!mayHold) this.release(context);
-    for (const { peer, reach } of this.#branches(store, EVERY_ZONE, context)) {
+    const held: Branch[] = [];
+    for (const branch of this.#branches(store, EVERY_ZONE, context)) {
+      const { peer, reach } = branch;
       const ticket = missing > 0 && wanted !== undefined ? wanted.ticket : NO_TICKET;
       const change: Change = { type: "change", store, delta, reach, ticket };
-      if (mayHold && missing <= 0) this.#held.add(peer, change, context.now);
+      if (mayHold && missing <= 0) held.push(branch);
       else if (!this.#sender.post(change, peer, context)) continue;
       told.set(peer, missing > 0);
       if (!this.#unreliable.has(peer)) missing--;
     }
+    if (held.length > 0) this.#held.add(store, held, delta, context.now);
     return told;
   }
 
   /** Sends the changes that were held. */
   release(context: InputContext): void {
     if (this.#held.deadline === NEVER) return;
-    for (const [peer, change] of this.#held.take()) {
-      if (this.#replicas.lists(peer)) this.#sender.post(change, peer, context);
+    for (const { store, branches, deltas } of this.#held.take()) {
+      const copies = deltas.length > 1 ? this.#stores.get(store)?.store.copies : undefined;
+      const listed = branches.filter(({ peer }) => this.#replicas.lists(peer));
+      for (const one of copies?.join?.(deltas) ?? deltas) this.#post(store, one, listed, context);
     }
   }
 
   /** Passes a change on to the replicas within its reach. */
-  relay({ store, delta, reach: own }: Change, context: InputContext): void {
-    if (own === 0) return;
-    for (const { peer, reach } of this.#branches(store, own, context)) {
-      this.#sender.post({ type: "change", store, delta, reach, ticket: NO_TICKET }, peer, context);
-    }
+  relay({ store, delta, reach }: Change, context: InputContext): void {
+    if (reach !== 0) this.#post(store, delta, this.#branches(store, reach, context), context);
   }
 
   /** All replicas, in the order in which they are asked for a copy. */
@@ -165,6 +170,12 @@ export class ChangeTree {
     for (const [store, changes] of early) {
       const bytes = changes.reduce((sum, [delta]) => sum + delta.length, 0);
       this.#early.set(store, { changes: [...changes], bytes });
+    }
+  }
+
+  #post(store: string, delta: Change["delta"], to: readonly Branch[], context: InputContext): void {
+    for (const { peer, reach } of to) {
+      this.#sender.post({ type: "change", store, delta, reach, ticket: NO_TICKET }, peer, context);
     }
   }
 

@@ -75,7 +75,7 @@ export class Changes {
     this.#parts = parts;
     this.#partners = new ChangePartners(parts.name, parts.peers, parts.sampler);
     this.#sender = new ChangeSender({ ...parts, partners: this.#partners });
-    this.#tree = new ChangeTree(parts.replicas, this.#sender);
+    this.#tree = new ChangeTree(parts.replicas, parts.stores, this.#sender);
     this.#waves = new ChangeWaves({
       ...parts,
       sender: this.#sender,

@@ -45,6 +45,7 @@ export class MessageDispatch {
     changes.heard(peer);
     switch (message.type) {
       case "change":
+        summaries.onChange(message);
         return changes.onChange(message, peer, context);
       case "changeWave":
         return changes.onWave(message, peer, context);

@@ -106,6 +106,8 @@ export interface StoreCopies {
    * @throws DecodeError when the bytes are no delta
    */
   confirm(delta: Uint8Array, now: Instant): string | undefined;
+  /** Fewer deltas with the effect of these, which this node has made. @default each is sent by itself @internal */
+  join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
   /** Another node has confirmed. */
   confirmed(ticket: number, holder: string, turn: StoreTurn): void;
 }

@@ -11,6 +11,8 @@
  */
 import { DecodeError } from "../kernel/index.ts";
 import type { PeerId, Peers, Rng } from "../kernel/index.ts";
+import { BusyStores } from "./busy-stores.ts";
+import type { SavedBusyStores } from "./busy-stores.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import { HASHER } from "./fingerprint.ts";
 import type { HostedStores, StoreRow } from "./hosted-stores.ts";
@@ -19,7 +21,7 @@ import type { InputContext } from "./input-context.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 import type { StoreTurn } from "./store.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
-import type { Summary } from "./messages.ts";
+import type { Change, Summary } from "./messages.ts";
 
 export interface SummariesParts {
   readonly config: AntiEntropyConfig;
@@ -31,6 +33,11 @@ export interface SummariesParts {
   isSearching(store: string): boolean;
   turn(store: string, context: InputContext): StoreTurn;
   compare(rows: readonly StoreRow[], peer: PeerId, context: InputContext): void;
+}
+
+export interface SavedSummaries {
+  readonly covered: readonly string[];
+  readonly busy: SavedBusyStores;
 }
 
 /**
@@ -51,6 +58,7 @@ export class Summaries {
   readonly #parts: SummariesParts;
   /** The stores that have had their turn. */
   readonly #covered = new Set<string>();
+  readonly #busy = new BusyStores();
 
   constructor(parts: SummariesParts) {
     this.#parts = parts;
@@ -58,19 +66,30 @@ export class Summaries {
 
   round(context: InputContext): void {
     const { replicas, stores, isSearching } = this.#parts;
+    const busy = this.#busy;
+    busy.nextRound();
     let sent = 0;
     for (const store of stores.names) {
       if (this.#covered.has(store) || replicas.of(store).length === 0 || isSearching(store))
         continue;
+      if (busy.has(store) && !busy.isDue(store)) continue;
       if (sent++ === MAX_SUMMARIES) return;
       const peer = this.#partnerOf(store, context.rng);
       const shared = this.#sharedWith(peer);
       for (const { spec } of shared) this.#covered.add(spec.store);
       this.#send(this.#sumsOf(shared, 1), peer, context);
-      const due = shared.filter(({ comparison }) => comparison.summary?.isDue() !== false);
-      this.#parts.compare(this.#some(due, context.rng), peer, context);
+      const due = shared.filter(({ spec, comparison }) => {
+        return comparison.summary?.isDue() !== false || busy.isDue(spec.store);
+      });
+      const chosen = this.#some(due, context.rng);
+      for (const { spec } of chosen) busy.compared(spec.store);
+      this.#parts.compare(chosen, peer, context);
     }
     this.#covered.clear();
+  }
+
+  onChange({ store, delta }: Change): void {
+    if (this.#parts.stores.get(store) !== undefined) this.#busy.count(store, delta?.length ?? 0);
   }
 
   /** @throws DecodeError */
@@ -90,7 +109,8 @@ export class Summaries {
       comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
     }
     if (buckets > 1 || different.length <= 2) {
-      return compare(this.#some(different, context.rng), peer, context);
+      const calm = different.filter(({ spec }) => !this.#busy.has(spec.store));
+      return compare(this.#some(calm, context.rng), peer, context);
     }
     // With this many, the sums take as many bytes as the comparisons of one bucket.
     const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
@@ -98,11 +118,12 @@ export class Summaries {
     this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
   }
 
-  save(): readonly string[] {
-    return [...this.#covered];
+  save(): SavedSummaries {
+    return { covered: [...this.#covered], busy: this.#busy.save() };
   }
 
-  restore(covered: readonly string[]): void {
+  restore({ covered, busy }: SavedSummaries): void {
+    this.#busy.restore(busy);
     for (const store of covered) this.#covered.add(store);
   }
 

@@ -33,7 +33,7 @@ const NOTHING = new Uint8Array(0);
  */
 const SMALL_BYTES = 4096;
 /** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
-const READ_BYTES = 65_536;
+export const READ_BYTES = 65_536;
 
 export class TcpStream implements TransportStream {
   readonly #socket: Socket;
@@ -69,9 +69,8 @@ export class TcpStream implements TransportStream {
       if (!this.#silent) this.#listener.opened();
     });
     socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
-      if (this.#silent) return;
       // Parts of a plain array cost less than those of a `Buffer`.
-      this.#listener.chunk(new Uint8Array(buffer, byteOffset, length), length < READ_BYTES);
+      this.receive(new Uint8Array(buffer, byteOffset, length));
     });
     socket.on("end", () => this.#probeEnd());
     // This listener is never removed: an 'error' event without a listener would end the process.
@@ -81,6 +80,11 @@ export class TcpStream implements TransportStream {
 
   listen(listener: StreamListener): void {
     this.#listener = listener;
+  }
+
+  /** Takes what one read of the socket has brought. */
+  receive(chunk: Uint8Array): void {
+    if (!this.#silent) this.#listener.chunk(chunk, chunk.length < READ_BYTES);
   }
 
   write(bytes: Uint8Array): void {

@@ -10,7 +10,7 @@
  * @module
  */
 import type { Server, Socket } from "node:net";
-import { addressHost, addressPort, checkInteger, parseAddress } from "../kernel/index.ts";
+import { addressHost, addressPort, checkInteger, parseAddress, Slab } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 import { INERT_STREAM } from "../runtime/index.ts";
 import type {
@@ -22,7 +22,7 @@ import type {
 import { net } from "./builtins.ts";
 import { familyOf, isDualStack, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
-import { TcpStream } from "./tcp-stream.ts";
+import { READ_BYTES, TcpStream } from "./tcp-stream.ts";
 import type { TcpStreamOwner } from "./tcp-stream.ts";
 import { SocketTroubles } from "./troubles.ts";
 
@@ -55,6 +55,10 @@ const DEFAULT_UNSENT_BYTES = 32 << 20;
 const DEFAULT_LINGER_MS = 10_000;
 /** Connections that the system queues until they are accepted. Node's default. */
 const BACKLOG = 511;
+
+/** All dialed sockets read into this buffer, and their chunks are copied from it. */
+let readBuffer: Uint8Array | undefined;
+const CHUNKS = /* @__PURE__ */ new Slab();
 
 export class TcpStreams implements StreamTransport {
   readonly #at: Address;
@@ -119,12 +123,18 @@ export class TcpStreams implements StreamTransport {
 
   open(to: Address, listener: StreamListener): TransportStream {
     if (this.#state !== "bound") return INERT_STREAM;
-    const host = addressHost(to);
+    const buffer = (readBuffer ??= new Uint8Array(READ_BYTES));
+    const callback = (length: number): boolean => {
+      stream.receive(CHUNKS.copyOf(buffer.subarray(0, length)));
+      return true;
+    };
     const socket = net().connect({
-      host,
+      host: addressHost(to),
       port: addressPort(to),
       allowHalfOpen: true,
       noDelay: true,
+      // Saves a buffer and a pass through `Readable` for each read. Servers lack this option.
+      onread: { buffer, callback },
     });
     const stream = this.#keep(socket);
     stream.listen(listener);

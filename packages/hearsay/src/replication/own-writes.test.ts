@@ -1,14 +1,15 @@
 /** The writes of one node: how they wait for copies, and are handed on. */
 import { expect, test } from "vitest";
 import type { WantedCopies } from "../anti-entropy/index.ts";
+import { Sfc32 } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { RecentWrites } from "./api-of-9fb040c.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
-import { kindOf } from "./kinds/kinds.ts";
+import { KINDS, kindOf } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
 import { LastKeys } from "./last-keys.ts";
 import type { MapMutation } from "./map-events.ts";
-import { Scene } from "./test/scene.ts";
+import { rowsOf, Scene } from "./test/scene.ts";
 
 /** One node, and the keys of each change that it sends. */
 function writerOf(kind?: MapKind) {
@@ -44,6 +45,40 @@ test("a slice of a hand-over ends at 32 KiB of an observed-remove map's values",
   for (let i = 0; i < 20; i++) scene.write(node, `key ${i}`, 5000);
   mutate({ type: "handOn", needsHolder: false, isSliced: true });
   expect(sent.flatMap(({ keys }) => keys)).toHaveLength(7);
+});
+
+test.each(KINDS)("joined deltas of the kind $label have the effect of the single ones", (kind) => {
+  const rng = new Sfc32(1);
+  const scene = new Scene(kind);
+  const [writer, single, joined] = [scene.node("a"), scene.node("b"), scene.node("c")];
+  const mutation = (): MapMutation => {
+    const [key, awaited] = [`key ${rng.below(3)}`, undefined];
+    if (kind.label === "counter") return { type: "add", amount: rng.below(9) - 4, awaited };
+    if (rng.below(3) === 0) return { type: "delete", key, awaited };
+    return { type: "set", key, value: Uint8Array.of(rng.below(256)), awaited };
+  };
+  for (let batch = 0; batch < 100; batch++) {
+    const deltas = Array.from({ length: 1 + rng.below(6) }, () => {
+      return writer.store.mutate(mutation(), scene.turn) ?? [];
+    }).flat();
+    if (rng.below(5) === 0) continue; // It is lost.
+    for (const delta of deltas) single.store.merge(delta, scene.turn);
+    const [one, ...more] = writer.store.copies.join(deltas);
+    joined.store.merge(one as Uint8Array, scene.turn);
+    expect(more).toEqual([]);
+    expect(rowsOf(joined)).toEqual(rowsOf(single));
+    expect(joined.store.map.context()).toEqual(single.store.map.context());
+  }
+  expect(rowsOf(joined)).not.toEqual([]);
+});
+
+test("deltas are not joined beyond `maxDeltaRows`", () => {
+  const scene = new Scene();
+  const { store } = scene.node("a", { maxDeltaRows: 2 });
+  const deltas = ["x", "y", "z"].flatMap((key) => {
+    return store.mutate({ type: "delete", key, awaited: undefined }, scene.turn) ?? [];
+  });
+  expect(store.copies.join(deltas)).toHaveLength(3);
 });
 
 test("a counter has a value, and no keys", () => {

@@ -160,6 +160,19 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     return this.#self;
   }
 
+  join(deltas: readonly Uint8Array[]): readonly Uint8Array[] {
+    const { codec, map } = this.#store;
+    const seen = new DotSet();
+    const rows: Row<unknown>[] = [];
+    for (const bytes of deltas) {
+      const delta = codec.readDelta(bytes);
+      seen.addRuns(delta.context);
+      rows.push(...delta.rows);
+    }
+    if (rows.length > map.limits.maxDeltaRows) return deltas;
+    return [codec.writeDelta({ context: seen.toRuns(), rows, floor: 0 })];
+  }
+
   confirmed(ticket: number, node: string, turn: StoreTurn): void {
     this.#store.folding?.handle({ type: "peerHas", peer: node, ticket }, turn);
     for (const kept of this.#awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);

@@ -44,7 +44,7 @@ export class Search {
 
   /** This node has got new rows. The other searching nodes may have got some too, so their answers no longer count. */
   gained(): void {
-    this.#others.clear();
+    if (this.#others.size > 0) this.#others.clear();
   }
 
   end(): void {

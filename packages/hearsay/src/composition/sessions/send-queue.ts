@@ -159,7 +159,9 @@ export class SendQueue {
   acknowledge(count: number): readonly SentPiece[] {
     const news = count - this.#acknowledged;
     if (news <= 0 || news > this.#sent.length) return [];
-    const pieces = this.#sent.splice(0, news);
+    let pieces = this.#sent;
+    if (news === pieces.length) this.#sent = [];
+    else pieces = pieces.splice(0, news);
     for (const { bytes } of pieces) this.#sentBytes -= BOOKKEEPING_BYTES + bytes.length;
     this.#acknowledged = count;
     this.#cursor = Math.max(this.#cursor, count);

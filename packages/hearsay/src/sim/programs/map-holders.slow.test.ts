@@ -182,6 +182,25 @@ test("writes that are awaited in a row take one round trip each, and reach the o
     expect(nodes.map((node) => node.map("m").size)).toEqual([10, 10, 10]);
   }));
 
+test("a busy map is still compared, so a change that missed a holder comes within five rounds", () =>
+  story(["a", "b", "c"], {}, async (cluster, [a, b, c]) => {
+    await open(a, b, c);
+    const keepBusy = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < 100 * seconds; i++) {
+        for (const node of [a, b]) void node.map("m").set(node.name, "x".repeat(1000));
+        await cluster.sleep(10);
+      }
+    };
+    await keepBusy(3);
+    cluster.links.bridge([["b"], ["a"], ["c"]]);
+    void c.map("m").set("k", 1);
+    await cluster.sleep(10);
+    await cluster.kill(c);
+    expect([a.map("m").get("k"), b.map("m").get("k")]).toEqual([1, undefined]);
+    await keepBusy(5);
+    expect(b.map("m").get("k")).toBe(1);
+  }));
+
 test("a script hands a new map to a member with holdAll", () =>
   story(["agent"], { maps: { ...maps, holdAll: true } }, async (cluster, [agent]) => {
     const script = await cluster.launch({ name: "script", seeds: ["agent"] });
