@@ -8,7 +8,7 @@
  * @see docs/protocols/agreement.md
  * @module
  */
-import { Deadlines, NEVER, NO_PEER } from "../kernel/index.ts";
+import { Deadlines, earlier, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
@@ -25,6 +25,7 @@ import {
   onRingMessage,
   onMemberUp,
   onMemberLost,
+  onNotice,
   onRingCommand,
 } from "./ring-inputs.ts";
 import { newRingState } from "./ring-state.ts";
@@ -33,12 +34,14 @@ import { ClusterState } from "./cluster-state.ts";
 import type { SavedCluster } from "./cluster-state.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
-import { closedStatus } from "./status-messages.ts";
+import { Notices } from "./notices.ts";
+import type { SavedNotices } from "./notices.ts";
+import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import { restoreVoter, saveVoter } from "./voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
-import type { AgreementMessage, RingMessage } from "./wire.ts";
+import type { AgreementMessage, NoticeWave } from "./wire.ts";
 
 export interface AgreementParts {
   readonly name: string;
@@ -57,6 +60,7 @@ interface SavedAgreement {
   readonly deadlines: readonly (readonly [string, Instant])[];
   readonly cluster: SavedCluster;
   readonly forceLeaves: SavedForceLeaves;
+  readonly notices: SavedNotices;
 }
 
 /**
@@ -78,6 +82,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #rings = new Map<string, RingState>();
   readonly #deadlines = new Deadlines<string>();
   readonly #forceLeaves: ForceLeaves;
+  readonly #notices: Notices;
 
   constructor({ name, peers, probeIntervalMs }: AgreementParts) {
     this.#self = name;
@@ -85,10 +90,19 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#timing = timingOf(probeIntervalMs);
     this.cluster = new ClusterState(peers);
     this.#forceLeaves = new ForceLeaves(this.cluster);
+    this.#notices = new Notices({
+      self: name,
+      peers,
+      cluster: this.cluster,
+      noticeOf: (ring, serial) => {
+        const state = this.#rings.get(ring);
+        return state && noticeOf(state, name, serial);
+      },
+    });
   }
 
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return earlier(this.#deadlines.next, this.#notices.deadline);
   }
 
   /** The state of a ring. Do not change it. */
@@ -132,6 +146,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Context["effects"]): void {
+    this.#notices.onSession(input, { now, effects });
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     const name = this.#nameOf(peer);
@@ -155,6 +170,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       deadlines: this.#deadlines.entries(),
       cluster: this.cluster.save(),
       forceLeaves: this.#forceLeaves.save(),
+      notices: this.#notices.save(),
     };
   }
 
@@ -164,6 +180,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     for (const [name, at] of saved.deadlines) this.#deadlines.set(name, at);
     this.cluster.restore(saved.cluster);
     this.#forceLeaves.restore(saved.forceLeaves);
+    this.#notices.restore(saved.notices);
   }
 
   #onMessage(peer: PeerId, message: AgreementMessage, context: Context): void {
@@ -177,7 +194,9 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       const isKnown = this.#dismiss(message.name, context);
       return effects.post(peer, { type: "dismissed", id: message.id, isKnown });
     }
-    this.#noteHint(from, message);
+    if (message.type === "noticed") return this.#notices.onEcho(peer, message, context);
+    if (message.type === "notice") return this.#onNotice(peer, message, context);
+    if (message.type === "announce") this.cluster.onAnnouncement(from, message);
     const ring = this.#rings.get(message.ring);
     if (ring !== undefined && !ring.hasLeft)
       return this.#step(ring, context, (step) => onRingMessage(step, from, message));
@@ -189,10 +208,14 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
   }
 
-  #noteHint(coordinator: string, message: RingMessage): void {
-    if (message.type !== "announce") return;
-    const { ring, rule, witnesses, isOver } = message;
-    this.cluster.setHint(ring, isOver ? undefined : { coordinator, rule, witnesses });
+  #onNotice(peer: PeerId, wave: NoticeWave, context: Context): void {
+    const { notice } = wave;
+    const { ring, rule } = notice;
+    this.#notices.passOn(peer, wave, context);
+    const isLatest = this.cluster.takeNotice(notice);
+    const state = this.#rings.get(ring);
+    if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
+    else if (isLatest) context.effects.notify<AgreementEvent>({ type: "ringAsked", ring, rule });
   }
 
   #onCommand(command: AgreementCommand, context: Context): void {
@@ -227,6 +250,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       !this.cluster.handle(signal, name, context.now)
     )
       return;
+    this.#notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
     if (signal.type === "peerDown") this.#forceLeaves.lose(name, context.effects);
     this.#eachRing(context, (step) => {
       if (signal.type !== "peerDown") return onMemberUp(step, name);
@@ -236,6 +260,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   #onTimeout(context: Context): void {
+    this.#notices.timeout(context);
     const due: string[] = [];
     for (let name; (name = this.#deadlines.takeDue(context.now)) !== undefined;) due.push(name);
     for (const name of due) this.#step(this.#rings.get(name) as RingState, context, () => {});
@@ -269,6 +294,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   #step(ring: RingState, { now, rng, effects }: Context, act: (step: RingStep) => void): void {
     const relinked = new Set<string>();
     let isChanged = false;
+    let hasNotice = false;
     const report = (event: AgreementEvent): void => effects.notify(event);
     const step: RingStep = {
       self: this.#self,
@@ -282,6 +308,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
         else report({ ...event, ring: ring.name });
       },
       relink: (name) => void relinked.add(name),
+      spreadNotice: () => void (hasNotice = true),
     };
     expireLease(step);
     act(step);
@@ -295,6 +322,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);
     if (deadline === NEVER) this.#deadlines.delete(ring.name);
     else this.#deadlines.set(ring.name, deadline);
+    if (hasNotice) this.#notices.spread(ring.name, { now, effects });
     for (const name of relinked) this.#relink(name, effects);
   }
 

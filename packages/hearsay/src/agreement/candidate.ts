@@ -3,7 +3,7 @@
  * them. So a node that is cut off never disturbs a coordinator (Raft's pre-vote).
  *
  *     first attempt    the members of its view; without one, a few members that may know the coordinator
- *     later attempts   all members of the cluster
+ *     later attempts   all members of the cluster; in a large one, only for a founding, a recovery, or after a restart
  *
  * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
  * @module
@@ -17,11 +17,11 @@ import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { mayRunOtherwise, tally } from "./tally.ts";
+import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 import type { VoteRequest, RingStatus } from "./wire.ts";
 
-/** Members that a node without a ledger asks first. Our choice: one may be down. */
+/** Members that a node asks for the coordinator. Our choice: one may be down. */
 const FIRST_CONTACTS = 2;
 
 /**
@@ -35,7 +35,9 @@ export function campaign(step: RingStep): void {
   ring.campaignedAt = now;
   const { participants } = cluster;
   const mayFound = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
-  const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0;
+  // After a restart, the voters of its ledger may have other names.
+  const knowsVoters = cluster.isLarge && ring.committed !== undefined;
+  const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0 && !knowsVoters;
   // Members that start together must know each other before they found a ring.
   const settledAt = later(
     Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
@@ -104,7 +106,10 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
   const result = rule === "arbiter" ? undefined : tally(step, election);
   if (result !== undefined && election.term !== 0) return result;
   if (result !== undefined) requestVotes(step, nextTerm(step), election.isWide, election.asked);
-  else if (election.pending.size === 0) fail(step);
+  else if (election.pending.size > 0) return undefined;
+  else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {
+    requestVotes(step, 0, true, step.cluster.participants);
+  } else fail(step);
   return undefined;
 }
 
@@ -158,12 +163,20 @@ function ask(step: RingStep, election: Election, name: string): void {
   sendTo(step, name, { type: "canvass", term: election.term, ...question });
 }
 
-function nearest({ ring, cluster, rng }: RingStep): string[] {
-  if (ring.ledger !== undefined) {
-    return viewsOf(ring.ledger).flatMap((view) => view.map(({ name }) => name));
-  }
+function nearest(step: RingStep): string[] {
+  const { ledger, failures, contacts } = step.ring;
+  if (ledger === undefined) return informants(step);
+  const inView = viewsOf(ledger).flatMap((view) => view.map(({ name }) => name));
+  if (failures === 0 || !step.cluster.isLarge) return inView;
+  // The ledger may be out of date.
+  return [...inView, ...contacts, ...informants(step, inView)];
+}
+
+/** The coordinator that the node last heard of, or a few members that may know a later one. */
+function informants({ ring, cluster, rng }: RingStep, asked: readonly string[] = []): string[] {
   const hinted = cluster.hintOf(ring.name)?.coordinator;
-  if (hinted !== undefined && cluster.participates(hinted)) return [hinted];
+  if (hinted !== undefined && cluster.participates(hinted) && !asked.includes(hinted))
+    return [hinted];
   const others = cluster.participants.filter((name) => !cluster.of9fb040c.has(name));
   const draw = (): string[] => others.splice(rng.below(others.length), 1);
   return Array.from({ length: Math.min(FIRST_CONTACTS, others.length) }, draw).flat();

@@ -16,3 +16,31 @@ test("agreement names a member and a sender whose rows are freed, and no other p
   peers.sweep();
   expect(all.map((peer) => state.nameOf(peer))).toEqual(["member", "sender", undefined]);
 });
+
+test("a notice that was overtaken changes no hint", () => {
+  const peers = new PeerTable();
+  const state = new ClusterState(peers);
+  for (let i = 1; i <= 20; i++) {
+    const peer = peers.intern(`n${i}`, parseAddress(`10.0.0.1:${i}`));
+    state.handle({ type: "peerUp", peer }, `n${i}`, 0 as Instant);
+  }
+  const of = { ring: "r", lineage: 7, rule: "majority" };
+  const take = (term: number, serial: number, witness: string): string | undefined => {
+    state.takeNotice({ ...of, term, serial, coordinator: `n${term}`, witnesses: [witness] });
+    return state.hintOf("r")?.witnesses[0];
+  };
+  const announce = (term: number, isOver: boolean): void => {
+    const rest = { term, isOver, witnesses: ["direct"], lastToken: 0 };
+    state.onAnnouncement(`n${term}`, { type: "announce", ...of, ...rest });
+  };
+  expect([take(2, 5, "a"), take(2, 4, "b"), take(1, 9, "c"), take(3, 2, "d")].join("")).toBe(
+    "aaad",
+  );
+  announce(3, false);
+  expect(take(3, 1, "e")).toBe("direct");
+  // A recovery can go on in a lower term.
+  announce(2, false);
+  expect(take(2, 1, "f")).toBe("f");
+  announce(2, true);
+  expect(take(2, 2, "g")).toBeUndefined();
+});

@@ -5,10 +5,12 @@
  * None of this removes a voter from a quorum, except an operator's `forceLeave`.
  * @module
  */
-import { NO_PEER } from "../kernel/index.ts";
+import { HAS_DIRECTORY, NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
+import { MAX_DIRECT } from "../multicast/index.ts";
 import { NonVotersOf9fb040c } from "./members-of-9fb040c.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
+import type { Notice, RingAnnouncement } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint {
@@ -17,6 +19,9 @@ export interface RingHint {
   /** While one of these is missing, the ring may go on where this node cannot see it. */
   readonly witnesses: readonly string[];
 }
+
+/** Where a hint stands among the others of its ring. The serial is infinite after the ring's end. */
+type HintOrder = Pick<Notice, "lineage" | "term" | "coordinator" | "serial">;
 
 interface Departure {
   readonly how: "failed" | "left" | "dismissed";
@@ -29,6 +34,7 @@ export interface SavedCluster {
   readonly departed: ReadonlyMap<string, Departure>;
   readonly dismissedAlive: ReadonlyMap<string, Instant>;
   readonly hints: ReadonlyMap<string, RingHint>;
+  readonly orders: ReadonlyMap<string, HintOrder>;
   readonly refusing: readonly string[];
   readonly of9fb040c: readonly string[];
   readonly startedAt: Instant;
@@ -59,6 +65,7 @@ export class ClusterState {
   /** Members that were dismissed while they still counted as living, and when. */
   readonly #dismissedAlive = new Map<string, Instant>();
   readonly #hints = new Map<string, RingHint>();
+  readonly #orders = new Map<string, HintOrder>();
   /** Living members whose address refuses connections. */
   readonly #refusing = new Set<string>();
 
@@ -78,6 +85,21 @@ export class ClusterState {
       if (this.#peers.understands(peer, AGREEMENT_CHANNEL)) names.push(name);
     });
     return names;
+  }
+
+  /** Those that pass notices on: all but the nodes of 9fb040c. */
+  get relays(): string[] {
+    return this.participants.filter((name) => this.isRelay(name));
+  }
+
+  /** Whether it costs too much to send each member a message. */
+  get isLarge(): boolean {
+    return this.#living.size > MAX_DIRECT;
+  }
+
+  isRelay(name: string): boolean {
+    const peer = this.#living.get(name);
+    return peer !== undefined && this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
   participates(name: string): boolean {
@@ -131,9 +153,26 @@ export class ClusterState {
     return this.#hints.get(ring);
   }
 
-  setHint(ring: string, hint: RingHint | undefined): void {
-    if (hint === undefined) this.#hints.delete(ring);
-    else remember(this.#hints, ring, hint);
+  /** A coordinator's own announcements come in order. */
+  onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
+    const { ring, lineage, term, rule, witnesses, isOver } = announcement;
+    if (isOver) this.forgetHint(ring);
+    else remember(this.#hints, ring, { coordinator, rule, witnesses });
+    const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
+    const isKnown = this.#orders.get(ring)?.term === term && this.#isLate(ring, order);
+    if (this.isLarge && !isKnown) remember(this.#orders, ring, order);
+  }
+
+  /** Returns false if a later one has overtaken it. */
+  takeNotice({ ring, rule, witnesses, ...order }: Notice): boolean {
+    if (this.#isLate(ring, order)) return false;
+    remember(this.#hints, ring, { coordinator: order.coordinator, rule, witnesses });
+    remember(this.#orders, ring, order);
+    return true;
+  }
+
+  forgetHint(ring: string): void {
+    this.#hints.delete(ring);
   }
 
   isWitness(name: string): boolean {
@@ -187,6 +226,7 @@ export class ClusterState {
       departed: new Map(this.#departed),
       dismissedAlive: new Map(this.#dismissedAlive),
       hints: new Map(this.#hints),
+      orders: new Map(this.#orders),
       refusing: [...this.#refusing],
       of9fb040c: this.of9fb040c.names,
       startedAt: this.startedAt,
@@ -200,10 +240,18 @@ export class ClusterState {
     for (const [name, departure] of saved.departed) this.#departed.set(name, departure);
     for (const [name, at] of saved.dismissedAlive) this.#dismissedAlive.set(name, at);
     for (const [ring, hint] of saved.hints) this.#hints.set(ring, hint);
+    for (const [ring, order] of saved.orders) this.#orders.set(ring, order);
     for (const name of saved.refusing) this.#refusing.add(name);
     this.of9fb040c.add(saved.of9fb040c);
     this.startedAt = saved.startedAt;
     this.grownAt = saved.grownAt;
+  }
+
+  /** Without a policy, two sides can have coordinators in the same term. */
+  #isLate(ring: string, { lineage, term, coordinator, serial }: HintOrder): boolean {
+    const known = this.#orders.get(ring);
+    if (known?.lineage !== lineage || term > known.term) return false;
+    return term < known.term || (coordinator === known.coordinator && serial < known.serial);
   }
 }
 

@@ -19,7 +19,7 @@ import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
-import { announceTo, askStatus } from "./status-messages.ts";
+import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
 export function onFollowerMessage(
@@ -245,10 +245,7 @@ function renewWitnesses(step: RingStep, lead: CoordinatorState): void {
   const witnesses = witnessesOf(step);
   if (witnesses.join("\n") === lead.witnesses.join("\n")) return;
   lead.witnesses = witnesses;
-  announceTo(
-    step,
-    step.cluster.participants.filter((name) => !lead.followers.has(name)),
-  );
+  announceToAll(step, new Set());
 }
 
 /**

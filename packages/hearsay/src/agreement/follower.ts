@@ -89,6 +89,7 @@ function follow(step: RingStep, coordinator: string, term: number): void {
   ring.coordinator = coordinator;
   ring.awaited = undefined;
   ring.unanswered.clear();
+  ring.contacts.clear();
   ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;
   step.relink(coordinator);
   step.notify({ type: "ringChanged" });

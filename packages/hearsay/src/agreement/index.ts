@@ -5,6 +5,7 @@
  *     agreement, ring-inputs                    the protocol of a node, and the inputs of one ring
  *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
  *     candidate, tally, leadership               elections
+ *     status-messages, notices                  how the other members learn of a coordinator
  *     coordinator, next-view, next-grants       changes of the ledger
  *     checkpoints                               how records leave it
  *     leases, follower, own-claims              who may act now

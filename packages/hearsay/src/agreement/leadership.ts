@@ -11,7 +11,7 @@ import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
-import { announceTo } from "./status-messages.ts";
+import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 
@@ -78,6 +78,7 @@ export function winElection(step: RingStep, election: Election, result: Election
  */
 export function becomeCoordinator(step: RingStep, { leasesEndAt, members }: TermStart): void {
   const { ring, cluster, now } = step;
+  const near = new Set(ring.election?.asked);
   ring.election = undefined;
   ring.campaignAt = NEVER;
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
@@ -100,7 +101,9 @@ export function becomeCoordinator(step: RingStep, { leasesEndAt, members }: Term
     takeChange(step, { ...snapshotOf(ledger), position, members, prior: members, elders });
   }
   ring.lead.witnesses = witnessesOf(step);
-  announceTo(step, [step.self, ...cluster.participants]);
+  for (const { name } of ledger.members) near.add(name);
+  announceTo(step, [step.self]);
+  announceToAll(step, near);
 }
 
 export function publish(

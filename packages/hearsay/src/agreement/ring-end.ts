@@ -44,6 +44,6 @@ export function announceRingEnd(step: RingStep, lead: CoordinatorState): void {
   const others = new Set([...cluster.participants, ...lead.followers.keys()]);
   others.delete(step.self);
   announceTo(step, others, true);
-  cluster.setHint(ring.name, undefined);
+  cluster.forgetHint(ring.name);
   endLedger(step);
 }

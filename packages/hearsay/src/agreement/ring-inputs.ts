@@ -14,8 +14,8 @@ import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts"
 import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./quorums.ts";
 import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
-import { announceTo } from "./status-messages.ts";
-import type { RingMessage, RingStatus, RingWish } from "./wire.ts";
+import { announceTo, askStatus } from "./status-messages.ts";
+import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
 export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
   const own = earlier(campaignAt, leaseUntil);
@@ -70,6 +70,8 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   ring.unanswered.delete(from);
   const rule = "rule" in message ? message.rule : "";
   const isAlike = rule === "" || rule === String(ring.rule);
+  if (rule !== "" && ring.coordinator === undefined && step.cluster.isLarge)
+    ring.contacts.add(from);
   if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
   else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
   switch (message.type) {
@@ -99,6 +101,13 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   }
 }
 
+/** A notice may be out of date, so the node follows only the coordinator's own answer. */
+export function onNotice(step: RingStep, { coordinator, term }: Notice): void {
+  const { ring, self } = step;
+  if (coordinator === self || (coordinator === ring.coordinator && term === ring.term)) return;
+  askStatus(step, [coordinator]);
+}
+
 export function onMemberUp(step: RingStep, name: string): void {
   const { lead } = step.ring;
   if (lead === undefined) return reconsider(step);
@@ -110,6 +119,7 @@ export function onMemberUp(step: RingStep, name: string): void {
 export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.election?.pending.delete(name);
+  ring.contacts.delete(name);
   if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
   else if (ring.coordinator === name) becomeLeaderless(step);
 }

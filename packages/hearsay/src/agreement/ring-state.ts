@@ -83,6 +83,8 @@ export interface RingState {
   election: Election | undefined;
   /** Members that did not answer its last attempt, and have sent nothing since. */
   unanswered: Set<string>;
+  /** In a large cluster, the members that have shown that they have the ring open, since it had a coordinator. */
+  readonly contacts: Set<string>;
   /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
   awaited: readonly string[] | undefined;
 
@@ -240,6 +242,8 @@ export interface RingStep {
   readonly notify: (event: RingEvent) => void;
   /** This node has begun or ceased to depend on that member. */
   readonly relink: (name: string) => void;
+  /** Sends all members a notice of this coordinator. */
+  readonly spreadNotice: () => void;
 }
 
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
@@ -314,6 +318,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     highestTerm: 0,
     election: undefined,
     unanswered: new Set(),
+    contacts: new Set(),
     awaited: undefined,
     lead: undefined,
     arbitration: { ...nothingRead, ...noCall },

@@ -4,12 +4,13 @@
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
+import { MAX_DIRECT } from "../multicast/index.ts";
 import { NO_POSITION } from "./ledger.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
-import type { RingStep } from "./ring-state.ts";
+import type { RingState, RingStep } from "./ring-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
-import type { RingStatus } from "./wire.ts";
+import type { Notice, RingStatus } from "./wire.ts";
 
 /**
  * For so many lease times after its start, a process may still be opening its rings. Our choice: a
@@ -85,6 +86,27 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
   const lastToken = ring.ledger?.lastToken ?? 0;
   for (const name of names)
     sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver, lastToken });
+}
+
+/**
+ * Announces this coordinator to these members, and to all others that do not follow it. If those
+ * are many, they get a notice.
+ */
+export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
+  const { ring, cluster } = step;
+  const names = cluster.participants.filter((name) => ring.lead?.followers.has(name) !== true);
+  const direct = names.filter((name) => near.has(name) || !cluster.isRelay(name));
+  const areMany = names.length - direct.length > MAX_DIRECT;
+  announceTo(step, areMany ? direct : names);
+  if (areMany) step.spreadNotice();
+}
+
+export function noticeOf(ring: RingState, self: string, serial: number): Notice | undefined {
+  if (ring.lead === undefined) return undefined;
+  const { name, term, lead } = ring;
+  const { lineage } = ledgerPositionOf(ring);
+  const rule = String(ring.rule);
+  return { ring: name, term, lineage, coordinator: self, serial, rule, witnesses: lead.witnesses };
 }
 
 function witnessesOf(cluster: ClusterState, ring: string): string[] {

@@ -19,7 +19,7 @@ test("a living member that has not answered does not count at a founding", () =>
   const memory = { wallMs: 0, hasDisk: false, saved: undefined };
   const command = { type: "open", ring: "work", rule: "majority", ...wish, ...memory } as const;
   const ring = newRingState(command, now, rng);
-  const ports = { notify() {}, relink() {} };
+  const ports = { notify() {}, relink() {}, spreadNotice() {} };
   const step: RingStep = { self: "a", ring, cluster, timing: timingOf(1000), now, rng, ...ports };
   sendStatus(step, "a");
   const own = ring.outbox[0]!.message as RingStatus;

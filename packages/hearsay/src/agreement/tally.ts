@@ -56,7 +56,7 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
   if (!isAnswered || hasObjection(step, election, supporters)) return undefined;
   if (ledger !== undefined && !isLeased(rule)) return { type: "elected" };
   if (!election.isWide) return undefined;
-  if (ledger !== undefined) return recovery(step, election, ledger, seats);
+  if (ledger !== undefined) return recovery(step, election, ledger);
   const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
   const awaited = isLeased(rule) ? awaitedAtFounding(step, election) : [];
   ring.awaited = awaited.length > 0 ? awaited : undefined;
@@ -108,13 +108,9 @@ function hasObjection(
   });
 }
 
-function recovery(
-  { ring, cluster }: RingStep,
-  { answers }: Election,
-  ledger: Ledger,
-  seats: ReadonlySet<number>,
-): ElectionResult | undefined {
-  const { rule } = ring;
+function recovery(step: RingStep, election: Election, ledger: Ledger): ElectionResult | undefined {
+  const { ring, cluster } = step;
+  const { answers } = election;
   // This ledger may be stale, and its voters may have left gracefully. Then their answers name
   // their successors.
   const known = new Set(viewsOf(ledger).flatMap((view) => view.map(({ name }) => name)));
@@ -126,6 +122,25 @@ function recovery(
   );
   ring.awaited = successors.length > 0 ? [...new Set(successors)] : undefined;
   if (successors.length > 0) return undefined;
+  return withoutLostVoters(step, election, ledger);
+}
+
+/** Whether the answers of a few members show that a recovery may succeed, which needs those of all. */
+export function mayRecover(step: RingStep, election: Election): boolean {
+  const { ledger, rule } = step.ring;
+  if (ledger === undefined || rule === "arbiter" || !isLeased(rule)) return false;
+  return withoutLostVoters(step, election, ledger) !== undefined;
+}
+
+function withoutLostVoters(
+  step: RingStep,
+  election: Election,
+  ledger: Ledger,
+): ElectionResult | undefined {
+  const { cluster } = step;
+  const { rule } = step.ring;
+  const { answers } = election;
+  const seats = new Set(Array.from(supportersOf(step, election).values(), ({ seat }) => seat));
   const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
   const isPresent = ({ seat }: ViewMember): boolean => seats.has(seat);
   const isDismissed = (one: ViewMember): boolean =>

@@ -5,6 +5,7 @@
  *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
  *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, beat ──▶ ◀── accepted;   commit, takeOver, farewell ──▶
+ *     any member    notice of a coordinator ──▶ ◀── noticed
  *     operator      dismiss ──▶ ◀── dismissed
  *
  * @see docs/protocols/agreement.md
@@ -15,6 +16,7 @@ import { optional, record, text } from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import { DecodeError, registeredChannel } from "../kernel/index.ts";
 import type { Channel, MessageType } from "../kernel/index.ts";
+import { WHOLE_RING } from "../multicast/index.ts";
 import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
@@ -89,7 +91,7 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly isStarting: boolean;
 }
 
-/** Goes to all members, so that none founds the ring again. */
+/** Goes to all members, itself or as a notice, so that none founds the ring again. */
 export interface RingAnnouncement extends OfTerm<"announce"> {
   readonly rule: string;
   readonly lineage: number;
@@ -170,7 +172,33 @@ interface Dismissed {
   readonly isKnown: boolean;
 }
 
-export type AgreementMessage = RingMessage | Dismiss | Dismissed;
+/** An announcement as other members pass it on. */
+export interface Notice {
+  readonly ring: string;
+  readonly term: number;
+  readonly lineage: number;
+  readonly coordinator: string;
+  /** Orders the notices of one coordinator, which can overtake each other. */
+  readonly serial: number;
+  readonly rule: string;
+  readonly witnesses: readonly string[];
+}
+
+export interface NoticeWave {
+  readonly type: "notice";
+  readonly id: number;
+  readonly reach: number;
+  readonly notice: Notice;
+}
+
+export interface NoticeEcho {
+  readonly type: "noticed";
+  readonly id: number;
+  /** Of the ring places of the members that have the notice. */
+  readonly sum: number;
+}
+
+export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeWave | NoticeEcho;
 
 /** What a voter keeps on its disk. */
 export interface VoterState extends OfTerm<"voterState"> {
@@ -261,6 +289,16 @@ const change = record<LedgerChange>({
   elders: names,
 });
 
+const notice = record<Notice>({
+  ...head,
+  lineage: count,
+  coordinator: name,
+  serial: count,
+  rule,
+  witnesses: names,
+});
+const place = int(0, WHOLE_RING);
+
 const channel = AGREEMENT_CHANNEL;
 
 export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
@@ -326,6 +364,9 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
   channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
   channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
+  // The directory has the kinds 48 to 53.
+  channelMessage<NoticeWave>(channel, 54, "notice", { id: count, reach: place, notice }),
+  channelMessage<NoticeEcho>(channel, 55, "noticed", { id: count, sum: place }),
 ];
 
 /** Never sent. Its kind is the version of the file's format. */

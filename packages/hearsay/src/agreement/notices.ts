@@ -1,0 +1,155 @@
+/**
+ * How the many members outside a ring learn of its coordinator: from a notice, in a wave along the
+ * multicast tree. So the coordinator needs about log n links for them.
+ *
+ * The echo sums up the ring places of the members that got it. Relays may know other members than
+ * the coordinator, so it sends its latest notice again until that sum is the one it expects.
+ * @module
+ */
+import { Deadlines, earlier, later, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, SessionEffects, SessionInput } from "../kernel/index.ts";
+import { EVERY_ZONE, MulticastTree, PROBE_TICKET } from "../multicast/index.ts";
+import { ringPlaceOf, Waves, WHOLE_RING } from "../multicast/index.ts";
+import type { SavedWaves } from "../multicast/index.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import type { AgreementMessage, Notice, NoticeEcho, NoticeWave } from "./wire.ts";
+
+interface Context {
+  readonly now: Instant;
+  readonly effects: SessionEffects<AgreementMessage>;
+}
+
+export interface NoticesParts {
+  readonly self: string;
+  readonly peers: Peers;
+  readonly cluster: ClusterState;
+  /** The notice of a ring, if this node coordinates it. */
+  noticeOf(ring: string, serial: number): Notice | undefined;
+}
+
+/** The latest wave of a ring, until its echo is complete. */
+interface OwnWave {
+  readonly serial: number;
+  readonly repeats: number;
+}
+
+export interface SavedNotices {
+  readonly waves: SavedWaves<Notice, number>;
+  readonly own: ReadonlyMap<string, OwnWave>;
+  readonly repeatAt: readonly (readonly [string, Instant])[];
+  readonly serial: number;
+}
+
+/** The wait before a notice is sent again doubles from the first to the second. Our choice: gossip needs a second or two. */
+const FIRST_REPEAT_MS = 2000;
+const LAST_REPEAT_MS = 32_000;
+
+export class Notices {
+  readonly #parts: NoticesParts;
+  readonly #waves: Waves<Notice, number, Context>;
+  readonly #own = new Map<string, OwnWave>();
+  readonly #repeatAt = new Deadlines<string>();
+  #serial = 0;
+  #tree: MulticastTree | undefined;
+
+  constructor(parts: NoticesParts) {
+    const { peers } = parts;
+    this.#parts = parts;
+    this.#waves = new Waves(peers, {
+      treeOf: () => (this.#tree ??= this.#newTree()),
+      send: (peer, id, reach, notice, { effects }) => {
+        effects.post(peer, { type: "notice", id, reach, notice });
+      },
+      echo: (peer, id, places, { effects }) => {
+        if (peer === NO_PEER) this.#onOwnEcho(id, sumOf(places));
+        else effects.post(peer, { type: "noticed", id, sum: sumOf(places) });
+      },
+      probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
+      // It keeps its copy in its session.
+      passedOver: (peer) => (peers.has(peer) ? [ringPlaceOf(peers.nameOf(peer))] : []),
+    });
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#waves.deadline, this.#repeatAt.next);
+  }
+
+  /** Tells all members of the ring's coordinator, if that is this node. */
+  spread(ring: string, context: Context, repeats = 0): void {
+    const notice = this.#parts.noticeOf(ring, ++this.#serial);
+    if (notice === undefined) return this.#end(ring);
+    const waitMs = Math.min(FIRST_REPEAT_MS * 2 ** repeats, LAST_REPEAT_MS);
+    this.#own.set(ring, { serial: notice.serial, repeats });
+    this.#repeatAt.set(ring, later(context.now, waitMs));
+    const source = { peer: NO_PEER, id: notice.serial, reach: EVERY_ZONE };
+    this.#waves.finish(this.#waves.begin(source, notice, context), [], context);
+  }
+
+  /** A node that does not know the coordinator cannot ask it, so it does not count itself. */
+  passOn(peer: PeerId, { id, reach, notice }: NoticeWave, context: Context): void {
+    const { self, cluster } = this.#parts;
+    const own = cluster.isLiving(notice.coordinator) ? [ringPlaceOf(self)] : [];
+    this.#waves.finish(this.#waves.begin({ peer, id, reach }, notice, context), own, context);
+  }
+
+  onEcho(peer: PeerId, { id, sum }: NoticeEcho, context: Context): void {
+    this.#waves.onEcho(peer, id, [sum], context);
+  }
+
+  onSession(input: SessionInput, context: Context): void {
+    this.#waves.onSession(input, context);
+  }
+
+  onMemberChanged(peer: PeerId, isGone: boolean, context: Context): void {
+    this.#tree = undefined;
+    if (isGone) this.#waves.onGone(peer, context);
+  }
+
+  timeout(context: Context): void {
+    this.#waves.timeout(context);
+    for (let ring; (ring = this.#repeatAt.takeDue(context.now)) !== undefined;) {
+      this.spread(ring, context, (this.#own.get(ring) as OwnWave).repeats + 1);
+    }
+  }
+
+  save(): SavedNotices {
+    const [own, repeatAt] = [new Map(this.#own), this.#repeatAt.entries()];
+    return { waves: this.#waves.save(), own, repeatAt, serial: this.#serial };
+  }
+
+  restore({ waves, own, repeatAt, serial }: SavedNotices): void {
+    this.#waves.restore(waves);
+    for (const [ring, wave] of own) this.#own.set(ring, wave);
+    for (const [ring, at] of repeatAt) this.#repeatAt.set(ring, at);
+    this.#serial = serial;
+  }
+
+  #onOwnEcho(serial: number, sum: number): void {
+    const [ring] = [...this.#own].find(([, wave]) => wave.serial === serial) ?? [];
+    if (ring === undefined) return;
+    if (sum === sumOf(this.#parts.cluster.relays.map(ringPlaceOf))) this.#end(ring);
+  }
+
+  #end(ring: string): void {
+    this.#own.delete(ring);
+    this.#repeatAt.delete(ring);
+  }
+
+  /** It ignores zones: only a directory that is awake keeps track of them. */
+  #newTree(): MulticastTree {
+    const { self, peers, cluster } = this.#parts;
+    const place = ringPlaceOf(self);
+    return new MulticastTree(
+      cluster.relays.map((name) => cluster.peerOf(name)),
+      {
+        zone: "",
+        zoneOf: () => "",
+        distanceTo: (peer) => (ringPlaceOf(peers.nameOf(peer)) - place + WHOLE_RING) % WHOLE_RING,
+      },
+    );
+  }
+}
+
+function sumOf(places: readonly number[]): number {
+  return places.reduce((sum, place) => (sum + place) % WHOLE_RING, 0);
+}
