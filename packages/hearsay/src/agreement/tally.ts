@@ -129,6 +129,7 @@ function recovery(step: RingStep, election: Election, ledger: Ledger): ElectionR
 export function mayRecover(step: RingStep, election: Election): boolean {
   const { ledger, rule } = step.ring;
   if (ledger === undefined || rule === "arbiter" || !isLeased(rule)) return false;
+  if (hasObjection(step, election, supportersOf(step, election))) return false;
   return withoutLostVoters(step, election, ledger) !== undefined;
 }
 
