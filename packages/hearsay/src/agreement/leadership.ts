@@ -7,7 +7,8 @@ import type { Instant } from "../kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, snapshotOf } from "./ledger.ts";
-import type { LedgerChange, ViewMember } from "./ledger.ts";
+import type { Grant, LedgerChange, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "./limits.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
@@ -23,6 +24,8 @@ interface TermStart {
   readonly leasesEndAt: Instant;
   /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
   readonly members?: readonly ViewMember[];
+  /** What its voters remember of a ring that has ended. */
+  readonly ticks?: readonly Grant[];
 }
 
 /**
@@ -69,21 +72,23 @@ export function winElection(step: RingStep, election: Election, result: Election
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
-  becomeCoordinator(step, { leasesEndAt, members: [...remaining, ...newcomers] });
+  const ticks = supporters.flatMap(([, status]) => status.ticks);
+  becomeCoordinator(step, { leasesEndAt, members: [...remaining, ...newcomers], ticks });
 }
 
 /**
  * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
  * that the ledger is the latest.
  */
-export function becomeCoordinator(step: RingStep, { leasesEndAt, members }: TermStart): void {
+export function becomeCoordinator(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
+  const { leasesEndAt, members, ticks = ring.ledger === undefined ? ring.ticks : [] } = start;
   const near = new Set(ring.election?.asked);
   ring.election = undefined;
   ring.campaignAt = NEVER;
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
-  if (ring.ledger === undefined) for (const tick of ring.ticks) ledger.grants.set(tick.key, tick);
+  for (const tick of ticks) if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
   cluster.of9fb040c.add(ledger.elders);
   const elders = cluster.of9fb040c.names;
   if (members === undefined) {

@@ -41,7 +41,7 @@ export interface RingState {
   ledger: Ledger | undefined;
   /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
   floor: number;
-  /** The ticks of a ledger that it has left, for the case that it founds the ring again. */
+  /** The ticks of a ledger that it has left, for the case that the ring is founded again. */
   ticks: readonly Grant[];
 
   // As a follower.

@@ -36,6 +36,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
     witnesses: witnessesOf(cluster, ring.name),
     isStarting: false,
+    ticks: isVote ? ring.ticks : [],
   });
 }
 
@@ -75,6 +76,7 @@ export function closedStatus(
     coordinator: cluster.hintOf(ring)?.coordinator ?? "",
     witnesses: witnessesOf(cluster, ring),
     isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
+    ticks: [],
   };
 }
 

@@ -89,6 +89,8 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly witnesses: readonly string[];
   /** Its process is so young that it may yet open the ring, with its votes on a disk. */
   readonly isStarting: boolean;
+  /** With a vote: the ticks of a ledger that it has left. */
+  readonly ticks: readonly Grant[];
 }
 
 /** Goes to all members, itself or as a notice, so that none founds the ring again. */
@@ -317,6 +319,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     coordinator: name,
     witnesses: names,
     isStarting: bool(),
+    ticks: list(grant, MAX_GRANTS),
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,

@@ -174,6 +174,26 @@ test("ticks and numbers outlast a successor that has only just started, and a cl
   });
 });
 
+test.each(["ab", "ba"])(
+  "ticks outlast the ring if its members leave in the order %s",
+  async (order) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const program = (node: HearsayNode): void => void node.ring("cron", MAJORITY);
+    await cluster.form(["a", "b"], { maps: { snapshots: "data" } }, program);
+    await cluster.run(async () => {
+      for (const name of order) {
+        expect(await cluster.node(name).ring("cron").once(name)).toBe(true);
+        await cluster.node(name).close();
+      }
+      const [a] = await Promise.all([cluster.restart("a"), cluster.restart("b")]);
+      expect([await a.ring("cron").once("a"), await a.ring("cron").once("b")]).toEqual([
+        false,
+        false,
+      ]);
+    });
+  },
+);
+
 test("a map whose only holder has crashed is listed as halted, until that is removed", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   const program = (node: HearsayNode): void => void node.ring("hearsay.maps", MAJORITY);
