@@ -9,7 +9,14 @@ import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
 import { awaitsSuccessor, announceRingEnd } from "./ring-end.ts";
 import { takeCommit } from "./follower.ts";
-import { beat, countRound, scheduleExtraRound, isAnswering, hasQuorum } from "./leases.ts";
+import {
+  beat,
+  countRound,
+  scheduleExtraRound,
+  isAnswering,
+  hasQuorum,
+  unlistedUntil,
+} from "./leases.ts";
 import { snapshotOf } from "./ledger.ts";
 import type { Ledger } from "./ledger.ts";
 import { nextGrants } from "./next-grants.ts";
@@ -277,7 +284,7 @@ function handOver(step: RingStep, lead: CoordinatorState, ledger: Ledger): boole
  * whether they were upgraded.
  */
 function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger): void {
-  const { cluster, now, timing } = step;
+  const { ring, cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
   const names = [...absent.map(({ name }) => name), ...cluster.of9fb040c.names].filter((name) =>
     cluster.participates(name),
@@ -286,6 +293,10 @@ function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger
   lead.isDue = true;
   lead.reviewAt =
     names.length === 0 ? NEVER : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.beatMs);
+  const until = unlistedUntil(lead, timing);
+  if (!isLeased(ring.rule) && !ring.isCommitted && now < until) {
+    lead.reviewAt = earlier(lead.reviewAt, until);
+  }
   for (const [run, endsAt] of lead.leasesEndAt) if (endsAt <= now) lead.leasesEndAt.delete(run);
   for (const name of lead.closed)
     if (members.every((one) => one.name !== name)) lead.closed.delete(name);

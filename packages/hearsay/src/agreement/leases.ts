@@ -18,6 +18,7 @@ import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./tally.ts";
 import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
+import type { AgreementTiming } from "./timing.ts";
 
 /** Sends a round if one is due. A coordinator whose rounds get no quorum resigns, so that its followers are free to vote. */
 export function beat(step: RingStep, lead: CoordinatorState): void {
@@ -75,7 +76,7 @@ export function confirmRound(step: RingStep, lead: CoordinatorState, round: numb
 
 /** Whether the followers that pass a test are a quorum of each view that may be in force. */
 export function hasQuorum(
-  { ring: { ledger, rule }, cluster }: RingStep,
+  { ring: { ledger, rule }, cluster, now, timing }: RingStep,
   lead: CoordinatorState,
   passes: (follower: Follower) => boolean,
   views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
@@ -85,9 +86,9 @@ export function hasQuorum(
   // Without leases, each side is its own quorum.
   const isHere = ({ name, seat }: ViewMember): boolean => {
     const follower = lead.followers.get(name);
-    return follower === undefined
-      ? !cluster.isGone(name) && !lead.closed.has(name)
-      : follower.seat === seat;
+    if (follower !== undefined) return follower.seat === seat;
+    if (cluster.isGone(name) || lead.closed.has(name)) return false;
+    return cluster.isLiving(name) || now < unlistedUntil(lead, timing);
   };
   return views.every((view) => {
     const side = isLeased(rule) ? view : view.filter(isHere);
@@ -96,6 +97,11 @@ export function hasQuorum(
       votersOf(side, ({ seat }) => seats.has(seat)),
     );
   });
+}
+
+/** Without a policy, a member that membership does not list counts until then. It may have died before this node joined. */
+export function unlistedUntil({ electedAt }: CoordinatorState, timing: AgreementTiming): Instant {
+  return later(electedAt, timing.graceMs);
 }
 
 /** Whether at least the fixed quorum of members passes a test. True under the other policies. */

@@ -11,7 +11,7 @@
  */
 import { earlier, later } from "../kernel/index.ts";
 import { hasKeptBase } from "./checkpoints.ts";
-import { meetsFixedQuorum, isAnswering, isSilent, leaseEndOf } from "./leases.ts";
+import { meetsFixedQuorum, isAnswering, isSilent, leaseEndOf, unlistedUntil } from "./leases.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
@@ -68,8 +68,7 @@ function mayEvict(step: RingStep, lead: CoordinatorState, member: ViewMember): b
     if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
     if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;
     if (cluster.isLiving(name)) return false;
-    // Membership does not list it yet, or it died before this node joined.
-    endsAt = later(lead.electedAt, timing.graceMs);
+    endsAt = unlistedUntil(lead, timing);
   }
   if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);
   return now >= endsAt;

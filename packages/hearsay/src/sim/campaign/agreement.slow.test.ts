@@ -81,6 +81,15 @@ test.runIf(isNightly)(
   DAY_MS,
 );
 
+test("without a policy, a new coordinator does not wait for ever for a voter that it never knew", async () => {
+  const faults =
+    "cluster n1..n4 seed=952;run 3s;partition n3 | n4 | n2 | n1;run 4s;kill n4;retire n4;run 4s;" +
+    "add x1;add x2;run 500ms;kill n2;run 500ms;add x3;run 500ms;kill n1;" +
+    "partition n1 n4 | n2 n3 x1 x2 x3;kill x1;run 100ms;calm;revive";
+  const trial = new AgreementTrial(setupOf(952, [3, 7]), {});
+  expect(await runTrial(trial, faults.replaceAll(";", "\n"))).not.toHaveProperty("error");
+});
+
 describe("a planted fault is found:", () => {
   const ONE_BY_ONE = ["n1", "n2", "n3"].map((name) => `isolate ${name};run 9s;repair;run 3s`);
   const TWO_DIE = ["kill n1 n2;retire n1 n2"];

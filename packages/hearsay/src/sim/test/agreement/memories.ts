@@ -5,6 +5,7 @@
  * @module
  */
 import type { RingState, ViewMember } from "../../../agreement/index.ts";
+import { viewsOf } from "../../../agreement/ledger.ts";
 import type { Fleet, Memory, Process } from "./fleet.ts";
 import type { Setup } from "./setup.ts";
 
@@ -29,6 +30,8 @@ export class Memories {
   readonly #told = new Set<Memory>();
   /** Processes that ran when the ring was founded, and have had no ledger of it. */
   readonly #unaware = new Set<Process>();
+  /** Those that the nodes hold, or have held last. */
+  #views: readonly (readonly ViewMember[])[] = [];
   #listed: readonly number[] = [];
 
   constructor(ring: string, setup: Setup, fleet: Fleet) {
@@ -84,13 +87,10 @@ export class Memories {
     const isMissed = [...this.#unaware].some(({ isOver }) => !isOver);
     if (isMissed && [...this.#told].some((memory) => memory.isLost)) return "foundingMissed";
     const isLost = ({ seat }: ViewMember): boolean => this.#seats.get(seat)?.isLost === true;
-    for (const { process, state } of states) {
-      const { members, prior } = state?.ledger ?? {};
-      if ([members, prior].some((view) => view !== undefined && this.#isQuorum(view, isLost)))
-        return "quorumForgot";
-      if (this.#isStranger(process)) return "strangersMet";
-    }
-    return undefined;
+    const ledgers = states.flatMap(({ state }) => state?.ledger ?? []);
+    if (ledgers.length > 0) this.#views = ledgers.flatMap(viewsOf);
+    if (this.#views.some((view) => this.#isQuorum(view, isLost))) return "quorumForgot";
+    return states.some(({ process }) => this.#isStranger(process)) ? "strangersMet" : undefined;
   }
 
   /** Whether it has joined a cluster in which no member can know of the ring. */

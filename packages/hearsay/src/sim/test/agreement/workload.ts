@@ -77,7 +77,8 @@ async function runJob(process: Process, { signal, token }: SingleRun, place: Wor
   if (process.isOver) return;
   actors.begin(turn);
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
-  if (!process.isOver) await process.platform.sleep(token % WIND_DOWN_MS);
+  // A pause has used up that time.
+  if (!process.isOver && process.stalls === 0) await process.platform.sleep(token % WIND_DOWN_MS);
   actors.turns.delete(turn);
 }
 
