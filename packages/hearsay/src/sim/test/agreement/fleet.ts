@@ -93,8 +93,9 @@ export class Fleet {
 
   enter(node: HearsayNode, platform: VirtualPlatform): Process {
     const kept = this.#memories.get(node.name);
-    const memory =
-      kept?.isLost === false ? kept : { isLost: false, isVolatile: !this.#setup.hasDisks };
+    // Without a policy, a voter writes no file.
+    const isVolatile = !this.#setup.hasDisks || this.#setup.policy === "all";
+    const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { node, platform, memory, ...states };
     if (this.#badDisks.has(node.name)) {
