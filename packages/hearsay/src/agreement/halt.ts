@@ -53,8 +53,8 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
-  const seats = new Map(waiting.filter(({ isVoter }) => isVoter).map((one) => [one.seat, one]));
-  const voters = [...seats.values()].filter(({ name }) => !cluster.isDismissed(name));
+  const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
+  const voters = [...new Map(needed.map((one) => [one.seat, one])).values()];
   // An earlier process of this node cannot vote, but an operator can neither bring it back nor
   // remove it.
   const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);

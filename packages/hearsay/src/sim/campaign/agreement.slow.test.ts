@@ -81,13 +81,29 @@ test.runIf(isNightly)(
   DAY_MS,
 );
 
-test("without a policy, a new coordinator does not wait for ever for a voter that it never knew", async () => {
-  const faults =
+test.each([
+  [
+    "a coordinator without a policy never knew a voter",
     "cluster n1..n4 seed=952;run 3s;partition n3 | n4 | n2 | n1;run 4s;kill n4;retire n4;run 4s;" +
-    "add x1;add x2;run 500ms;kill n2;run 500ms;add x3;run 500ms;kill n1;" +
-    "partition n1 n4 | n2 n3 x1 x2 x3;kill x1;run 100ms;calm;revive";
-  const trial = new AgreementTrial(setupOf(952, [3, 7]), {});
-  expect(await runTrial(trial, faults.replaceAll(";", "\n"))).not.toHaveProperty("error");
+      "add x1;add x2;run 500ms;kill n2;run 500ms;add x3;run 500ms;kill n1;" +
+      "partition n1 n4 | n2 n3 x1 x2 x3;kill x1;run 100ms",
+  ],
+  [
+    "the last voter leaves after the others were removed",
+    "cluster n1..n3 seed=1583;run 1500ms;kill n2 n3;retire n2 n3;role n1 idle",
+  ],
+  [
+    "the last voter leaves after another has restarted",
+    "cluster n1..n3 seed=1900;run 1500ms;reinstall n1;role n2 n3 idle;role n1 n3 idle",
+  ],
+  [
+    "a voter dies just after it has returned under a new name",
+    "cluster n1..n4 seed=2051;run 3s;disk n3 denied;replace n4 x2;run 800ms;kill x2;retire x2",
+  ],
+])("work goes on if %s", async (_, faults) => {
+  const trial = new AgreementTrial(setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]), {});
+  const report = await runTrial(trial, `${faults};calm;revive`.replaceAll(";", "\n"));
+  expect(report).not.toHaveProperty("error");
 });
 
 describe("a planted fault is found:", () => {
