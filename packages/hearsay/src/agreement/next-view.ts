@@ -61,10 +61,10 @@ export function followerOf(
   return follower?.run === run ? follower : undefined;
 }
 
-/** Whether a member has no vote, and will never answer: an operator has removed it, or its process has restarted. */
+/** Whether a member will never answer: an operator has removed it, or its process has restarted. */
 function isLost({ cluster }: RingStep, lead: CoordinatorState, member: ViewMember): boolean {
-  const { name, run, isVoter } = member;
-  return !isVoter && (cluster.isDismissed(name) || (lead.followers.get(name)?.run ?? run) !== run);
+  const { name, run } = member;
+  return cluster.isDismissed(name) || (lead.followers.get(name)?.run ?? run) !== run;
 }
 
 /** Whether a member may be removed, so that others take over its keys and grants. */
