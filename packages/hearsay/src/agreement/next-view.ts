@@ -40,10 +40,9 @@ export function nextView(step: RingStep, lead: CoordinatorState, ledger: Ledger)
   });
   admit(step, lead, ledger, view);
   if (view.some(({ isVoter }) => isVoter)) return view;
-  // Lost members must not become the only voters. Those that leave stay until the leases of these have ended.
-  if (remaining.length > 0 && remaining.every((member) => isLost(step, lead, member))) {
-    return [...ledger.members];
-  }
+  // Absent members may never return, and must not become the only voters. Those that leave stay until their leases have ended.
+  const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
+  if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing) return [...ledger.members];
   // Starts from the unchanged members, so that a vote that was removed and restored is no change.
   return remaining.map((member) => withVote(member, true));
 }
@@ -59,12 +58,6 @@ export function followerOf(
 ): Follower | undefined {
   const follower = lead.followers.get(name);
   return follower?.run === run ? follower : undefined;
-}
-
-/** Whether a member will never answer: an operator has removed it, or its process has restarted. */
-function isLost({ cluster }: RingStep, lead: CoordinatorState, member: ViewMember): boolean {
-  const { name, run } = member;
-  return cluster.isDismissed(name) || (lead.followers.get(name)?.run ?? run) !== run;
 }
 
 /** Whether a member may be removed, so that others take over its keys and grants. */

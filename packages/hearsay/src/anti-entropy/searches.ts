@@ -260,7 +260,7 @@ export class Searches {
     context: InputContext,
   ): boolean {
     const { name, peers, replicas } = this.#parts;
-    const near = replicas.of(store).filter((peer) => replicas.isNear(peer));
+    const [near] = replicas.byZone(store);
     for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);
