@@ -37,7 +37,9 @@ export function writeDeclarations(from, dist, names) {
     const kept = shown.has(declaration) ? text : text.replaceAll(COMMENTS, "");
     return internal.has(declaration) ? asDeprecated(kept) : kept;
   });
-  const unindented = withHiddenMembers(whole).replaceAll(/^ +/gmu, "");
+  const unindented = withHiddenMembers(whole)
+    .replaceAll(/^ +/gmu, "")
+    .replaceAll(COMMENTS, unwrapped);
   write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${unindented}`);
   for (const { name, exported } of subpaths) {
     /** @type {{ values: string[], types: string[] }} */
@@ -84,4 +86,13 @@ const LIBRARIES = ["es2020", "esnext.disposable"]
 function write(file, text) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
+}
+
+/**
+ * A comment of one paragraph, on one line. Editors wrap it themselves.
+ * @param {string} comment
+ */
+function unwrapped(comment) {
+  const hasLayout = /\n\*(?:\s*\n| {2}| [-|\d])|```/u.test(comment);
+  return hasLayout ? comment : comment.replaceAll(/\n\*(?!\/)/gu, "").replace("\n*/", " */");
 }

@@ -69,7 +69,8 @@ export async function bundleLibrary() {
     mkdirSync(join(folder, "shared"), { recursive: true });
     for (const part of output) {
       if (part.type !== "chunk") throw new Error(`${part.fileName}: expected only code`);
-      const code = await minified(part.fileName, part.code, format === "esm");
+      const plain = part.isEntry ? part.code : withoutGetters(part.code);
+      const code = await minified(part.fileName, plain, format === "esm");
       writeFileSync(join(folder, part.fileName), code);
     }
     await build.close();
@@ -98,6 +99,19 @@ function open(input, leftOut = []) {
     // Otherwise a module of constants seems not to be needed, and is.
     optimization: { inlineConst: false },
     logLevel: "warn",
+  });
+}
+
+/**
+ * A shared file of CommonJS exports each name by a getter. Only a variable that changes needs one.
+ * @param {string} code
+ */
+function withoutGetters(code) {
+  const variables = new Set(code.match(/(?<=^let )[\w$]+/gmu));
+  const getter =
+    /Object\.defineProperty\(exports, "([\w$]+)", \{\s*enumerable: true,\s*get: function\(\) \{\s*return ([\w$]+);\s*\}\s*\}\)/gu;
+  return code.replaceAll(getter, (whole, key, name) => {
+    return variables.has(name) ? whole : `exports.${key} = ${name}`;
   });
 }
 

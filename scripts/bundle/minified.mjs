@@ -1,7 +1,6 @@
 /**
  * Minifies code, but keeps stack traces readable: classes, functions and methods keep their names,
- * and each statement has a line of its own, because Node prints the whole line of an uncaught
- * error.
+ * and lines stay short, because Node prints the whole line of an uncaught error.
  * @module
  */
 import { minify, parseSync } from "rolldown/utils";
@@ -68,14 +67,14 @@ function privateMethods(program) {
 }
 
 /**
- * Where statements, methods and fields begin.
+ * Where statements, methods and fields begin, except the first of each block.
  * @param {object} program
  * @returns {number[]}
  */
 function statements(program) {
   const starts = nodesOf(program).flatMap((node) => {
     if (!("body" in node && Array.isArray(node.body))) return [];
-    return node.body.map((/** @type {{ start: number }} */ { start }) => start);
+    return node.body.slice(1).map((/** @type {{ start: number }} */ { start }) => start);
   });
   return starts.sort((a, b) => a - b);
 }
