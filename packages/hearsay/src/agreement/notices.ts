@@ -30,7 +30,7 @@ export interface NoticesParts {
 /** The latest wave of a ring, until its echo is complete. */
 interface OwnWave {
   readonly serial: number;
-  readonly repeats: number;
+  readonly waitMs: number;
 }
 
 export interface SavedNotices {
@@ -75,11 +75,10 @@ export class Notices {
   }
 
   /** Tells all members of the ring's coordinator, if that is this node. */
-  spread(ring: string, context: Context, repeats = 0): void {
+  spread(ring: string, context: Context, waitMs: number = FIRST_REPEAT_MS): void {
     const notice = this.#parts.noticeOf(ring, ++this.#serial);
     if (notice === undefined) return this.#end(ring);
-    const waitMs = Math.min(FIRST_REPEAT_MS * 2 ** repeats, LAST_REPEAT_MS);
-    this.#own.set(ring, { serial: notice.serial, repeats });
+    this.#own.set(ring, { serial: notice.serial, waitMs });
     this.#repeatAt.set(ring, later(context.now, waitMs));
     const source = { peer: NO_PEER, id: notice.serial, reach: EVERY_ZONE };
     this.#waves.finish(this.#waves.begin(source, notice, context), [], context);
@@ -108,7 +107,8 @@ export class Notices {
   timeout(context: Context): void {
     this.#waves.timeout(context);
     for (let ring; (ring = this.#repeatAt.takeDue(context.now)) !== undefined;) {
-      this.spread(ring, context, (this.#own.get(ring) as OwnWave).repeats + 1);
+      const { waitMs } = this.#own.get(ring) as OwnWave;
+      this.spread(ring, context, Math.min(2 * waitMs, LAST_REPEAT_MS));
     }
   }
 

@@ -9,7 +9,12 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const all = Array.from({ length: 11 }, (_, i) => i as PeerId);
   const search = { rows: () => 0, isOn: () => true, isFull: () => false, isReceiving: () => false };
   // All replicas are in other zones, so this node is a root.
-  const replicas = { of: () => all, possible: () => all, isNear: () => false, byZone: () => [[], all] };
+  const replicas = {
+    of: () => all,
+    possible: () => all,
+    isNear: () => false,
+    byZone: () => [[], all],
+  };
   const searches = new Searches({
     name: "root",
     replicas: { ...replicas, isSettled: () => true },
