@@ -3,6 +3,7 @@
  *
  *     ann founds the ring, bob and eve join ─▶ claims, a record, a weight ─▶ ann hands over ─▶ a crash ─▶ forceLeave ─▶ all close
  *
+ * In a crowd, many more members look on. They never open the ring, and learn of its coordinator from notices.
  * @module
  */
 import { PeerTable } from "hearsay/composition";
@@ -19,6 +20,8 @@ type Input = Parameters<AgreementProtocol["handle"]>[0];
 type Effects = Parameters<AgreementProtocol["handle"]>[3];
 
 const NAMES = ["ann", "bob", "eve"];
+/** More than a coordinator tells directly. */
+const ONLOOKERS = Array.from({ length: 13 }, (_, at) => `onlooker-${at}`);
 /** The story has about 600. */
 const MAX_INPUTS = 20_000;
 
@@ -37,12 +40,12 @@ export class RingStory {
   #now = 0;
   #inputs = 0;
 
-  constructor(ring: string, change: (message: Message) => Message) {
+  constructor(ring: string, change: (message: Message) => Message, isCrowd: boolean = false) {
     this.#ring = ring;
     this.#change = change;
-    this.#ids = NAMES.map((name, at) => {
+    this.#ids = (isCrowd ? [...NAMES, ...ONLOOKERS] : NAMES).map((name, at) => {
       const peer = this.#peers.intern(name, `10.0.0.${at + 1}:7946` as Address);
-      this.#peers.setChannels(peer, parseChannels("m"));
+      this.#peers.setChannels(peer, parseChannels(isCrowd ? "mA" : "m"));
       this.#machines.set(
         at,
         new AgreementProtocol({ name, peers: this.#peers, probeIntervalMs: 1000 }),
@@ -53,7 +56,7 @@ export class RingStory {
 
   tell(): void {
     const open = { type: "open", rule: this.#ring, isEligible: true, weight: 1, wallMs: WALL_MS };
-    for (const at of NAMES.keys()) {
+    for (const at of this.#ids.keys()) {
       this.#waiting.push([at, { type: "start" }]);
       for (const peer of this.#ids) this.#signal(at, { type: "peerUp", peer });
     }
@@ -83,7 +86,7 @@ export class RingStory {
     this.#command(0, { type: "close" });
     this.#pass(1000);
     this.#machines.delete(2);
-    for (const at of [0, 1])
+    for (const at of this.#machines.keys())
       this.#signal(at, { type: "peerDown", peer: this.#ids[2], reason: "dead" });
     this.#command(0, { type: "dismiss", id: 7, name: "eve" });
     this.#pass(8000);
@@ -118,6 +121,7 @@ export class RingStory {
       post: (peer: PeerId, message: Message) => this.#post(at, peer, message),
       notify: (event: Message) => this.#hear(at, event),
       expect: () => {},
+      flush: () => {},
       drop: () => {},
     } as unknown as Effects;
     this.#machines.get(at)?.handle(input as Input, this.#now as Instant, this.#rng, effects);

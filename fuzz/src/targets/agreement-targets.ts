@@ -12,6 +12,8 @@ import type { Target } from "../target.ts";
 /** The second is the greatest that is read. */
 const ODD_INTEGERS = [0, Number.MAX_SAFE_INTEGER - 0x100_0000_0000, Number.MAX_SAFE_INTEGER];
 const ODD_FLOATS = [-1, Number.NaN, Infinity];
+/** Only a crowd has these, and its story is longer. */
+const OF_CROWDS: ReadonlySet<string> = new Set(["notice", "noticed"]);
 const FLOATS: ReadonlySet<string> = new Set(["weight", "settledWeight", "stamp"]);
 
 /** Messages of one type can take different ways through a machine. */
@@ -32,15 +34,23 @@ function oddCopies(value: unknown, field = ""): unknown[] {
   });
 }
 
+/** The first message of each kind in a story. */
+function firstsOf(ring: string, isCrowd: boolean): Message[] {
+  const firsts = new Map<string, Message>();
+  const keep = (message: Message): Message => {
+    if (!firsts.has(kindOf(message))) firsts.set(kindOf(message), message);
+    return message;
+  };
+  new RingStory(ring, keep, isCrowd).tell();
+  return [...firsts.values()];
+}
+
 const seeds = once(() => {
   const messages = RINGS.flatMap((ring) => {
-    const firsts = new Map<string, Message>();
-    new RingStory(ring, (message) => {
-      if (!firsts.has(kindOf(message))) firsts.set(kindOf(message), message);
-      return message;
-    }).tell();
-    const real = [...firsts.values()];
-    return ring === "majority" ? [...real, ...real.flatMap((one) => oddCopies(one))] : real;
+    const real = firstsOf(ring, false);
+    if (ring !== "majority") return real;
+    real.push(...firstsOf(ring, true).filter(({ type }) => OF_CROWDS.has(type)));
+    return [...real, ...real.flatMap((one) => oddCopies(one))];
   }) as Message[];
   for (const { type } of AGREEMENT_TYPES) {
     promise(
@@ -61,11 +71,13 @@ const agreement: Target = {
     if (odd === undefined) return;
     const { ring } = odd as { ring?: string };
     let isPlaced = false;
-    new RingStory(RINGS.find((name) => name === ring) ?? "majority", (message) => {
+    const place = (message: Message): Message => {
       if (isPlaced || kindOf(message) !== kindOf(odd)) return message;
       isPlaced = true;
       return odd;
-    }).tell();
+    };
+    const policy = RINGS.find((name) => name === ring) ?? "majority";
+    new RingStory(policy, place, OF_CROWDS.has(odd.type)).tell();
   },
 };
 
