@@ -15,6 +15,7 @@ export type Excuse =
   | "strangersMet"
   | "foundingMissed"
   | "noMembers"
+  | "keepersLeft"
   | "listedSeatsLost"
   | "quorumDismissed";
 
@@ -28,6 +29,10 @@ export class Memories {
   readonly #states = new Map<Process, () => Readonly<RingState> | undefined>();
   /** Memories that have known the ring, or a member that has. */
   readonly #told = new Set<Memory>();
+  /** Memories that have had a ledger. */
+  readonly #keepers = new Set<Memory>();
+  /** Memories whose process has left the ring and ended. It has deleted its file, so the next one on that disk knows nothing. */
+  readonly #erased = new Set<Memory>();
   /** Processes that ran when the ring was founded, and have had no ledger of it. */
   readonly #unaware = new Set<Process>();
   /** Those that the nodes hold, or have held last. */
@@ -41,13 +46,19 @@ export class Memories {
   }
 
   follow(process: Process, state: () => Readonly<RingState> | undefined): void {
+    // A node without seeds has founded the ring already, and would count as told.
+    this.review();
     this.#states.set(process, state);
   }
 
   /** Called before each judgement, and when a process has ended. */
   review(): void {
     if (this.excuse === undefined) this.excuse = this.#findExcuse();
-    for (const process of this.#states.keys()) if (process.isOver) this.#states.delete(process);
+    for (const [process, state] of this.#states) {
+      if (!process.isOver) continue;
+      if (state()?.hasLeft !== false) this.#erased.add(process.memory);
+      this.#states.delete(process);
+    }
   }
 
   /** Whether the nodes that run have a quorum of the latest view that they know, by their memory, or all by their names. */
@@ -71,7 +82,8 @@ export class Memories {
     for (const { process, state } of states) {
       if (state !== undefined) this.#seats.set(state.seat, process.memory);
       if (state?.ledger === undefined) continue;
-      this.#told.add(process.memory);
+      this.#tell(process.memory);
+      this.#keepers.add(process.memory);
       this.#unaware.delete(process);
     }
     if (this.#told.size === 0) {
@@ -82,6 +94,9 @@ export class Memories {
       ? () => true
       : (one: Process) => one.isWorker;
     if (!this.#fleet.staying.some(isKept) && !this.#fleet.hasKilled) return "noMembers";
+    // The network can keep the last members from handing the ledger on in the time that they have.
+    const isKeptByNone = [...this.#keepers].every((memory) => this.#erased.has(memory));
+    if (isKeptByNone && !this.#fleet.isOrderly) return "keepersLeft";
     if (this.#setup.policy === "arbiter") return this.#arbitersExcuse();
     // Its founders are a quorum of the cluster. With a node that has missed it, one that forgets can be another.
     const isMissed = [...this.#unaware].some(({ isOver }) => !isOver);
@@ -90,19 +105,30 @@ export class Memories {
     const ledgers = states.flatMap(({ state }) => state?.ledger ?? []);
     if (ledgers.length > 0) this.#views = ledgers.flatMap(viewsOf);
     if (this.#views.some((view) => this.#isQuorum(view, isLost))) return "quorumForgot";
-    return states.some(({ process }) => this.#isStranger(process)) ? "strangersMet" : undefined;
+    return this.#fleet.staying.some((process) => this.#isStranger(process))
+      ? "strangersMet"
+      : undefined;
   }
 
   /** Whether it has joined a cluster in which no member can know of the ring. */
-  #isStranger({ node, memory, isEnding }: Process): boolean {
-    if (this.#told.has(memory) || isEnding) return false;
+  #isStranger({ node, memory }: Process): boolean {
+    if (this.#knows(memory)) return false;
     const others = node.members().filter(({ name }) => name !== node.name);
     const isTold = others.some(({ name }) => {
       const other = this.#fleet.running.get(name);
-      return other !== undefined && this.#told.has(other.memory);
+      return other !== undefined && this.#knows(other.memory);
     });
-    if (isTold) this.#told.add(memory);
-    return !isTold && (others.length > 0 || this.#fleet.running.size === 1);
+    if (isTold) this.#tell(memory);
+    return !isTold && (others.length > 0 || this.#fleet.staying.length === 1);
+  }
+
+  #tell(memory: Memory): void {
+    this.#told.add(memory);
+    this.#erased.delete(memory);
+  }
+
+  #knows(memory: Memory): boolean {
+    return this.#told.has(memory) && !this.#erased.has(memory);
   }
 
   /** Each seat that the arbiter lists has all that is agreed. Any other may take the record if these do not. */
