@@ -125,7 +125,11 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
         if (peer === NO_PEER) this.#onOwnEcho(versions, context);
         else posts.add(peer, { type: "echo", id, versions }, context);
       },
-      probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
+      probe: (peer, { effects }) => {
+        effects.flush(peer, PROBE_TICKET);
+        // A name would be settled while a member behind a broken link does not know of it.
+        effects.hurry?.(peer);
+      },
       passedOver: (peer, { base }) => {
         return base === 0 && peers.has(peer) ? [{ member: peers.nameOf(peer), version: 0 }] : [];
       },

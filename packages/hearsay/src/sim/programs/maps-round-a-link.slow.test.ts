@@ -62,6 +62,29 @@ describe.each(DIRECTIONS)("cut: $ways", ({ ways }) => {
       }));
   });
 
+  test('a write with copies: "all" reaches a holder that is ready since the cut', () =>
+    play(ways, 300, async ({ cluster, a, b, cut }) => {
+      await cluster.node("c").map("m").ready();
+      cut();
+      await b.map("m").ready();
+      await a.map("m").set("last 0", "x".repeat(100), { copies: "all" });
+      expect(b.map("m").has("last 0")).toBe(true);
+    }));
+
+  test("a publisher that closes reaches a subscriber that is ready since the cut", () =>
+    play(ways, 0, async ({ cluster, a, b, cut }) => {
+      await Promise.all([a.topic("t").ready(), b.map("m").ready()]);
+      await fill(b, 1, "last");
+      await cluster.sleep("5s");
+      cut();
+      const values: unknown[] = [];
+      b.topic("t").subscribe(({ value }) => values.push(value));
+      await b.topic("t").ready();
+      await a.topic("t").publish(1);
+      await a.close();
+      expect(values).toEqual([1]);
+    }));
+
   test('a write with copies: "all" waits for the relay', () =>
     play(ways, 300, async ({ a, b, cut }) => {
       await b.map("m").ready();
