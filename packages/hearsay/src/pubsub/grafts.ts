@@ -7,7 +7,7 @@
  * lacks the fewest is asked again.
  * @module
  */
-import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
+import { Deadlines, earlier, later, NO_PEER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../kernel/index.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -123,7 +123,7 @@ export class Grafts {
   }
 
   /** Ends the grafted edge of a stream, if it has one. */
-  prune(stream: TopicStream, { effects }: PubSubContext): void {
+  prune(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { grafted, name } = stream;
     if (grafted === NO_PEER) return;
     if (this.#peers.has(grafted)) effects.post(grafted, { type: "pruneStream", id: name.id });
@@ -132,6 +132,8 @@ export class Grafts {
     if (gap?.asked !== grafted) return;
     gap.asked = NO_PEER;
     gap.sources = [...gap.sources, grafted];
+    // Its answer may never come now, and nothing else need follow.
+    this.#timers.set(name.id, earlier(this.#timers.get(name.id), later(now, NEXT_SOURCE_MS)));
   }
 
   forget(id: number): void {
