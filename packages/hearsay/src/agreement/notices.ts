@@ -8,7 +8,7 @@
  */
 import { Deadlines, earlier, later, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, SessionEffects, SessionInput } from "../kernel/index.ts";
-import { EVERY_ZONE, MulticastTree, PROBE_TICKET } from "../multicast/index.ts";
+import { EVERY_ZONE, MulticastTree } from "../multicast/index.ts";
 import { ringPlaceOf, Waves, WHOLE_RING } from "../multicast/index.ts";
 import type { SavedWaves } from "../multicast/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -64,7 +64,6 @@ export class Notices {
         if (peer === NO_PEER) this.#onOwnEcho(id, sumOf(places));
         else effects.post(peer, { type: "noticed", id, sum: sumOf(places) });
       },
-      probe: (peer, { effects }) => effects.flush(peer, PROBE_TICKET),
       // It keeps its copy in its session.
       passedOver: (peer) => (peers.has(peer) ? [ringPlaceOf(peers.nameOf(peer))] : []),
     });

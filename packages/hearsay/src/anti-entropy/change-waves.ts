@@ -10,7 +10,7 @@
  */
 import { earlier, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
-import { EACH_MEMBER, EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
+import { EACH_MEMBER, EVERY_ZONE, Waves } from "../multicast/index.ts";
 import type { SavedWaves } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
@@ -90,11 +90,6 @@ export class ChangeWaves {
         const reached = sumOf(findings);
         if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
         else context.effects.post(peer, { type: "changeEcho", id, ...reached });
-      },
-      probe: (peer, { effects }) => {
-        effects.flush(peer, PROBE_TICKET);
-        // The wave would pass over a replica behind a broken link before its session finds a relay.
-        effects.hurry?.(peer);
       },
       passedOver: () => PASSED_OVER,
     });

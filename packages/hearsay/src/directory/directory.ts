@@ -13,7 +13,7 @@ import { Deadlines, earlier, HAS_DIRECTORY, later, NEVER, NO_PEER } from "../ker
 import type { DirectoryInput, DirectoryKind, DirectoryView, Instant } from "../kernel/index.ts";
 import type { NodeSignal, PeerId, Peers, Rng, Saved, SessionInput } from "../kernel/index.ts";
 import type { Tenant, TenantInput, TenantWire } from "../kernel/index.ts";
-import { EVERY_ZONE, PROBE_TICKET, Waves } from "../multicast/index.ts";
+import { EVERY_ZONE, Waves } from "../multicast/index.ts";
 import type { SavedWaves } from "../multicast/index.ts";
 import { directoryKey, namesAmong } from "./keys.ts";
 import { MissingRows } from "./missing-rows.ts";
@@ -124,11 +124,6 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       echo: (peer, id, versions, context) => {
         if (peer === NO_PEER) this.#onOwnEcho(versions, context);
         else posts.add(peer, { type: "echo", id, versions }, context);
-      },
-      probe: (peer, { effects }) => {
-        effects.flush(peer, PROBE_TICKET);
-        // A name would be settled while a member behind a broken link does not know of it.
-        effects.hurry?.(peer);
       },
       passedOver: (peer, { base }) => {
         return base === 0 && peers.has(peer) ? [{ member: peers.nameOf(peer), version: 0 }] : [];

@@ -13,7 +13,8 @@
  * @module
  */
 import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
+import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
 /**
@@ -29,6 +30,11 @@ export const SILENT_WITHIN_MS: number = PROBE_AFTER_MS + PROBE_MS;
 /** The ticket of the flushes that probe; a tenant's own tickets are above it. */
 export const PROBE_TICKET = 0;
 
+interface WaveContext {
+  readonly now: Instant;
+  readonly effects: Pick<SessionEffects, "flush"> & RouteEffects;
+}
+
 /** What waves ask of their tenant. `T` is the context of an input: its effects and the time. */
 export interface WavePorts<P, F, T> {
   treeOf(payload: P): MulticastTree;
@@ -36,8 +42,6 @@ export interface WavePorts<P, F, T> {
   send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
   /** Posts an echo; or, with `NO_PEER`, a wave of this node has ended. */
   echo(peer: PeerId, id: number, findings: readonly F[], context: T): void;
-  /** Calls `effects.flush` with `PROBE_TICKET`. */
-  probe(peer: PeerId, context: T): void;
   /** What the echo says of a member that has not answered. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
 }
@@ -75,7 +79,7 @@ export interface SavedWaves<P, F> {
   readonly count: number;
 }
 
-export class Waves<P, F, T extends { readonly now: Instant }> {
+export class Waves<P, F, T extends WaveContext> {
   readonly #peers: Peers;
   readonly #ports: WavePorts<P, F, T>;
   readonly #waves = new Map<number, Wave<P, F>>();
@@ -228,9 +232,12 @@ export class Waves<P, F, T extends { readonly now: Instant }> {
     this.#receivers.delete(peer);
   }
 
-  #probe(peer: PeerId, receiver: Receiver, context: T): void {
-    if (!receiver.isProbed) this.#ports.probe(peer, context);
+  #probe(peer: PeerId, receiver: Receiver, { effects }: T): void {
+    if (receiver.isProbed) return;
     receiver.isProbed = true;
+    effects.flush(peer, PROBE_TICKET);
+    // Or the wave would pass over a member behind a broken link before its session finds a relay.
+    effects.hurry?.(peer);
   }
 
   #receiverOf(peer: PeerId): Receiver {
