@@ -115,10 +115,12 @@ const FIELDS: Readonly<Record<string, object>> = {
     ...edge,
     payloads: Uint8Array.of(1, 7),
   },
-  "b have": { stream, head: 3, waitMs: 250, ...edge },
+  "b have": { stream, head: 3, number: 3, ageMs: 5, waitMs: 250, ...edge },
   "b gone": { stream, position: 2, number: 2, ageMs: 5 },
   graftStream: { id: 7, position: 1 },
   pruneStream: { id: 7 },
+  streamWave: { stream, head: 3, number: 3, ageMs: 5, id: 1, reach: 1 << 30 },
+  streamEcho: { id: 1 },
   elsewhere: { aggregate: "load", epoch: 1, cycle: 3 },
 };
 

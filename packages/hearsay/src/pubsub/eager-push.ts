@@ -9,7 +9,7 @@ import type { Instant, PeerId } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 import type { Branch } from "../multicast/index.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
-import { runAt } from "./stream.ts";
+import { ageOf, streamEndOf, isRelay, runAt } from "./stream.ts";
 import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
@@ -36,7 +36,7 @@ export class EagerPush {
   /** The next in line for the part of each branch. */
   substitutesOf(stream: TopicStream): Branch[] {
     const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
-    const relays = this.branchesOf(stream).filter(({ reach }) => reach > 0);
+    const relays = this.branchesOf(stream).filter(isRelay);
     return relays.flatMap((branch) => tree.substitute(branch) ?? []);
   }
 
@@ -78,11 +78,13 @@ export class EagerPush {
   announce(stream: TopicStream, peer: PeerId, waitMs: number, context: PubSubContext): void {
     const feed = feedOf(stream, peer);
     if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
-    if (stream.head === 0 || !this.#queues.hasRoom(peer, stream.name.id)) return;
+    if (stream.head === 0) return;
+    stream.wasAnnounced = true;
+    if (!this.#queues.hasRoom(peer, stream.name.id)) return;
     const { isTree = false, reach = 0 } = feed ?? {};
-    const { name, head } = stream;
+    const end = streamEndOf(stream, context.now);
     const wait = feed === undefined ? waitMs : 0;
-    const have = { type: "have", stream: name, head, waitMs: wait, isTree, reach } as const;
+    const have = { type: "have", ...end, waitMs: wait, isTree, reach } as const;
     this.#queues.post(peer, have, 0, context);
   }
 
@@ -155,9 +157,4 @@ function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Ins
     reach: feed.reach,
     payloads: run.payloads,
   };
-}
-
-/** Rounded down: a message that was published after a topic was opened must not seem older. */
-function ageOf(publishedAt: number, now: Instant): number {
-  return Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
 }

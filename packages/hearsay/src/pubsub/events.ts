@@ -26,7 +26,9 @@ export type PubSubCommand =
   /** A message has come another way: by flood, rumor or mail. */
   | ({ readonly type: "arrived"; readonly topic: string; readonly number: number } & TopicOrigin)
   /** Posts all own messages that wait for room, of one topic or of all: the node or the topic is about to end. */
-  | { readonly type: "drain"; readonly topic: string | undefined };
+  | { readonly type: "drain"; readonly topic: string | undefined }
+  /** Asks the subscribers whether they have taken these messages. `streamsHandedOver` answers. */
+  | { readonly type: "handOver"; readonly topic: string | undefined; readonly ticket: number };
 
 export interface PublishRun extends TopicMessages {
   readonly type: "publish";
@@ -60,4 +62,9 @@ export interface PubSubProgress {
   readonly type: "subscriptionsSettled" | "subscribersFree";
 }
 
-export type PubSubEvent = RunReceived | MessagesLost | PubSubProgress;
+export interface StreamsHandedOver {
+  readonly type: "streamsHandedOver";
+  readonly ticket: number;
+}
+
+export type PubSubEvent = RunReceived | MessagesLost | PubSubProgress | StreamsHandedOver;

@@ -5,15 +5,15 @@
  *     the substitute of each relay      while the stream grows    takes over the part of a paused relay
  *     the next subscriber on the ring   when the stream pauses    makes all agree, also if the publisher has crashed while sending
  *
- * A node that gets a stream directly from its publisher announces it to the next only when the
- * publisher is gone. So the subscribers of a small topic need no connections among each other.
+ * Where the publisher sends to each subscriber, they announce a stream to the next only when it is
+ * gone. So the subscribers of a small topic need no connections among each other.
  * @module
  */
 import { earlier, later, NEVER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import type { EagerPush } from "./eager-push.ts";
 import { feedOf } from "./eager-push.ts";
-import { runAt } from "./stream.ts";
+import { isRelay, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
@@ -135,7 +135,7 @@ export class LazyPush {
   /** The publisher of a stream, if it lives and sends to all subscribers itself. */
   #directPublisher(stream: TopicStream): PeerId | undefined {
     const isDirect = stream.head > stream.floor && runAt(stream, stream.head).hops === 1;
-    return isDirect && stream.treeReach === 0
+    return isDirect && stream.treeReach === 0 && this.#streams.topicOf(stream).isFlat
       ? this.#directory.member(stream.name.origin)
       : undefined;
   }
@@ -162,8 +162,4 @@ export class LazyPush {
     }
     this.#checkAt = this.#watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
   }
-}
-
-function isRelay({ reach }: { readonly reach: number }): boolean {
-  return reach > 0;
 }

@@ -19,6 +19,7 @@ import type { PublishRun, PubSubCommand, PubSubProgress } from "./events.ts";
 import { ExpectedMessages } from "./expected-messages.ts";
 import { feedOf, EagerPush } from "./eager-push.ts";
 import { Grafts } from "./grafts.ts";
+import { StreamHandOvers } from "./hand-overs.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { LazyPush } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
@@ -28,7 +29,7 @@ import { TopicStreams } from "./streams.ts";
 import type { LogLimits } from "./streams.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import type { PubSubContext } from "./context.ts";
-import { PUB_SUB_MESSAGES } from "./wire.ts";
+import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
 import type { GraftMessage, PubSubMessage } from "./wire.ts";
 
 export interface PubSubConfig extends LogLimits, LazyPushConfig {}
@@ -63,6 +64,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly #eager: EagerPush;
   readonly #lazy: LazyPush;
   readonly #grafts: Grafts;
+  readonly #handOvers: StreamHandOvers;
   readonly #expected = new ExpectedMessages();
   readonly #receiver: StreamReceiver;
   readonly #subscriptions: Subscriptions;
@@ -82,18 +84,18 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.#eager = eager;
     this.#lazy = lazy;
     this.#grafts = grafts;
-    this.#receiver = new StreamReceiver({ streams, eager, lazy, grafts, expected: this.#expected });
-    this.#subscriptions = new Subscriptions({ directory, streams, eager, lazy, grafts });
+    this.#handOvers = new StreamHandOvers(streams, peers, directory);
+    const parts = { directory, streams, eager, lazy, grafts };
+    this.#receiver = new StreamReceiver({ ...parts, expected: this.#expected });
+    this.#subscriptions = new Subscriptions(parts);
     this.#of9fb040c = new SubscribersOf9fb040c(peers);
   }
 
   get deadline(): Instant {
     const edges = earlier(this.#lazy.deadline, this.#grafts.deadline);
     const peers = earlier(this.#queues.deadline, this.#subscriptions.deadline);
-    return earlier(
-      earlier(edges, peers),
-      earlier(this.#expected.deadline, this.#of9fb040c.deadline),
-    );
+    const rest = earlier(this.#expected.deadline, this.#of9fb040c.deadline);
+    return earlier(earlier(edges, peers), earlier(rest, this.#handOvers.waves.deadline));
   }
 
   /** Whether messages must be broadcast on the overlay, as 9fb040c does. */
@@ -150,6 +152,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
     const context = this.#begin(now, effects);
     const { peer } = input;
+    this.#handOvers.waves.onSession(input, context);
     if (input.type === "sessionFull") this.#queues.onFull(peer, now);
     if (input.type === "sessionFree") this.#release(peer, context);
     if (input.type !== "sessionDown") return;
@@ -161,6 +164,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.#queues.onDown(peer, input.reason === "replaced", affected, now);
     this.#grafts.onSourceLost(peer, now);
+    if (input.reason === "refused") this.#grafts.onEnded(peer, now);
     this.#onProcessGone(peer, context);
     effects.notify(FREE);
   }
@@ -168,7 +172,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
     const context = this.#begin(now, effects);
     this.#subscriptions.onDirectory(input, context);
-    if (input.type === "restarted") this.#onProcessGone(input.peer, context);
+    if (input.type === "restarted") {
+      this.#grafts.onEnded(input.peer, now);
+      this.#onProcessGone(input.peer, context);
+    }
     // A process that has just subscribed does not refuse connections.
     const hasOpened = input.type === "changed" && input.isOpen;
     if (hasOpened && this.#queues.stateOf(input.peer) === "down")
@@ -184,7 +191,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #savedParts(): readonly SavedPart[] {
-    const edges = [this.#queues, this.#lazy, this.#grafts];
+    const edges = [this.#queues, this.#lazy, this.#grafts, this.#handOvers];
     return [this.#streams, ...edges, this.#expected, this.#subscriptions, this.#of9fb040c];
   }
 
@@ -198,7 +205,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "publish":
         return this.#publish(command, rng, context);
       case "subscribe":
-        return this.#subscriptions.set(command.topic, command.isSubscribed, context);
+        this.#subscriptions.set(command.topic, command.isSubscribed, context);
+        return this.#handOvers.reviewAll(context);
       case "wake":
         return context.effects.signalDirectory({ type: "wake" });
       case "arrived":
@@ -209,6 +217,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
           this.#eager.pump(stream, context, true);
         }
         return;
+      case "handOver": {
+        this.#subscriptions.reshape(context);
+        const own = this.#subscriptions.ownStreams(command.topic);
+        return this.#handOvers.begin(command.ticket, own, context);
+      }
       default:
         assertNever(command);
     }
@@ -235,10 +248,24 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #onMessage(message: PubSubMessage, peer: PeerId, context: PubSubContext): void {
-    if (message.type === "graftStream") return this.#onGraft(message, peer, context);
-    if (message.type !== "pruneStream") return this.#receiver.onMessage(message, peer, context);
-    const stream = this.#streams.get(message.id);
-    if (stream !== undefined) this.#eager.onPrune(stream, peer);
+    switch (message.type) {
+      case "graftStream":
+        return this.#onGraft(message, peer, context);
+      case "pruneStream": {
+        const stream = this.#streams.get(message.id);
+        return stream === undefined ? undefined : this.#eager.onPrune(stream, peer);
+      }
+      case "streamEcho":
+        return this.#handOvers.waves.onEcho(peer, message.id, [], context);
+      case "streamWave": {
+        const { type: _, id, reach, ...end } = message;
+        this.#receiver.onMessage(message, peer, context);
+        return this.#handOvers.onWave({ peer, id, reach }, end, context);
+      }
+      default:
+        this.#receiver.onMessage(message, peer, context);
+        this.#handOvers.review(message.stream.id, context);
+    }
   }
 
   #onGraft({ id, position }: GraftMessage, peer: PeerId, context: PubSubContext): void {
@@ -247,15 +274,16 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (isMember && stream !== undefined && stream.head >= position) {
       return this.#eager.onGraft(stream, peer, position, context);
     }
-    const name = { id, topic: "", origin: "", epoch: 0 };
-    context.effects.post(peer, { type: "gone", stream: name, position: 0, number: 0, ageMs: 0 });
+    context.effects.post(peer, notKept(id));
   }
 
   #onSignal(signal: NodeSignal, context: PubSubContext): void {
     this.#of9fb040c.onSignal(signal, context.now);
     if (signal.type !== "peerDown") return;
     this.#queues.forget(signal.peer);
-    if (signal.reason !== "left") this.#grafts.onSourceLost(signal.peer, context.now);
+    if (signal.reason === "left") this.#grafts.onEnded(signal.peer, context.now);
+    else this.#grafts.onSourceLost(signal.peer, context.now);
+    this.#handOvers.waves.onGone(signal.peer, context);
     this.#onProcessGone(signal.peer, context);
     context.effects.notify(FREE);
   }
@@ -271,7 +299,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       else context.effects.notify(FREE);
     }
     this.#lazy.timeout(context);
-    this.#grafts.timeout(context);
+    for (const [stream, end] of this.#grafts.timeout(context)) {
+      this.#receiver.giveUp(stream, end, context);
+    }
+    this.#handOvers.reviewAll(context);
+    this.#handOvers.waves.timeout(context);
     this.#expected.timeout(context);
     this.#of9fb040c.timeout(context.now);
   }

@@ -5,7 +5,7 @@
  * @module
  */
 import { NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId } from "../kernel/index.ts";
+import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import type { MessagesLost, RunReceived } from "./events.ts";
 import type { ExpectedMessages } from "./expected-messages.ts";
 import type { EagerPush } from "./eager-push.ts";
@@ -16,9 +16,10 @@ import { headNumber, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicRow, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
-import type { Edge, GoneMessage, HaveMessage, RunMessage } from "./wire.ts";
+import type { Edge, GapEnd, GoneMessage, RunMessage, SubscriberMessage } from "./wire.ts";
 
 export interface StreamReceiverParts {
+  readonly directory: DirectoryView;
   readonly streams: TopicStreams;
   readonly eager: EagerPush;
   readonly lazy: LazyPush;
@@ -33,12 +34,8 @@ export class StreamReceiver {
     this.#parts = parts;
   }
 
-  onMessage(
-    message: RunMessage | HaveMessage | GoneMessage,
-    peer: PeerId,
-    context: PubSubContext,
-  ): void {
-    const { streams, grafts } = this.#parts;
+  onMessage(message: SubscriberMessage, peer: PeerId, context: PubSubContext): void {
+    const { directory, streams, lazy, grafts } = this.#parts;
     const name = message.stream;
     if (message.type === "gone" && message.position === 0) {
       return grafts.onSourceLost(peer, context.now, name.id);
@@ -51,11 +48,30 @@ export class StreamReceiver {
     const stream = known ?? streams.add(name, false);
     if (message.type === "run") this.#onRun(topic, stream, message, peer, context);
     else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
-    else {
+    else if (message.type === "have") {
       if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
-      grafts.onAnnounced(stream, message.head, peer, message.waitMs, context.now);
+      grafts.onAnnounced(stream, message, peer, message.waitMs, context.now);
+    } else {
+      // The sender of a wave may lack the messages too.
+      const source = directory.member(name.origin) ?? peer;
+      grafts.onAnnounced(stream, message, source, lazy.waitOf(stream), context.now);
     }
     streams.trim();
+  }
+
+  /** Goes on behind a gap that cannot be filled, and reports what was due in it. */
+  giveUp(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
+    const { streams, eager, lazy, grafts } = this.#parts;
+    const { topic, origin, epoch } = stream.name;
+    const count = end.position - grafts.historyOf(stream);
+    if (count > 0 && isDue(streams.topicOf(stream), end, context.now)) {
+      const loss = { from: headNumber(stream) + 1, to: end.number, count };
+      context.effects.notify<MessagesLost>({ type: "messagesLost", topic, origin, epoch, ...loss });
+    }
+    streams.skip(stream, end, context.now);
+    grafts.onProgress(stream, context.now);
+    eager.pump(stream, context);
+    lazy.note(stream, context);
   }
 
   #onRun(
@@ -73,7 +89,8 @@ export class StreamReceiver {
     if (position <= stream.head) return this.#onRepeated(stream, message, peer, context);
     if (position > stream.head + 1) {
       effects.drop("afterGap");
-      return grafts.onAnnounced(stream, position + count - 1, peer, 0, now);
+      const last = { head: position + count - 1, number: number + count - 1, ageMs };
+      return grafts.onAnnounced(stream, last, peer, 0, now);
     }
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
@@ -131,21 +148,10 @@ export class StreamReceiver {
     peer: PeerId,
     context: PubSubContext,
   ): void {
-    const { streams, eager, lazy, grafts } = this.#parts;
-    const { position, number: to, ageMs } = message;
-    if (position <= stream.head) return;
-    const publishedAt = context.now - ageMs;
-    if (publishedAt >= topic.readyAt && publishedAt > topic.forgottenAt) {
-      if (!grafts.onLacking(stream, peer, position, context)) return;
-      const { origin, epoch } = stream.name;
-      const loss = { from: headNumber(stream) + 1, to, count: position - stream.head };
-      const event = { type: "messagesLost", topic: topic.name, origin, epoch, ...loss } as const;
-      context.effects.notify<MessagesLost>(event);
-    }
-    streams.skip(stream, message, context.now);
-    grafts.onProgress(stream, context.now);
-    eager.pump(stream, context);
-    lazy.note(stream, context);
+    if (message.position <= stream.head) return;
+    const isWanted = isDue(topic, message, context.now);
+    if (isWanted && !this.#parts.grafts.onLacking(stream, peer, message, context)) return;
+    this.giveUp(stream, message, context);
   }
 
   /**
@@ -173,4 +179,9 @@ export class StreamReceiver {
     for (const feed of changed) eager.announce(stream, feed.peer, 0, context);
     lazy.note(stream, context);
   }
+}
+
+/** Whether a message is a loss if it does not come. */
+function isDue({ readyAt, forgottenAt }: TopicRow, { ageMs }: GapEnd, now: Instant): boolean {
+  return now - ageMs >= readyAt && now - ageMs > forgottenAt;
 }

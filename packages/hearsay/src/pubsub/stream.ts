@@ -8,7 +8,7 @@
  */
 import { NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { StreamName } from "./wire.ts";
+import type { StreamEnd, StreamName } from "./wire.ts";
 
 /** Messages that were published together. A run is never split or joined. */
 export interface KeptRun {
@@ -48,6 +48,8 @@ export interface TopicStream {
   graftReach: number;
   grafted: PeerId;
   feeds: StreamFeed[];
+  /** Whether a peer was told of positions that it was not sent, and may have a gap. */
+  wasAnnounced: boolean;
 }
 
 export function newStream(name: StreamName, isOwn: boolean): TopicStream {
@@ -65,6 +67,7 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     graftReach: 0,
     grafted: NO_PEER,
     feeds: [],
+    wasAnnounced: false,
   };
 }
 
@@ -96,4 +99,24 @@ export function headNumber(stream: TopicStream): number {
   if (stream.floor === stream.head) return stream.floorNumber;
   const { number, count } = runAt(stream, stream.head);
   return number + count - 1;
+}
+
+/** For a stream with at least one position. */
+export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
+  const { head, floor, floorAt } = stream;
+  const publishedAt = floor === head ? floorAt : runAt(stream, head).publishedAt;
+  return { stream: stream.name, head, number: headNumber(stream), ageMs: ageOf(publishedAt, now) };
+}
+
+/**
+ * A message that was published after a topic was opened must not seem older, also if this clock
+ * runs faster than the subscriber's. Our choice: a tenth less, and rounded down.
+ */
+export function ageOf(publishedAt: number, now: Instant): number {
+  const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
+  return ms - Math.floor(ms / 10);
+}
+
+export function isRelay({ reach }: { readonly reach: number }): boolean {
+  return reach > 0;
 }

@@ -11,7 +11,7 @@ import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import { MulticastTree } from "../multicast/index.ts";
 import { copyOfStream, newStream } from "./stream.ts";
 import type { KeptRun, TopicStream } from "./stream.ts";
-import type { GoneMessage, StreamName } from "./wire.ts";
+import type { GapEnd, StreamName } from "./wire.ts";
 
 /**
  * Pairs of a topic and a publisher that a node remembers after their messages have left the log.
@@ -35,6 +35,8 @@ interface TopicState {
   forgottenAt: number;
   /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
+  /** Whether the subscribers are so few, and in one zone, that a publisher there sends to each. */
+  isFlat: boolean;
 }
 
 export interface TopicRow extends TopicState {
@@ -103,7 +105,10 @@ export class TopicStreams {
 
   openTopic(name: string): TopicRow {
     const state = { isSubscribed: false, readyAt: NEVER, forgottenAt: -Infinity };
-    return this.#topics.get(name) ?? this.#addTopic({ name, ...state, successor: undefined });
+    return (
+      this.#topics.get(name) ??
+      this.#addTopic({ name, ...state, successor: undefined, isFlat: true })
+    );
   }
 
   /** Forgets a topic of which nothing is left. */
@@ -128,7 +133,7 @@ export class TopicStreams {
   }
 
   /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
-  skip(stream: TopicStream, { position, number, ageMs }: GoneMessage, now: Instant): void {
+  skip(stream: TopicStream, { position, number, ageMs }: GapEnd, now: Instant): void {
     while (stream.floor < stream.head) this.#dropFirst(stream);
     stream.head = stream.floor = position;
     stream.floorNumber = number;
@@ -157,8 +162,8 @@ export class TopicStreams {
 
   save(): SavedTopicStreams {
     const topics = Array.from(this.#topics.values(), (topic) => {
-      const { name, isSubscribed, readyAt, forgottenAt, successor } = topic;
-      return { name, isSubscribed, readyAt, forgottenAt, successor };
+      const { name, isSubscribed, readyAt, forgottenAt, successor, isFlat } = topic;
+      return { name, isSubscribed, readyAt, forgottenAt, successor, isFlat };
     });
     const kept = [...this.#log].filter(({ stream, position }) => position > stream.floor);
     return {
@@ -181,13 +186,15 @@ export class TopicStreams {
     for (const id of idle) this.#idle.add(named(id));
   }
 
-  #addTopic({ name, isSubscribed, readyAt, forgottenAt, successor }: TopicState): TopicRow {
+  #addTopic(state: TopicState): TopicRow {
+    const { name, isSubscribed, readyAt, forgottenAt, successor, isFlat } = state;
     const topic: TopicRow = {
       name,
       isSubscribed,
       readyAt,
       forgottenAt,
       successor,
+      isFlat,
       streams: undefined,
       own: undefined,
       tree: undefined,

@@ -6,6 +6,7 @@
  */
 import { NEVER, NO_PEER } from "../kernel/index.ts";
 import type { DirectoryInput, DirectoryView, Instant, PeerId } from "../kernel/index.ts";
+import { MAX_DIRECT } from "../multicast/index.ts";
 import type { PubSubProgress } from "./events.ts";
 import type { EagerPush } from "./eager-push.ts";
 import type { Grafts } from "./grafts.ts";
@@ -13,6 +14,7 @@ import type { LazyPush } from "./lazy-push.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicRow, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
+import { notKept } from "./wire.ts";
 
 export interface SubscriptionsParts {
   readonly directory: DirectoryView;
@@ -137,8 +139,13 @@ export class Subscriptions {
     const before = topic.successor;
     const subscribers = directory.membersWith("topic", topic.name);
     const successor = topic.isSubscribed ? nearest(subscribers, directory) : undefined;
+    const isFlat =
+      subscribers.length < MAX_DIRECT &&
+      subscribers.every((peer) => directory.zoneOf(peer) === directory.zone);
     const hasNewSuccessor = successor !== before || newcomers.has(successor ?? NO_PEER);
+    const mustAnnounce = hasNewSuccessor || (topic.isFlat && !isFlat);
     topic.successor = successor;
+    topic.isFlat = isFlat;
     for (const stream of topic.streams ?? []) {
       const from = stream.isOwn && isSurvey ? 1 : stream.head + 1;
       const changed = eager.reshape(stream, from, (peer) => subscribers.includes(peer));
@@ -147,7 +154,7 @@ export class Subscriptions {
           eager.announce(stream, feed.peer, 0, context);
       }
       if (changed.length > 0) lazy.note(stream, context);
-      if (hasNewSuccessor) lazy.toSuccessor(stream, lazy.waitOf(stream), context);
+      if (mustAnnounce) lazy.toSuccessor(stream, lazy.waitOf(stream), context);
     }
     streams.tidy(topic);
   }
@@ -158,6 +165,10 @@ export class Subscriptions {
     grafts.prune(stream, context);
     grafts.forget(stream.name.id);
     stream.treeReach = stream.graftReach = 0;
+    // Those that have grafted this node would wait for it.
+    for (const { peer, isTree, next } of stream.feeds) {
+      if (!isTree && next <= stream.head) context.effects.post(peer, notKept(stream.name.id));
+    }
     stream.feeds = [];
   }
 }

@@ -7,6 +7,8 @@
  *     ◀── graft     send it from this position on, and go on
  *     gone ──▶      the log has nothing up to this position
  *     ◀── prune     stop: the tree brings it again
+ *     wave ──▶      its publisher is about to end at this position
+ *     ◀── echo      all below have it
  *
  * @module
  */
@@ -44,10 +46,19 @@ export interface RunMessage extends Edge {
   readonly payloads: Uint8Array | undefined;
 }
 
-export interface HaveMessage extends Edge {
-  readonly type: "have";
-  readonly stream: StreamName;
+/** The latest position of a stream, with the number and the age of its message. */
+export interface StreamHead {
   readonly head: number;
+  readonly number: number;
+  readonly ageMs: number;
+}
+
+export interface StreamEnd extends StreamHead {
+  readonly stream: StreamName;
+}
+
+export interface HaveMessage extends StreamEnd, Edge {
+  readonly type: "have";
   /** How long the receiver waits for the tree before it grafts. */
   readonly waitMs: number;
 }
@@ -58,13 +69,22 @@ export interface GraftMessage {
   readonly position: number;
 }
 
-/** With the position 0, the sender does not have the stream at all. Number and age are those of the last message that is gone. */
-export interface GoneMessage {
-  readonly type: "gone";
-  readonly stream: StreamName;
+/** The last position that is gone, with the number and the age of its message. */
+export interface GapEnd {
   readonly position: number;
   readonly number: number;
   readonly ageMs: number;
+}
+
+/** With the position 0, the sender does not have the stream at all. */
+export interface GoneMessage extends GapEnd {
+  readonly type: "gone";
+  readonly stream: StreamName;
+}
+
+export function notKept(id: number): GoneMessage {
+  const stream = { id, topic: "", origin: "", epoch: 0 };
+  return { type: "gone", stream, position: 0, number: 0, ageMs: 0 };
 }
 
 interface PruneMessage {
@@ -72,7 +92,21 @@ interface PruneMessage {
   readonly id: number;
 }
 
-export type PubSubMessage = RunMessage | HaveMessage | GraftMessage | GoneMessage | PruneMessage;
+export interface StreamWaveMessage extends StreamEnd {
+  readonly type: "streamWave";
+  readonly id: number;
+  readonly reach: number;
+}
+
+interface StreamEchoMessage {
+  readonly type: "streamEcho";
+  readonly id: number;
+}
+
+/** What tells a subscriber about a stream. */
+export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamWaveMessage;
+
+export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamEchoMessage;
 
 const CHANNEL = registeredChannel("plumtree");
 /** `MAX_TOPIC_BYTES` of broadcast, and its `MAX_PAYLOAD_BYTES` with three bytes for the length. */
@@ -105,6 +139,8 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     head: count,
     waitMs: uint32(),
     ...edge,
+    number: count,
+    ageMs: count,
   }),
   channelMessage<GraftMessage>(CHANNEL, 66, "graftStream", { id: count, position: count }),
   channelMessage<GoneMessage>(CHANNEL, 67, "gone", {
@@ -114,4 +150,13 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ageMs: count,
   }),
   channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
+  channelMessage<StreamWaveMessage>(CHANNEL, 69, "streamWave", {
+    stream,
+    head: count,
+    number: count,
+    ageMs: count,
+    id: count,
+    reach: count,
+  }),
+  channelMessage<StreamEchoMessage>(CHANNEL, 70, "streamEcho", { id: count }),
 ];

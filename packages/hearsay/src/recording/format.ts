@@ -23,7 +23,7 @@ import { writePlain } from "./plain-text.ts";
  * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
  * recording is run again by the code that made it.
  */
-export const RECORDING_VERSION = 27;
+export const RECORDING_VERSION = 28;
 
 /**
  * The version of c5a98ea. Recordings from it on can be shown; only those of `RECORDING_VERSION` can

@@ -47,6 +47,8 @@ export class Publications {
   /** Members that have not confirmed yet. */
   readonly #awaited: string[] = [];
   readonly #onComplete: (() => void)[] = [];
+  readonly #onHandedOver = new Map<number, () => void>();
+  #ticket = 0;
 
   /** @param deliver gives a message to the subscribers at this node */
   constructor(ports: PublicationsPorts, deliver: (message: Delivered) => void) {
@@ -89,6 +91,11 @@ export class Publications {
     for (const resolve of this.#onComplete.splice(0)) resolve();
   }
 
+  onHandedOver(ticket: number): void {
+    this.#onHandedOver.get(ticket)?.();
+    this.#onHandedOver.delete(ticket);
+  }
+
   /** Resolves when others have the publications of a topic, or of all, or are gone. It has no limit of time. */
   async handOn(topic: string | undefined): Promise<void> {
     if (this.#queues.size === 0) return;
@@ -99,6 +106,7 @@ export class Publications {
   close(error: Error): void {
     for (const queue of this.#queues.values()) queue.close(error);
     for (const resolve of this.#onComplete.splice(0)) resolve();
+    for (const ticket of this.#onHandedOver.keys()) this.onHandedOver(ticket);
   }
 
   async #handOnStreams(topic: string | undefined): Promise<void> {
@@ -109,6 +117,13 @@ export class Publications {
     const streams = this.#ports.streams();
     streams?.command({ type: "drain", topic });
     await this.#flush(streams?.unconfirmed(topic) ?? []);
+    // A wave passes over a paused member, so the direct receivers are awaited first.
+    await new Promise<void>((resolve) => {
+      const running = this.#ports.streams();
+      if (running === undefined) return resolve();
+      this.#onHandedOver.set(++this.#ticket, resolve);
+      running.command({ type: "handOver", topic, ticket: this.#ticket });
+    });
   }
 
   async #handOnBroadcasts(): Promise<void> {

@@ -5,7 +5,7 @@
 import type { Delivered, OrderCommand, Skipped } from "../../broadcast/index.ts";
 import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
-import type { MessagesLost, RunReceived } from "../../pubsub/index.ts";
+import type { MessagesLost, RunReceived, StreamsHandedOver } from "../../pubsub/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import { Publications } from "./publications.ts";
@@ -139,6 +139,9 @@ export class Topics implements Subsystem {
         return true;
       case "messagesLost":
         this.#onLost(event as MessagesLost);
+        return true;
+      case "streamsHandedOver":
+        this.#publications.onHandedOver((event as StreamsHandedOver).ticket);
         return true;
       case "linksDrained":
       case "subscribersFree":

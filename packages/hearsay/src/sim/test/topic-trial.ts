@@ -58,7 +58,8 @@ class TopicLedger {
         const reported = missed.get(origin) ?? 0;
         const where = `of ${origin} on ${topic} at ${node.name}`;
         if (owed.length > reported) return `lost: ${owed.map(({ id }) => id).join(" ")} ${where}`;
-        if (reported > (hasWholeLog ? 0 : its.length)) return `reported: ${reported} ${where}`;
+        const mayBeGone = its.filter(({ publisher }) => !hasWholeLog || !living.has(publisher));
+        if (reported > mayBeGone.length) return `reported: ${reported} ${where}`;
       }
     }
     return undefined;
@@ -81,7 +82,8 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
       await cluster.sleep("2s");
       ledger.isOver = true;
       const fault = (): string | undefined => ledger.fault(new Set(cluster.nodes), hasWholeLog);
-      for (let i = 0; i < 10; i++) {
+      // A segment that was sent under heavy loss can take 200 s: see `campaign/plan.ts`.
+      for (let i = 0; i < 120; i++) {
         await cluster.sleep("2s");
         if (fault() === undefined) break;
       }
