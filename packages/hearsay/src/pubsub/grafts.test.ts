@@ -13,7 +13,13 @@ function subscriber() {
   const members = new Set(NAMES);
   const peers = { has: (peer: number) => peer in NAMES, nameOf: (peer: number) => NAMES[peer] };
   const member = (name: string) => (members.has(name) ? NAMES.indexOf(name) : undefined);
-  const directory = { member } as DirectoryView;
+  const subscribers: PeerId[] = [];
+  const places = { zone: "", zoneOf: () => "", distanceTo: (peer: number) => peer };
+  const directory = {
+    member,
+    membersWith: () => subscribers,
+    ...places,
+  } as unknown as DirectoryView;
   const streams = new TopicStreams(directory, { maxCount: 10, maxBytes: 1 << 20 });
   const stream = streams.add({ id: 7, topic: "t", origin: "publisher", epoch: 1 }, false);
   const grafts = new Grafts(streams, peers as unknown as Peers, directory);
@@ -36,7 +42,7 @@ function subscriber() {
     context.now = end;
     return undefined;
   };
-  return { grafts, stream, context, members, asked, announce, run };
+  return { grafts, stream, context, members, subscribers, asked, announce, run };
 }
 
 test("a graft that is pruned before its answer is made again", () => {
@@ -76,4 +82,18 @@ test("a publisher that has left without an answer is not awaited", () => {
   members.delete("publisher");
   grafts.onEnded(PUBLISHER, context.now);
   expect([run(5000), run(3000)]).toEqual([undefined, 5]);
+});
+
+test("other subscribers are asked, once each, before a gap is given up", () => {
+  const { grafts, context, members, subscribers, asked, announce, run } = subscriber();
+  subscribers.push(B, C);
+  announce(PUBLISHER, 5);
+  run(0);
+  members.delete("publisher");
+  grafts.onSourceLost(PUBLISHER, context.now);
+  grafts.onEnded(PUBLISHER, context.now);
+  expect(run(60_000)).toBeUndefined();
+  for (const peer of subscribers) grafts.onSourceLost(peer, context.now, 7);
+  expect(run(7000)).toBe(5);
+  expect(asked).toEqual(["publisher from 1", "b from 1", "c from 1"]);
 });

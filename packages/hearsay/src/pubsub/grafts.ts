@@ -4,12 +4,13 @@
  *     announced ──the tree brings nothing in time──▶ graft ──silence, or its log lacks it──▶ the next source, at last the publisher
  *
  * When every source has said that it lacks the messages, the one that lacks the fewest is asked
- * again, and the rest is given up. A gap that has lost all its sources is given up whole, unless a
- * new one announces the stream in time.
+ * again, and the rest is given up. When a gap has lost all its sources, other subscribers are asked.
+ * It is given up whole if they lack it too, and no new source announces the stream in time.
  * @module
  */
 import { Deadlines, earlier, later, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../kernel/index.ts";
+import { MAX_DIRECT } from "../multicast/index.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
@@ -60,6 +61,8 @@ interface Gap {
   /** Since when `sources` has been empty. */
   sourcelessAt: Instant;
   hasPublisherEnded: boolean;
+  /** Whether other subscribers were asked unannounced since the stream last went on. */
+  hasAskedAround: boolean;
 }
 
 export interface SavedGrafts {
@@ -82,6 +85,11 @@ export class Grafts {
 
   get deadline(): Instant {
     return this.#timers.next;
+  }
+
+  /** Whether the stream with this id has a gap. */
+  has(id: number): boolean {
+    return this.#gaps.has(id);
   }
 
   /** `peer` has the stream up to `head`. It is asked after `waitMs`, unless the stream goes on meanwhile. */
@@ -125,6 +133,7 @@ export class Grafts {
     if (head >= gap.head) return this.forget(id);
     for (const source of gap.sources) if (source.head <= head) dropSource(gap, source.peer);
     gap.sourcelessAt = NEVER;
+    gap.hasAskedAround = false;
     this.#timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
   }
 
@@ -240,6 +249,9 @@ export class Grafts {
     if (this.#isMember(gap.asked)) updateSource(gap, gap.asked, { isLate: true });
     else dropSource(gap, gap.asked);
     gap.sources = gap.sources.filter(({ peer }) => this.#peers.has(peer));
+    if (gap.sources.length === 0 && this.#publisherOf(stream, gap) === undefined) {
+      this.#askAround(stream, gap);
+    }
     if (gap.sources.length === 0) {
       gap.sourcelessAt = earlier(gap.sourcelessAt, context.now);
       const waitMs = gap.hasPublisherEnded ? PUBLISHER_ENDED_MS : PUBLISHER_UNREACHABLE_MS;
@@ -251,12 +263,24 @@ export class Grafts {
     return true;
   }
 
+  #publisherOf({ name }: TopicStream, gap: Gap): PeerId | undefined {
+    return gap.hasPublisherEnded ? undefined : this.#directory.member(name.origin);
+  }
+
+  /** Takes the next subscribers as sources: the ring brings no announcement past a member that has ended unnoticed. */
+  #askAround(stream: TopicStream, gap: Gap): void {
+    if (gap.hasAskedAround) return;
+    gap.hasAskedAround = true;
+    const others = this.#streams.treeOf(this.#streams.topicOf(stream)).successors(MAX_DIRECT);
+    gap.sources = others.map((peer) => ({ peer, head: stream.head + 1, floor: 0, isLate: false }));
+  }
+
   /** The source to ask next. `NO_PEER` if there is none, or none better than the one that has not answered yet. */
-  #nextSource({ name, head }: TopicStream, gap: Gap): PeerId {
+  #nextSource(stream: TopicStream, gap: Gap): PeerId {
     const sources = gap.sources.filter(({ peer }) => this.#peers.has(peer));
-    const fresh = sources.find(({ floor, isLate }) => floor <= head && !isLate);
+    const fresh = sources.find(({ floor, isLate }) => floor <= stream.head && !isLate);
     if (fresh !== undefined) return fresh.peer;
-    const origin = gap.hasPublisherEnded ? undefined : this.#directory.member(name.origin);
+    const origin = this.#publisherOf(stream, gap);
     if (origin !== undefined && sourceOf(gap, origin) === undefined) return origin;
     if (gap.asked !== NO_PEER) return NO_PEER;
     return sources.toSorted((a, b) => a.floor - b.floor)[0]?.peer ?? NO_PEER;
@@ -286,6 +310,7 @@ function newGap(waitMs: number): Gap {
     asked: NO_PEER,
     sourcelessAt: NEVER,
     hasPublisherEnded: false,
+    hasAskedAround: false,
   };
 }
 

@@ -13,6 +13,7 @@ import { EVERY_ZONE, MulticastTree, Waves } from "../multicast/index.ts";
 import type { SavedWaves, WaveSource } from "../multicast/index.ts";
 import type { PubSubContext } from "./context.ts";
 import type { StreamsHandedOver } from "./events.ts";
+import type { Grafts } from "./grafts.ts";
 import { streamEndOf, isRelay } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -36,12 +37,14 @@ export interface SavedStreamHandOvers {
 export class StreamHandOvers {
   readonly waves: Waves<StreamEnd, never, PubSubContext>;
   readonly #streams: TopicStreams;
+  readonly #grafts: Grafts;
   /** By the id of the stream. */
   readonly #awaited = new Map<number, AwaitedHeads>();
   /** How many waves of each command are under way. */
   readonly #tickets = new Map<number, number>();
 
-  constructor(streams: TopicStreams, peers: Peers, directory: DirectoryView) {
+  constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
+    this.#grafts = grafts;
     this.#streams = streams;
     this.waves = new Waves(peers, {
       // Also a node that has closed the topic passes the wave on.
@@ -82,8 +85,7 @@ export class StreamHandOvers {
     const awaited = this.#awaited.size === 0 ? undefined : this.#awaited.get(id);
     if (awaited === undefined) return;
     const stream = this.#streams.get(id);
-    const isWanted = stream !== undefined && this.#streams.topicOf(stream).isSubscribed;
-    const reached = isWanted ? stream.head : Infinity;
+    const reached = stream !== undefined && this.#grafts.has(id) ? stream.head : Infinity;
     const rest = awaited.filter(([, head]) => head > reached);
     if (rest.length > 0) this.#awaited.set(id, rest);
     else this.#awaited.delete(id);

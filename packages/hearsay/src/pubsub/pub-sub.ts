@@ -84,7 +84,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.#eager = eager;
     this.#lazy = lazy;
     this.#grafts = grafts;
-    this.#handOvers = new StreamHandOvers(streams, peers, directory);
+    this.#handOvers = new StreamHandOvers(streams, grafts, peers, directory);
     const parts = { directory, streams, eager, lazy, grafts };
     this.#receiver = new StreamReceiver({ ...parts, expected: this.#expected });
     this.#subscriptions = new Subscriptions(parts);
@@ -300,7 +300,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     this.#lazy.timeout(context);
     for (const [stream, end] of this.#grafts.timeout(context)) {
-      this.#receiver.giveUp(stream, end, context);
+      this.#receiver.onSourceless(stream, end, context);
     }
     this.#handOvers.reviewAll(context);
     this.#handOvers.waves.timeout(context);

@@ -59,8 +59,15 @@ export class StreamReceiver {
     streams.trim();
   }
 
+  /** No node is known to have a gap. History is not skipped, because it may still be announced. */
+  onSourceless(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
+    const { streams, grafts } = this.#parts;
+    if (isDue(streams.topicOf(stream), end, context.now)) this.#skip(stream, end, context);
+    else grafts.forget(stream.name.id);
+  }
+
   /** Goes on behind a gap that cannot be filled, and reports what was due in it. */
-  giveUp(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
+  #skip(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
     const { streams, eager, lazy, grafts } = this.#parts;
     const { topic, origin, epoch } = stream.name;
     const count = end.position - grafts.historyOf(stream);
@@ -151,7 +158,7 @@ export class StreamReceiver {
     if (message.position <= stream.head) return;
     const isWanted = isDue(topic, message, context.now);
     if (isWanted && !this.#parts.grafts.onLacking(stream, peer, message, context)) return;
-    this.giveUp(stream, message, context);
+    this.#skip(stream, message, context);
   }
 
   /**
