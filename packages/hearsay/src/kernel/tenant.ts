@@ -283,7 +283,7 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
 export interface RouteEffects {
   /** Whether the session with the peer uses a relay. Datagrams and streams then probably do not arrive. */
   isRelayed?(peer: PeerId): boolean;
-  /** The tenant cannot wait long for what it has posted to the peer: relays are tried at once. */
+  /** The tenant cannot wait long for what it has posted to the peer: relays are tried at once, unless all is acknowledged. */
   hurry?(peer: PeerId): void;
 }
 

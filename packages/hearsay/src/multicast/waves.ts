@@ -235,9 +235,10 @@ export class Waves<P, F, T extends WaveContext> {
   #probe(peer: PeerId, receiver: Receiver, { effects }: T): void {
     if (receiver.isProbed) return;
     receiver.isProbed = true;
-    effects.flush(peer, PROBE_TICKET);
     // Or the wave would pass over a member behind a broken link before its session finds a relay.
+    // Before the flush: a receiver that has acknowledged the wave only waits for its own part.
     effects.hurry?.(peer);
+    effects.flush(peer, PROBE_TICKET);
   }
 
   #receiverOf(peer: PeerId): Receiver {

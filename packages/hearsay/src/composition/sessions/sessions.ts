@@ -163,6 +163,7 @@ export class Sessions {
   }
 
   hurry(peer: PeerId): void {
+    if (this.#sessions.get(peer)?.queue.isEmpty !== false) return;
     this.#deferred.push(() => this.#routes.hurry(peer));
   }
 
