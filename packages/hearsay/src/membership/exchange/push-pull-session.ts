@@ -44,6 +44,8 @@ export interface SessionNeeds {
   check(state: RemoteState, exchange: CheckedExchange): ExchangeFailure | undefined;
   /** The member with this name in a state. */
   member(name: string): StateMember | undefined;
+  /** Living members with this node. */
+  living(): number;
 }
 
 export interface PushPullSessionEffects extends Pick<
@@ -64,6 +66,10 @@ type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | 
 
 // Our choice: as many as one write has. A longer list is merged in steps, since each new member costs events and lines of log.
 const WHOLE_MERGE_ROWS = 128;
+// A node is ready with its first members, and the directory takes them for the cluster. So a newcomer merges its list whole.
+// Our choice: twice the largest cluster that default options are for; and a few members may have come by gossip before.
+const NEWCOMER_MERGE_ROWS = 1024;
+const NEWCOMER_MEMBERS = 16;
 // Open rings read all members after each step with news, so the number of such steps must not grow with the list.
 const STEPS_WITH_NEWS = 256;
 // Our choice: a row without news costs a lookup, so a regular exchange needs few steps.
@@ -249,8 +255,10 @@ export class PushPullSession {
   #close(effects: PushPullSessionEffects): void {
     effects.finish(this.id);
     const { rows } = this.#received as RemoteState;
+    const isNewcomer = this.#needs.living() < NEWCOMER_MEMBERS;
+    const wholeRows = isNewcomer ? NEWCOMER_MERGE_ROWS : WHOLE_MERGE_ROWS;
     // Only simulators pass rows as objects, and they have no event loop to hold.
-    if (rows.length > WHOLE_MERGE_ROWS && !(rows[0] instanceof TableRow)) {
+    if (rows.length > wholeRows && !(rows[0] instanceof TableRow)) {
       this.#mergedRows = 0;
       return effects.yieldTurn(this.id);
     }

@@ -122,8 +122,18 @@ describe("whoever dials", () => {
     expect(tell({ type: "ended", exchange: exchange(1) })).toEqual([]);
   });
 
+  test.each([
+    [1000, [1000]],
+    [1025, []],
+  ])("as a newcomer merges a list at once, up to a limit: %i rows", (rows, atOnce) => {
+    const { open, chunks, merges } = pushPullOf({ living: 1, limits: MEMBERSHIP_PRESETS.lan });
+    open(0, "b:1");
+    chunks(1, stateOf("b", rows));
+    expect(merges).toEqual(atOnce);
+  });
+
   test("merges a long list in steps, also after a reset, a pause and a restore", () => {
-    const scene = { limits: MEMBERSHIP_PRESETS.lan };
+    const scene = { living: 200, limits: MEMBERSHIP_PRESETS.lan };
     const first = pushPullOf(scene);
     first.open(0, "b:1");
     expect(first.chunks(1, stateOf("b", 1000))).toEqual(["finish 1"]);
@@ -141,7 +151,7 @@ describe("whoever dials", () => {
   });
 
   test("needs few steps for a long list without news", () => {
-    const scene = { own: 600, limits: MEMBERSHIP_PRESETS.lan };
+    const scene = { own: 600, living: 600, limits: MEMBERSHIP_PRESETS.lan };
     const { pushPull, open, chunks, timeout, merges } = pushPullOf(scene);
     open(0, "b:1");
     chunks(1, stateOf("own", 600));

@@ -48,8 +48,6 @@ const STREAMS_ONLY_SPEEDUP = 10;
 const FOLLOW_UP_GOSSIPS = 8;
 
 export interface PushPullNeeds extends SessionNeeds {
-  /** Living members with this node. */
-  living(): number;
   /** Whether some of them get news only by state exchanges. */
   isStreamsOnly(): boolean;
   /** Where an alive member is, chosen at random. */

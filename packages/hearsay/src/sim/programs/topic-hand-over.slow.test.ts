@@ -103,3 +103,20 @@ describe("a new subscriber whose publisher fails before it has sent the history"
     expect(await play([], true)).toEqual({ soon: [], late: [] });
   });
 });
+
+test("a script that joins more members than one write of a state has, publishes and stops, is heard", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const seed = await cluster.launch({ name: "seed" });
+    for (let i = 0; i < 130; i++) await cluster.launch({ name: `n${i}`, seeds: ["seed"] });
+    await cluster.until(() => seed.members().length === 131);
+    const subscriber = cluster.node("n129");
+    const heard = listen(subscriber);
+    await subscriber.topic("t").ready();
+    const script = await cluster.launch({ name: "script", seeds: ["seed"] });
+    await publish(script, [1]);
+    expect(script.members()).toHaveLength(132);
+    await script.stop();
+    expect(heard).toEqual([1]);
+  });
+});
