@@ -4,7 +4,7 @@
  * @see docs/arbiters.md
  * @module
  */
-import type { AbortOptions } from "./abort.ts";
+import type { AbortOptions } from "./waiting.ts";
 
 /** The record that an arbiter stores under a name. */
 export interface ArbiterRecord {

@@ -3,7 +3,7 @@
  * @see docs/discovery.md
  * @module
  */
-import type { AbortSignalLike } from "./abort.ts";
+import type { AbortSignalLike } from "./waiting.ts";
 
 /** The node that asks a provider. */
 export interface DiscoveryQuery {

@@ -2,7 +2,6 @@
  * The shared vocabulary: time, randomness, ids, errors and the contracts between layers.
  * @module
  */
-export * from "./abort.ts";
 export * from "./address.ts";
 export type { Arbiter, ArbiterRecord } from "./arbiter.ts";
 export * from "./brand.ts";
@@ -13,6 +12,7 @@ export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./directory.ts";
 export type { Discovery, DiscoveryQuery } from "./discovery.ts";
+export * from "./durations.ts";
 export * from "./errors.ts";
 export { Fifo } from "./fifo.ts";
 export { IdTable } from "./id-table.ts";
@@ -37,3 +37,4 @@ export * from "./time.ts";
 export { describeThrown } from "./thrown.ts";
 export type { Thrown } from "./thrown.ts";
 export { cutText } from "./cut-text.ts";
+export * from "./waiting.ts";

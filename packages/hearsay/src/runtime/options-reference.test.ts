@@ -196,7 +196,7 @@ const GROUPS: readonly Group[] = [
     intro: "Also of `requestTo`, `stream` and `streamFrom`.",
     from: [
       ["runtime/requests/request-options.ts", "RequestOptions"],
-      ["kernel/abort.ts", "AbortOptions"],
+      ["kernel/waiting.ts", "AbortOptions"],
     ],
   },
   {
