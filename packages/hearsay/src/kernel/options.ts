@@ -1,19 +1,136 @@
 /**
- * Validation of options.
+ * Option tables. One row defines an option's default and the values that it accepts. The check, the
+ * error message and the option's line in `docs/options.md` all come from that row.
+ *
+ *     export const MAIL_OPTIONS: OptionTable<MailConfig> = optionTable({
+ *       burst: option.integer(1, 1000, 16),
+ *       order: option.oneOf(["fair", "depth"], "fair"),
+ *     });
+ *
+ * Ranges are wide: they only catch mistakes such as a wrong unit. 255 and 65,535 fill a field of 8
+ * or 16 bits, 65,507 is the largest UDP payload over IPv4, and 65,000 leaves room for headers in it.
  * @module
  */
 import { HearsayError, optionError } from "./errors.ts";
 
-// The ranges that callers give are our choice, unless they name a constant: wide, so that they only catch mistakes such as a
-// wrong unit. These ends are no choice: 255 and 65,535 fill a field of 8 or 16 bits, 65,507 is the largest UDP payload over
-// IPv4, and 65,000 leaves room for headers in it.
+/** A row of an option table. */
+export interface OptionRow<T> {
+  /** The accepted values, worded to follow "expected". */
+  readonly expected: string;
+  readonly default: T;
+  /** Checks a value that is not `undefined`. @throws HearsayError `ERR_OPTION` */
+  readonly parse: (name: string, value: unknown) => T;
+}
+
+export type OptionRows<T> = { readonly [K in keyof T]-?: OptionRow<T[K]> };
+
+export interface OptionTable<T> {
+  readonly rows: OptionRows<T>;
+  readonly defaults: T;
+  /**
+   * Checks the given options and fills in the defaults; `undefined` counts as missing.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  readonly resolve: (given?: { readonly [K in keyof T]?: unknown }) => T;
+}
+
+export interface OptionTableSettings<T> {
+  /** The option that contains these options. It prefixes an unknown name in an error. */
+  readonly group?: string;
+  /** Whether `group` also prefixes the name of an option with an invalid value. */
+  readonly isQualified?: boolean;
+  /** Whether `resolve` returns its own results unchanged, so that simulated nodes share one object. */
+  readonly isShared?: boolean;
+  /** Checks the rules that involve several options. @throws HearsayError `ERR_OPTION` */
+  readonly check?: (options: T) => void;
+}
+
+/* @__NO_SIDE_EFFECTS__ */
+export function optionTable<T extends object>(
+  rows: OptionRows<T>,
+  { group, isQualified, isShared, check }: OptionTableSettings<T> = {},
+): OptionTable<T> {
+  const entries = Object.entries<OptionRow<unknown>>(rows);
+  const defaults = Object.fromEntries(entries.map(([name, row]) => [name, row.default])) as T;
+  const resolved = isShared ? new WeakSet<object>([defaults]) : undefined;
+  const resolve = (given: object = defaults): T => {
+    if (given === defaults || resolved?.has(given)) return given as T;
+    if (typeof given !== "object" || given === null) {
+      throw optionError(group ?? "options", "an object", given);
+    }
+    checkNames(given, rows, group);
+    const options = { ...defaults };
+    for (const [name, row] of entries) {
+      const value = (given as Record<string, unknown>)[name];
+      if (value === undefined) continue;
+      const parsed = row.parse(isQualified ? `${group}.${name}` : name, value);
+      (options as Record<string, unknown>)[name] = parsed;
+    }
+    check?.(options);
+    resolved?.add(options);
+    return options;
+  };
+  return { rows, defaults, resolve };
+}
+
+/** The kinds of rows. The last argument of each is the default, which may be `undefined`. */
+export const option = {
+  /** Any value for which `accepts` is true. */
+  rule<T>(expected: string, accepts: (value: unknown) => boolean, byDefault: T): OptionRow<T> {
+    const parse = (name: string, value: unknown): T => {
+      if (!accepts(value)) throw optionError(name, expected, value);
+      return value as T;
+    };
+    return { expected, default: byDefault, parse };
+  },
+
+  /** A value that `parse` checks, and may convert. */
+  parsed<T>(expected: string, parse: OptionRow<T>["parse"], byDefault: NoInfer<T>): OptionRow<T> {
+    return { expected, default: byDefault, parse };
+  },
+
+  integer<T extends number | undefined>(low: number, high: number, byDefault: T): OptionRow<T> {
+    const accepts = (value: unknown): boolean => isInteger(value, low, high);
+    return option.rule(`a whole number in ${low}..${high}`, accepts, byDefault);
+  },
+
+  number<T extends number | undefined>(low: number, high: number, byDefault: T): OptionRow<T> {
+    const accepts = (value: unknown): boolean => {
+      return typeof value === "number" && value >= low && value <= high;
+    };
+    return option.rule(`a number in ${low}..${high}`, accepts, byDefault);
+  },
+
+  boolean<T extends boolean | undefined>(byDefault: T): OptionRow<T> {
+    return option.rule("true or false", (value) => typeof value === "boolean", byDefault);
+  },
+
+  oneOf<const T>(values: readonly T[], byDefault: T): OptionRow<T> {
+    const expected = `${values.slice(0, -1).join(", ")} or ${String(values.at(-1))}`;
+    return option.rule(expected, (value) => values.includes(value as T), byDefault);
+  },
+
+  function<T>(byDefault: T): OptionRow<T> {
+    return option.rule("a function", (value) => typeof value === "function", byDefault);
+  },
+
+  /** An object with options of its own. */
+  table<T>({ defaults, resolve }: OptionTable<T>): OptionRow<T> {
+    return option.parsed("an object", (_, value) => resolve(value as object), defaults);
+  },
+};
+
+function isInteger(value: unknown, low: number, high: number): boolean {
+  return Number.isInteger(value) && (value as number) >= low && (value as number) <= high;
+}
+
 /**
  * A whole number in `low..high`.
  * @throws HearsayError `ERR_OPTION`
  */
-export function checkInteger(option: string, value: unknown, low: number, high: number): void {
-  if (!Number.isInteger(value) || (value as number) < low || (value as number) > high) {
-    throw optionError(option, `a whole number in ${low}..${high}`, value);
+export function checkInteger(name: string, value: unknown, low: number, high: number): void {
+  if (!isInteger(value, low, high)) {
+    throw optionError(name, `a whole number in ${low}..${high}`, value);
   }
 }
 
@@ -38,11 +155,11 @@ export function checkNames(given: object, known: object, group?: string): void {
     if (Object.hasOwn(known, name)) continue;
     const names = Object.keys(known);
     const nearest = nearestName(name, names);
-    const option = group === undefined ? name : `${group}.${name}`;
+    const path = group === undefined ? name : `${group}.${name}`;
     const advice =
       nearest === undefined ? `there are ${names.join(", ")}` : `did you mean ${nearest}?`;
-    throw new HearsayError("ERR_OPTION", `${option}: there is no such option; ${advice}`, {
-      option,
+    throw new HearsayError("ERR_OPTION", `${path}: there is no such option; ${advice}`, {
+      option: path,
       expected: nearest ?? names.join(", "),
       received: name,
     });
