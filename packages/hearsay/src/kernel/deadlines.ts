@@ -5,6 +5,7 @@
  * which they were set, so runs are deterministic.
  * @module
  */
+import { stateClass } from "./saved.ts";
 import { NEVER } from "./time.ts";
 import type { Instant } from "./time.ts";
 
@@ -16,9 +17,13 @@ interface Row<K> {
 }
 
 export class Deadlines<K> {
-  readonly #rows = new Map<K, Row<K>>();
-  readonly #heap: Row<K>[] = [];
-  #order = 0;
+  static {
+    stateClass("Deadlines", this);
+  }
+
+  private readonly rows = new Map<K, Row<K>>();
+  private readonly heap: Row<K>[] = [];
+  private order = 0;
 
   /**
    * The earliest deadline, or `NEVER`. Read-only for callers; a field, because every input reads
@@ -28,82 +33,82 @@ export class Deadlines<K> {
 
   /** Number of deadlines. */
   get size(): number {
-    return this.#heap.length;
+    return this.heap.length;
   }
 
   /** When `key` is due, or `NEVER`. */
   get(key: K): Instant {
-    return this.#rows.get(key)?.at ?? NEVER;
+    return this.rows.get(key)?.at ?? NEVER;
   }
 
   /** Sets or moves the deadline of `key`. */
   set(key: K, at: Instant): void {
-    let row = this.#rows.get(key);
+    let row = this.rows.get(key);
     if (row === undefined) {
-      row = { key, at, order: this.#order++, index: this.#heap.length };
-      this.#rows.set(key, row);
-      this.#heap.push(row);
+      row = { key, at, order: this.order++, index: this.heap.length };
+      this.rows.set(key, row);
+      this.heap.push(row);
     } else {
       row.at = at;
-      row.order = this.#order++;
+      row.order = this.order++;
     }
-    this.#sink(this.#rise(row));
-    this.next = (this.#heap[0] as Row<K>).at;
+    this.sink(this.rise(row));
+    this.next = (this.heap[0] as Row<K>).at;
   }
 
   /** Removes a deadline. Returns whether there was one. */
   delete(key: K): boolean {
-    const row = this.#rows.get(key);
+    const row = this.rows.get(key);
     if (row === undefined) return false;
-    this.#rows.delete(key);
-    const last = this.#heap.pop() as Row<K>;
+    this.rows.delete(key);
+    const last = this.heap.pop() as Row<K>;
     if (last !== row) {
-      this.#place(last, row.index);
-      this.#sink(this.#rise(last));
+      this.place(last, row.index);
+      this.sink(this.rise(last));
     }
-    this.next = this.#heap[0]?.at ?? NEVER;
+    this.next = this.heap[0]?.at ?? NEVER;
     return true;
   }
 
   /** All deadlines in order of expiry. Setting them in this order restores the heap. */
   entries(): [key: K, at: Instant][] {
-    const rows = [...this.#heap].sort((a, b) => (before(a, b) ? -1 : 1));
+    const rows = [...this.heap].sort((a, b) => (before(a, b) ? -1 : 1));
     return rows.map(({ key, at }) => [key, at]);
   }
 
   /** Removes and returns the earliest key that is due, or `undefined`. */
   takeDue(now: Instant): K | undefined {
-    if (this.next > now || this.#heap.length === 0) return undefined;
-    const { key } = this.#heap[0] as Row<K>;
+    if (this.next > now || this.heap.length === 0) return undefined;
+    const { key } = this.heap[0] as Row<K>;
     this.delete(key);
     return key;
   }
 
-  #rise(row: Row<K>): Row<K> {
+  private rise(row: Row<K>): Row<K> {
     while (row.index > 0) {
-      const parent = this.#heap[(row.index - 1) >> 1] as Row<K>;
+      const parent = this.heap[(row.index - 1) >> 1] as Row<K>;
       if (!before(row, parent)) break;
       const index = parent.index;
-      this.#place(parent, row.index);
-      this.#place(row, index);
+      this.place(parent, row.index);
+      this.place(row, index);
     }
     return row;
   }
 
-  #sink(row: Row<K>): void {
+  private sink(row: Row<K>): void {
     for (;;) {
-      const left = this.#heap[2 * row.index + 1];
-      const right = this.#heap[2 * row.index + 2];
+      const left = this.heap[2 * row.index + 1];
+      const right = this.heap[2 * row.index + 2];
       const least = left !== undefined && right !== undefined && before(right, left) ? right : left;
       if (least === undefined || !before(least, row)) return;
       const index = least.index;
-      this.#place(least, row.index);
-      this.#place(row, index);
+      this.place(least, row.index);
+      this.place(row, index);
     }
   }
 
-  #place(row: Row<K>, index: number): void {
-    this.#heap[index] = row;
+  private place(row: Row<K>, index: number): void {
+    this.heap[index] = row;
     row.index = index;
   }
 }

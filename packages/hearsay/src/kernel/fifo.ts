@@ -5,43 +5,48 @@
  * of entries, that is the largest cost of a message.
  * @module
  */
+import { stateClass } from "./saved.ts";
 
 /** @internal */
 export class Fifo<T> implements Iterable<T> {
-  #items: (T | undefined)[] = [];
+  static {
+    stateClass("Fifo", this);
+  }
+
+  private items: (T | undefined)[] = [];
   /** Index of the first item. */
-  #head = 0;
+  private head = 0;
 
   get size(): number {
-    return this.#items.length - this.#head;
+    return this.items.length - this.head;
   }
 
   get first(): T | undefined {
-    return this.#items[this.#head];
+    return this.items[this.head];
   }
 
   push(item: T): void {
-    this.#items.push(item);
+    this.items.push(item);
   }
 
   shift(): T | undefined {
-    if (this.#head === this.#items.length) return undefined;
-    const item = this.#items[this.#head];
-    this.#items[this.#head++] = undefined;
-    if (2 * this.#head > this.#items.length) {
-      this.#items = this.#items.slice(this.#head);
-      this.#head = 0;
+    if (this.head === this.items.length) return undefined;
+    const item = this.items[this.head];
+    this.items[this.head++] = undefined;
+    if (2 * this.head > this.items.length) {
+      this.items = this.items.slice(this.head);
+      this.head = 0;
     }
     return item;
   }
 
   /** Drops all for which `isWanted` is false. */
   retain(isWanted: (item: T) => boolean): void {
-    this.#items = [...this].filter(isWanted);
-    this.#head = 0;
+    this.items = [...this].filter(isWanted);
+    this.head = 0;
   }
 
   *[Symbol.iterator](): Generator<T> {
-    for (let i = this.#head; i < this.#items.length; i++) yield this.#items[i] as T;
+    for (let i = this.head; i < this.items.length; i++) yield this.items[i] as T;
   }
 }

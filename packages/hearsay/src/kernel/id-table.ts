@@ -6,25 +6,30 @@
  * select a slot; only collisions go to a `Map`.
  * @module
  */
+import { stateClass } from "./saved.ts";
 
 /** Our choice: small, since most tables stay nearly empty. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
 /** @internal */
 export class IdTable<Row> {
-  #ids: number[] = Array.from({ length: FIRST_SLOTS }, () => 0);
-  #rows: (Row | undefined)[] = this.#ids.map(() => undefined);
-  readonly #others = new Map<number, Row>();
-  #size = 0;
+  static {
+    stateClass("IdTable", this);
+  }
+
+  private ids: number[] = Array.from({ length: FIRST_SLOTS }, () => 0);
+  private rows: (Row | undefined)[] = this.ids.map(() => undefined);
+  private readonly others = new Map<number, Row>();
+  private count = 0;
 
   get size(): number {
-    return this.#size;
+    return this.count;
   }
 
   get(id: number): Row | undefined {
-    const slot = id & (this.#ids.length - 1);
-    const row = this.#rows[slot];
-    return row !== undefined && this.#ids[slot] === id ? row : this.#others.get(id);
+    const slot = id & (this.ids.length - 1);
+    const row = this.rows[slot];
+    return row !== undefined && this.ids[slot] === id ? row : this.others.get(id);
   }
 
   has(id: number): boolean {
@@ -33,24 +38,24 @@ export class IdTable<Row> {
 
   set(id: number, row: Row): void {
     this.delete(id);
-    if (2 * ++this.#size > this.#ids.length) this.#grow();
-    this.#place(id, row);
+    if (2 * ++this.count > this.ids.length) this.grow();
+    this.place(id, row);
   }
 
   /** Returns whether there was such a row. */
   delete(id: number): boolean {
-    const slot = id & (this.#ids.length - 1);
-    if (this.#ids[slot] === id && this.#rows[slot] !== undefined) this.#rows[slot] = undefined;
-    else if (this.#others.size === 0 || !this.#others.delete(id)) return false;
-    this.#size--;
+    const slot = id & (this.ids.length - 1);
+    if (this.ids[slot] === id && this.rows[slot] !== undefined) this.rows[slot] = undefined;
+    else if (this.others.size === 0 || !this.others.delete(id)) return false;
+    this.count--;
     return true;
   }
 
   /** All rows, sorted by id. */
   entries(): [id: number, row: Row][] {
-    const all = [...this.#others];
-    for (const [slot, row] of this.#rows.entries()) {
-      if (row !== undefined) all.push([this.#ids[slot] as number, row]);
+    const all = [...this.others];
+    for (const [slot, row] of this.rows.entries()) {
+      if (row !== undefined) all.push([this.ids[slot] as number, row]);
     }
     return all.sort(([a], [b]) => a - b);
   }
@@ -63,18 +68,18 @@ export class IdTable<Row> {
     return this.entries().map(([, row]) => row);
   }
 
-  #place(id: number, row: Row): void {
-    const slot = id & (this.#ids.length - 1);
-    if (this.#rows[slot] !== undefined) return void this.#others.set(id, row);
-    this.#ids[slot] = id;
-    this.#rows[slot] = row;
+  private place(id: number, row: Row): void {
+    const slot = id & (this.ids.length - 1);
+    if (this.rows[slot] !== undefined) return void this.others.set(id, row);
+    this.ids[slot] = id;
+    this.rows[slot] = row;
   }
 
-  #grow(): void {
+  private grow(): void {
     const all = this.entries();
-    this.#ids = Array.from({ length: 2 * this.#ids.length }, () => 0);
-    this.#rows = this.#ids.map(() => undefined);
-    this.#others.clear();
-    for (const [id, row] of all) this.#place(id, row);
+    this.ids = Array.from({ length: 2 * this.ids.length }, () => 0);
+    this.rows = this.ids.map(() => undefined);
+    this.others.clear();
+    for (const [id, row] of all) this.place(id, row);
   }
 }

@@ -8,7 +8,7 @@ import type { NodeSignal } from "./tenant.ts";
 
 export class LivingMembers {
   readonly #peers: Peers;
-  readonly #byName = new Map<string, PeerId>();
+  private readonly byName = new Map<string, PeerId>();
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -16,17 +16,17 @@ export class LivingMembers {
 
   /** How many there are. */
   get size(): number {
-    return this.#byName.size;
+    return this.byName.size;
   }
 
   /** All of them. */
   get peers(): Iterable<PeerId> {
-    return this.#byName.values();
+    return this.byName.values();
   }
 
   /** The member with this name. */
   get(name: string): PeerId | undefined {
-    return this.#byName.get(name);
+    return this.byName.get(name);
   }
 
   /** Tracks members that join and go. Pass it every signal. */
@@ -34,19 +34,19 @@ export class LivingMembers {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { type, peer } = signal;
     const name = this.#peers.nameOf(peer);
-    if (type === "peerUp") this.#byName.set(name, peer);
+    if (type === "peerUp") this.byName.set(name, peer);
     // Another peer may have the name by now.
-    else if (this.#byName.get(name) === peer) this.#byName.delete(name);
+    else if (this.byName.get(name) === peer) this.byName.delete(name);
   }
 
   /** The members as plain data. */
   save(): ReadonlyMap<string, PeerId> {
-    return new Map(this.#byName);
+    return new Map(this.byName);
   }
 
   /** Restores them into an empty object. */
   restore(saved: ReadonlyMap<string, PeerId>): void {
-    for (const [name, peer] of saved) this.#byName.set(name, peer);
+    for (const [name, peer] of saved) this.byName.set(name, peer);
   }
 }
 

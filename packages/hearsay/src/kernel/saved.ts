@@ -1,18 +1,255 @@
 /**
- * A snapshot of a machine's state, from which another machine with the same options can continue.
+ * Copies the state of a machine to plain data, and back into a new machine with the same options.
  *
- *     machine ── save ──▶ plain data ──▶ file, test, another process ──▶ restore ──▶ fresh machine
+ *     machine ── saveState ──▶ plain data ──▶ file, test ──▶ restoreState ──▶ new machine
  *
- * Each part has its `save` and `restore` beside its fields, and only it reads what it saves. Saved
- * data is never changed afterwards: a machine copies values that it will change, and may share
- * those that it never changes (messages, reasons).
- * @see docs/decisions/0011-state-is-written-by-its-owner.md
+ * State is whatever a machine keeps in ordinary fields, including TypeScript's `private` ones.
+ * Wiring (options, ports, caches, references to other protocols) goes in `#private` fields, which
+ * the copier cannot see and the new machine's constructor sets again. An object that is reachable
+ * on several paths is saved once, and is a single object again after `restoreState`.
+ *
+ * | in a field                                   | saved as                    | restored                          |
+ * | -------------------------------------------- | --------------------------- | --------------------------------- |
+ * | primitives, bytes, arrays, objects, Map, Set | a copy                      | as a copy                         |
+ * | a part that the constructor creates          | `{ "@": "part", … }`        | into the new machine's part       |
+ * | an instance of a `stateClass`                | `{ "@": "Fifo", … }`        | the same, or as a new instance    |
+ * | another object with `save` and `restore`     | `{ "@": "plug-in", state }` | by that object's `restore`        |
+ * | a function, or an object marked as `wiring`  | `{ "@": "wiring" }`         | as the new machine has it         |
+ * | the nth object again                         | `{ "@": n }`                | as the same object                |
+ * @see docs/decisions/0011-state-is-plain-data.md
  * @module
  */
+import { HearsayError, invariant } from "./errors.ts";
 
 /**
- * Plain data: `undefined`, `null`, booleans, numbers, text, `Uint8Array`s, and arrays, `Map`s,
- * `Set`s and literal objects of them, without cycles. A literal object always has the same fields,
- * even if undefined; data with variable keys is a `Map`.
+ * Plain data: `undefined`, `null`, booleans, numbers, strings, `Uint8Array`s, and arrays, `Map`s,
+ * `Set`s and object literals of them, without cycles. Only the build that saved the state of a
+ * machine can interpret it.
  */
 export type Saved = unknown;
+
+type Fields = Record<string, unknown>;
+
+interface PlugIn {
+  save(): Saved;
+  restore(saved: Saved): void;
+}
+
+const TAG = "@";
+const NUMBER_ARRAYS = { Uint16Array, Int32Array, Uint32Array, Float64Array };
+
+const classNames = new Map<unknown, string>();
+const prototypes = new Map<string, object>();
+const wired = new WeakSet<object>();
+
+/**
+ * Registers a class whose instances a machine creates while it runs. `restoreState` recreates them
+ * without calling the constructor, so the class must have no `#private` members.
+ */
+export function stateClass(name: string, { prototype }: { readonly prototype: object }): void {
+  invariant(!prototypes.has(name), `two state classes are named ${name}`);
+  classNames.set(prototype, name);
+  prototypes.set(name, prototype);
+}
+
+/**
+ * Marks an object as wiring, so that instances of a `stateClass` can refer to it. A part that the
+ * constructor creates must also hold it in an ordinary field: `restoreState` takes it from there.
+ */
+export function wiring<T extends object>(value: T): T {
+  wired.add(value);
+  return value;
+}
+
+/** The state of `machine` as plain data. The two share nothing. */
+export function saveState(machine: object): Saved {
+  const numbers = new Map<object, number>();
+
+  function save(value: unknown): Saved {
+    if (!isObject(value)) return value;
+    const number = numbers.get(value);
+    if (number !== undefined) return { [TAG]: number };
+    numbers.set(value, numbers.size);
+    if (value !== machine && (typeof value === "function" || wired.has(value))) {
+      return { [TAG]: "wiring" };
+    }
+    if (Array.isArray(value)) return Array.from(value, save);
+    const prototype: unknown = Object.getPrototypeOf(value);
+    if (prototype === Object.prototype || prototype === null) {
+      if (prototype !== null && !Object.hasOwn(value, TAG) && !Object.hasOwn(value, "__proto__")) {
+        return saveFields(value, {});
+      }
+      // The keys may be users' strings, such as the names of tags.
+      const entries = Object.entries(value).map(([key, field]) => [key, save(field)]);
+      return { [TAG]: prototype === null ? "dictionary" : "entries", entries };
+    }
+    if (value instanceof Map) return new Map(Array.from(value, ([k, v]) => [save(k), save(v)]));
+    if (value instanceof Set) return new Set(Array.from(value, save));
+    if (value instanceof Uint8Array) return new Uint8Array(value);
+    if (ArrayBuffer.isView(value)) {
+      const type = (value as Uint32Array)[Symbol.toStringTag];
+      invariant(type in NUMBER_ARRAYS, `a ${type} cannot be saved`);
+      return { [TAG]: type, numbers: Array.from(value as Uint32Array) };
+    }
+    const name = classNames.get(prototype);
+    if (name === undefined && value !== machine && isPlugIn(value)) {
+      return { [TAG]: "plug-in", state: value.save() };
+    }
+    return saveFields(value, { [TAG]: name ?? "part" });
+  }
+
+  function saveFields(value: object, copy: Fields): Fields {
+    for (const key of Object.keys(value)) copy[key] = save((value as Fields)[key]);
+    return copy;
+  }
+
+  return save(machine);
+}
+
+/**
+ * Gives `machine`, which is new and has the same options, the state that `saveState` returned.
+ * @throws HearsayError `ERR_STATE` if the state is that of another kind of machine
+ */
+export function restoreState(machine: object, saved: Saved): void {
+  if (!isObject(saved)) throw mismatch("it is not an object");
+  const nodes = numbered(saved, []);
+  const follow = (node: object): object => {
+    const tag = (node as Fields)[TAG];
+    if (typeof tag !== "number") return node;
+    const target = nodes[tag];
+    if (target === undefined) throw mismatch(`it refers to object ${tag} of ${nodes.length}`);
+    return target;
+  };
+  const counterparts = findCounterparts(machine, saved, follow);
+  const restored = new Map<object, unknown>();
+
+  function restore(value: Saved): unknown {
+    if (!isObject(value)) return value;
+    const node = follow(value);
+    const known = restored.get(node);
+    if (known !== undefined) return known;
+    const keep = <T>(object: T): T => (restored.set(node, object), object);
+    if (Array.isArray(node)) {
+      const array = keep<unknown[]>([]);
+      for (const item of node) array.push(restore(item));
+      return array;
+    }
+    if (node instanceof Map) {
+      const map = keep(new Map<unknown, unknown>());
+      for (const [key, entry] of node) map.set(restore(key), restore(entry));
+      return map;
+    }
+    if (node instanceof Set) {
+      const set = keep(new Set<unknown>());
+      for (const item of node) set.add(restore(item));
+      return set;
+    }
+    if (node instanceof Uint8Array) return keep(new Uint8Array(node));
+    const fields = node as Fields;
+    const tag = fields[TAG] as string | undefined;
+    if (tag === undefined) return restoreFields(fields, keep({}));
+    if (tag === "entries" || tag === "dictionary") {
+      const object = keep(tag === "entries" ? {} : (Object.create(null) as object));
+      for (const [key, field] of fields["entries"] as [string, Saved][]) {
+        Object.defineProperty(object, key, { ...ORDINARY, value: restore(field) });
+      }
+      return object;
+    }
+    if (Object.hasOwn(NUMBER_ARRAYS, tag)) {
+      return keep(new NUMBER_ARRAYS[tag as "Uint32Array"](fields["numbers"] as number[]));
+    }
+    const counterpart = counterparts.get(node);
+    if (counterpart === undefined) {
+      const prototype = prototypes.get(tag);
+      if (prototype !== undefined) return restoreFields(fields, keep(Object.create(prototype)));
+      throw mismatch(`this machine lacks a ${tag} with { ${Object.keys(node).slice(1).join()} }`);
+    }
+    keep(counterpart);
+    if (tag === "plug-in") (counterpart as PlugIn).restore(fields["state"]);
+    else if (tag !== "wiring") overwrite(fields, counterpart as Fields);
+    return counterpart;
+  }
+
+  function restoreFields(fields: Fields, object: Fields): Fields {
+    for (const key of Object.keys(fields)) if (key !== TAG) object[key] = restore(fields[key]);
+    return object;
+  }
+
+  /** Also sets the fields that are missing: a file omits those that are `undefined`. */
+  function overwrite(fields: Fields, object: Fields): void {
+    const unknown = Object.keys(fields).find((key) => key !== TAG && !Object.hasOwn(object, key));
+    if (unknown !== undefined) throw mismatch(`this machine has no field ${unknown}`);
+    for (const key of Object.keys(object)) object[key] = restore(fields[key]);
+  }
+
+  restored.set(saved, machine);
+  overwrite(saved as Fields, machine as Fields);
+}
+
+const ORDINARY = { writable: true, enumerable: true, configurable: true };
+
+/** Lists the saved objects in the order in which `saveState` numbered them. */
+function numbered(value: Saved, nodes: object[]): object[] {
+  if (!isObject(value)) return nodes;
+  const fields = value as Fields;
+  const tag = fields[TAG];
+  if (typeof tag === "number") return nodes;
+  nodes.push(value);
+  if (value instanceof Uint8Array || tag === "plug-in") return nodes;
+  if (typeof tag === "string" && Object.hasOwn(NUMBER_ARRAYS, tag)) return nodes;
+  if (value instanceof Map) {
+    for (const [key, entry] of value) numbered(entry, numbered(key, nodes));
+  } else if (Array.isArray(value) || value instanceof Set) {
+    for (const item of value) numbered(item, nodes);
+  } else if (tag === "entries" || tag === "dictionary") {
+    for (const [, field] of fields["entries"] as [string, Saved][]) numbered(field, nodes);
+  } else for (const key of Object.keys(fields)) numbered(fields[key], nodes);
+  return nodes;
+}
+
+/** Pairs saved objects with the objects that the new machine has in the same places. */
+function findCounterparts(
+  machine: object,
+  saved: object,
+  follow: (node: object) => object,
+): Map<object, object> {
+  const counterparts = new Map<object, object>([[saved, machine]]);
+  const taken = new Set<object>([machine]);
+  const pair = (value: Saved, own: unknown): void => {
+    if (!isObject(value) || !isObject(own)) return;
+    const node = follow(value);
+    if (counterparts.has(node)) return;
+    const tag = (node as Fields)[TAG] as string | undefined;
+    const isWiring = typeof own === "function" || wired.has(own);
+    if (isWiring !== (tag === "wiring")) return;
+    const name = classNames.get(Object.getPrototypeOf(own));
+    if (!isWiring && (name !== undefined || prototypes.has(tag ?? ""))) {
+      // A frozen instance is a constant that other machines share.
+      if (name !== tag || taken.has(own) || Object.isFrozen(own)) return;
+    }
+    counterparts.set(node, own);
+    taken.add(own);
+  };
+  // The loop also visits the pairs that it adds.
+  for (const [node, own] of counterparts) {
+    const tag = (node as Fields)[TAG];
+    if (tag === "wiring" || tag === "plug-in" || node instanceof Uint8Array) continue;
+    if (node instanceof Map && own instanceof Map) {
+      for (const [key, entry] of own) pair(node.get(key), entry);
+    } else for (const key of Object.keys(own)) pair((node as Fields)[key], (own as Fields)[key]);
+  }
+  return counterparts;
+}
+
+function isObject(value: unknown): value is object {
+  return (typeof value === "object" && value !== null) || typeof value === "function";
+}
+
+function isPlugIn(value: Partial<PlugIn>): value is PlugIn {
+  return typeof value.save === "function" && typeof value.restore === "function";
+}
+
+function mismatch(reason: string): HearsayError {
+  const advice = "restore it into a new machine with the same class, options and hearsay version";
+  return new HearsayError("ERR_STATE", `cannot restore the saved state: ${reason}; ${advice}`);
+}

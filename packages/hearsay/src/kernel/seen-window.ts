@@ -8,6 +8,8 @@
  * Broadcasts older than the window count as seen. So a window needs only `SEEN_WINDOW / 8` bytes.
  * @module
  */
+import { restoreState, saveState, stateClass } from "./saved.ts";
+import type { Saved } from "./saved.ts";
 import type { Instant } from "./time.ts";
 
 // Our choice: 128 bytes for each origin. A broadcast is lost if a whole window of later ones
@@ -18,19 +20,18 @@ export const SEEN_WINDOW = 1024;
 const WORDS = SEEN_WINDOW / 32;
 
 /** @internal */
-export interface SavedSeenWindow {
-  readonly epoch: number;
-  readonly highest: number;
-  /** 32 numbers a word. */
-  readonly bits: readonly number[];
-}
+export type SavedSeenWindow = Saved;
 
 export class SeenWindow {
+  static {
+    stateClass("SeenWindow", this);
+  }
+
   readonly epoch: number;
-  #highest = 0;
+  private highest = 0;
   /** The first 32 bits, until a higher number arrives: most origins send only a few broadcasts. */
-  #first = 0;
-  #words: Uint32Array | undefined;
+  private firstWord = 0;
+  private words: Uint32Array | undefined;
 
   constructor(epoch: number) {
     this.epoch = epoch;
@@ -38,13 +39,13 @@ export class SeenWindow {
 
   /** Marks `number`; false if it was marked before or is too old to know. */
   mark(number: number): boolean {
-    if (number > this.#highest) this.#advance(number);
-    else if (number <= this.#highest - SEEN_WINDOW) return false;
+    if (number > this.highest) this.advance(number);
+    else if (number <= this.highest - SEEN_WINDOW) return false;
     const bit = 1 << (number & 31);
-    const words = this.#words;
+    const words = this.words;
     if (words === undefined) {
-      const isNew = (this.#first & bit) === 0;
-      this.#first |= bit;
+      const isNew = (this.firstWord & bit) === 0;
+      this.firstWord |= bit;
       return isNew;
     }
     const word = (number % SEEN_WINDOW) >>> 5;
@@ -55,39 +56,35 @@ export class SeenWindow {
 
   /** Whether `mark` would return false. */
   has(number: number): boolean {
-    if (number > this.#highest) return false;
-    if (number <= this.#highest - SEEN_WINDOW) return true;
-    const word = this.#words?.[(number % SEEN_WINDOW) >>> 5] ?? this.#first;
+    if (number > this.highest) return false;
+    if (number <= this.highest - SEEN_WINDOW) return true;
+    const word = this.words?.[(number % SEEN_WINDOW) >>> 5] ?? this.firstWord;
     return (word & (1 << (number & 31))) !== 0;
   }
 
   /** The state as plain data. */
   save(): SavedSeenWindow {
-    const bits = [...(this.#words ?? new Uint32Array(WORDS))];
-    if (this.#words === undefined) bits[0] = this.#first >>> 0;
-    return { epoch: this.epoch, highest: this.#highest, bits };
+    return saveState(this);
   }
 
   /** Restores a saved state into an empty window of the same epoch. */
-  restore({ highest, bits }: SavedSeenWindow): void {
-    this.#highest = highest;
-    this.#first = bits[0] ?? 0;
-    if (highest >= 32) this.#words = Uint32Array.from(bits);
+  restore(saved: SavedSeenWindow): void {
+    restoreState(this, saved);
   }
 
   /** Clears the bits that numbers up to `number` will reuse. */
-  #advance(number: number): void {
+  private advance(number: number): void {
     if (number >= 32) {
-      const words = (this.#words ??= Uint32Array.of(this.#first, ...new Uint32Array(WORDS - 1)));
-      if (number - this.#highest >= SEEN_WINDOW) words.fill(0);
+      const words = (this.words ??= Uint32Array.of(this.firstWord, ...new Uint32Array(WORDS - 1)));
+      if (number - this.highest >= SEEN_WINDOW) words.fill(0);
       else {
-        for (let next = this.#highest + 1; next <= number; next++) {
+        for (let next = this.highest + 1; next <= number; next++) {
           const word = (next % SEEN_WINDOW) >>> 5;
           words[word] = (words[word] as number) & ~(1 << (next & 31));
         }
       }
     }
-    this.#highest = number;
+    this.highest = number;
   }
 }
 
@@ -100,16 +97,7 @@ export const ORIGIN_SILENT_MS = 60_000;
 export type Sighting = "new" | "repeated" | "tooManyOrigins";
 
 /** @internal */
-export interface SavedSeenOrigins {
-  /** Least recently seen first. */
-  readonly windows: readonly {
-    readonly origin: string;
-    readonly at: Instant;
-    readonly window: SavedSeenWindow;
-    readonly former: SavedSeenWindow | undefined;
-  }[];
-  readonly givenUp: number;
-}
+export type SavedSeenOrigins = Saved;
 
 interface OriginRow {
   readonly origin: string;
@@ -123,31 +111,35 @@ interface OriginRow {
 
 /** The windows of a bounded number of origins. An origin that is long silent can be evicted. */
 export class SeenOrigins {
-  readonly #max: number;
+  static {
+    stateClass("SeenOrigins", this);
+  }
+
+  private readonly max: number;
   /** Least recently seen first. Created when there is a second origin. */
-  #others: Map<string, OriginRow> | undefined;
+  private others: Map<string, OriginRow> | undefined;
   /** The origin that was seen last. It often repeats, so it is found without a lookup. */
-  #last: OriginRow | undefined;
-  #givenUp = 0;
+  private last: OriginRow | undefined;
+  private evictions = 0;
 
   constructor(max: number) {
-    this.#max = max;
+    this.max = max;
   }
 
   /** Origins that are remembered. */
   get size(): number {
-    return (this.#others?.size ?? 0) + (this.#last === undefined ? 0 : 1);
+    return (this.others?.size ?? 0) + (this.last === undefined ? 0 : 1);
   }
 
   /** Origins that were evicted. */
   get givenUp(): number {
-    return this.#givenUp;
+    return this.evictions;
   }
 
   /** Whether this broadcast was seen, or is too old to know. */
   has(origin: string, epoch: number, number: number): boolean {
-    const last = this.#last;
-    const row = last?.origin === origin ? last : this.#others?.get(origin);
+    const last = this.last;
+    const row = last?.origin === origin ? last : this.others?.get(origin);
     const window = row !== undefined && epoch < row.window.epoch ? row.former : row?.window;
     if (window === undefined || window.epoch < epoch) return false;
     return window.epoch > epoch || window.has(number);
@@ -158,51 +150,43 @@ export class SeenOrigins {
    * new ones.
    */
   see(origin: string, epoch: number, number: number, now: Instant): Sighting {
-    const last = this.#last;
-    const known = last?.origin === origin ? last : this.#others?.get(origin);
-    if (known === undefined && !this.#makeRoom(now)) return "tooManyOrigins";
+    const last = this.last;
+    const known = last?.origin === origin ? last : this.others?.get(origin);
+    if (known === undefined && !this.makeRoom(now)) return "tooManyOrigins";
     const row = known ?? { origin, window: new SeenWindow(epoch), former: undefined, at: now };
     const window = windowOf(row, epoch);
     if (window === undefined) return "repeated";
     row.at = now;
-    if (row !== last) this.#touch(row);
+    if (row !== last) this.touch(row);
     return window.mark(number) ? "new" : "repeated";
   }
 
   /** The state as plain data. */
   save(): SavedSeenOrigins {
-    const rows = [...(this.#others?.values() ?? [])];
-    if (this.#last !== undefined) rows.push(this.#last);
-    const windows = rows.map(({ origin, at, window, former }) => {
-      return { origin, at, window: window.save(), former: former?.save() };
-    });
-    return { windows, givenUp: this.#givenUp };
+    return saveState(this);
   }
 
   /** Restores a saved state into a new object with the same options. */
-  restore({ windows, givenUp }: SavedSeenOrigins): void {
-    for (const { origin, at, window, former } of windows) {
-      this.#touch({ origin, at, window: restored(window), former: former && restored(former) });
-    }
-    this.#givenUp = givenUp;
+  restore(saved: SavedSeenOrigins): void {
+    restoreState(this, saved);
   }
 
   /** Marks a row as the most recently seen. */
-  #touch(row: OriginRow): void {
-    this.#others?.delete(row.origin);
-    const last = this.#last;
-    if (last !== undefined) (this.#others ??= new Map<string, OriginRow>()).set(last.origin, last);
-    this.#last = row;
+  private touch(row: OriginRow): void {
+    this.others?.delete(row.origin);
+    const last = this.last;
+    if (last !== undefined) (this.others ??= new Map<string, OriginRow>()).set(last.origin, last);
+    this.last = row;
   }
 
-  #makeRoom(now: Instant): boolean {
-    if (this.size < this.#max) return true;
-    const [leastRecent] = this.#others?.values() ?? [];
-    const silent = leastRecent ?? this.#last;
+  private makeRoom(now: Instant): boolean {
+    if (this.size < this.max) return true;
+    const [leastRecent] = this.others?.values() ?? [];
+    const silent = leastRecent ?? this.last;
     if (silent === undefined || now - silent.at < ORIGIN_SILENT_MS) return false;
-    if (silent === this.#last) this.#last = undefined;
-    else this.#others?.delete(silent.origin);
-    this.#givenUp++;
+    if (silent === this.last) this.last = undefined;
+    else this.others?.delete(silent.origin);
+    this.evictions++;
     return true;
   }
 }
@@ -216,10 +200,4 @@ function windowOf(row: OriginRow, epoch: number): SeenWindow | undefined {
   if (row.window.epoch === epoch) return row.window;
   if (row.former === undefined || row.former.epoch < epoch) row.former = new SeenWindow(epoch);
   return row.former.epoch === epoch ? row.former : undefined;
-}
-
-function restored(saved: SavedSeenWindow): SeenWindow {
-  const window = new SeenWindow(saved.epoch);
-  window.restore(saved);
-  return window;
 }

@@ -12,8 +12,8 @@
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
  */
-import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
+import { Deadlines, later, NEVER, NO_PEER, restoreState, saveState } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, RouteEffects, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
@@ -72,21 +72,16 @@ interface Receiver {
   isSilent: boolean;
 }
 
-export interface SavedWaves<P, F> {
-  readonly waves: ReadonlyMap<number, Wave<P, F>>;
-  readonly receivers: ReadonlyMap<PeerId, Receiver>;
-  readonly timers: readonly (readonly [PeerId, Instant])[];
-  readonly count: number;
-}
+export type SavedWaves<_P, _F> = Saved;
 
 export class Waves<P, F, T extends WaveContext> {
   readonly #peers: Peers;
   readonly #ports: WavePorts<P, F, T>;
-  readonly #waves = new Map<number, Wave<P, F>>();
+  private readonly waves = new Map<number, Wave<P, F>>();
   /** Those that owe an echo, or are silent. */
-  readonly #receivers = new Map<PeerId, Receiver>();
-  readonly #timers = new Deadlines<PeerId>();
-  #count = 0;
+  private readonly receivers = new Map<PeerId, Receiver>();
+  private readonly timers = new Deadlines<PeerId>();
+  private count = 0;
 
   constructor(peers: Peers, ports: WavePorts<P, F, T>) {
     this.#peers = peers;
@@ -94,14 +89,14 @@ export class Waves<P, F, T extends WaveContext> {
   }
 
   get deadline(): Instant {
-    return this.#timers.next;
+    return this.timers.next;
   }
 
   /** Passes a wave on. Returns its number for `finish`. */
   begin(source: WaveSource, payload: P, context: T): number {
-    const number = ++this.#count;
+    const number = ++this.count;
     const wave: Wave<P, F> = { source, payload, findings: [], awaited: 1 };
-    this.#waves.set(number, wave);
+    this.waves.set(number, wave);
     if (source.reach === 0) return number;
     for (const branch of this.#ports.treeOf(payload).branches(source.reach)) {
       this.#delegate(number, wave, branch, context);
@@ -111,17 +106,17 @@ export class Waves<P, F, T extends WaveContext> {
 
   /** This node has handled the wave itself. */
   finish(number: number, findings: readonly F[], context: T): void {
-    const wave = this.#waves.get(number) as Wave<P, F>;
+    const wave = this.waves.get(number) as Wave<P, F>;
     for (const finding of findings) wave.findings.push(finding);
     if (--wave.awaited > 0) return;
-    this.#waves.delete(number);
+    this.waves.delete(number);
     const { peer, id } = wave.source;
     const isWanted = peer === NO_PEER || (id !== 0 && this.#peers.has(peer));
     if (isWanted) this.#ports.echo(peer, id, wave.findings, context);
   }
 
   onEcho(peer: PeerId, id: number, findings: readonly F[], context: T): void {
-    const receiver = this.#receivers.get(peer);
+    const receiver = this.receivers.get(peer);
     const delegation = receiver?.delegations.get(id);
     if (receiver === undefined || delegation === undefined) return;
     receiver.delegations.delete(id);
@@ -132,7 +127,7 @@ export class Waves<P, F, T extends WaveContext> {
   /** Give it every input of sessions. */
   onSession(input: SessionInput, context: T): void {
     const { peer } = input;
-    const receiver = this.#receivers.get(peer);
+    const receiver = this.receivers.get(peer);
     if (receiver === undefined) return;
     if (input.type === "flushed" && input.ticket === PROBE_TICKET) {
       return this.#onResponse(peer, receiver, context);
@@ -142,47 +137,39 @@ export class Waves<P, F, T extends WaveContext> {
     // A peer that has lost the session can be reached in a new one.
     receiver.isSilent = input.reason !== "replaced";
     this.#withdraw(peer, receiver, context);
-    if (input.reason === "dead") this.#receivers.delete(peer);
+    if (input.reason === "dead") this.receivers.delete(peer);
   }
 
   /** The peer is no member any more, and no longer in any tree. */
   onGone(peer: PeerId, context: T): void {
-    const receiver = this.#receivers.get(peer);
+    const receiver = this.receivers.get(peer);
     if (receiver === undefined) return;
     receiver.isSilent = true;
     this.#withdraw(peer, receiver, context);
-    this.#receivers.delete(peer);
+    this.receivers.delete(peer);
   }
 
   timeout(context: T): void {
     for (;;) {
-      const peer = this.#timers.takeDue(context.now);
+      const peer = this.timers.takeDue(context.now);
       if (peer === undefined) return;
-      const receiver = this.#receivers.get(peer) as Receiver;
+      const receiver = this.receivers.get(peer) as Receiver;
       if (receiver.isProbed) {
         receiver.isSilent = true;
         this.#withdraw(peer, receiver, context);
       } else {
         this.#probe(peer, receiver, context);
-        this.#timers.set(peer, later(context.now, PROBE_MS));
+        this.timers.set(peer, later(context.now, PROBE_MS));
       }
     }
   }
 
-  save(): SavedWaves<P, F> {
-    return {
-      waves: copyOfWaves(this.#waves),
-      receivers: copyOfReceivers(this.#receivers),
-      timers: this.#timers.entries(),
-      count: this.#count,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
-  restore({ waves, receivers, timers, count }: SavedWaves<P, F>): void {
-    for (const [number, wave] of copyOfWaves(waves)) this.#waves.set(number, wave);
-    for (const [peer, receiver] of copyOfReceivers(receivers)) this.#receivers.set(peer, receiver);
-    for (const [peer, at] of timers) this.#timers.set(peer, at);
-    this.#count = count;
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
   /** Gives a part to its first member that is not silent. */
@@ -196,11 +183,11 @@ export class Waves<P, F, T extends WaveContext> {
         this.#probe(peer, receiver, context);
         continue;
       }
-      const id = ++this.#count;
+      const id = ++this.count;
       wave.awaited++;
       receiver.delegations.set(id, { wave: number, branch });
-      if (this.#timers.get(peer) === NEVER)
-        this.#timers.set(peer, later(context.now, PROBE_AFTER_MS));
+      if (this.timers.get(peer) === NEVER)
+        this.timers.set(peer, later(context.now, PROBE_AFTER_MS));
       return this.#ports.send(peer, id, reach, payload, context);
     }
   }
@@ -215,9 +202,9 @@ export class Waves<P, F, T extends WaveContext> {
     const delegations = [...receiver.delegations.values()];
     const { isSilent } = receiver;
     receiver.delegations.clear();
-    this.#timers.delete(peer);
+    this.timers.delete(peer);
     for (const { wave: number, branch } of delegations) {
-      const wave = this.#waves.get(number) as Wave<P, F>;
+      const wave = this.waves.get(number) as Wave<P, F>;
       this.#delegate(number, wave, isSilent ? this.#passOver(wave, branch) : branch, context);
       this.finish(number, [], context);
     }
@@ -226,10 +213,10 @@ export class Waves<P, F, T extends WaveContext> {
   #onResponse(peer: PeerId, receiver: Receiver, context: T): void {
     receiver.isProbed = receiver.isSilent = false;
     if (receiver.delegations.size > 0) {
-      return this.#timers.set(peer, later(context.now, PROBE_AFTER_MS));
+      return this.timers.set(peer, later(context.now, PROBE_AFTER_MS));
     }
-    this.#timers.delete(peer);
-    this.#receivers.delete(peer);
+    this.timers.delete(peer);
+    this.receivers.delete(peer);
   }
 
   #probe(peer: PeerId, receiver: Receiver, { effects }: T): void {
@@ -242,25 +229,11 @@ export class Waves<P, F, T extends WaveContext> {
   }
 
   #receiverOf(peer: PeerId): Receiver {
-    let receiver = this.#receivers.get(peer);
+    let receiver = this.receivers.get(peer);
     if (receiver === undefined) {
       receiver = { delegations: new Map(), isProbed: false, isSilent: false };
-      this.#receivers.set(peer, receiver);
+      this.receivers.set(peer, receiver);
     }
     return receiver;
   }
-}
-
-function copyOfWaves<P, F>(waves: ReadonlyMap<number, Wave<P, F>>): Map<number, Wave<P, F>> {
-  const copies = new Map<number, Wave<P, F>>();
-  for (const [number, wave] of waves) copies.set(number, { ...wave, findings: [...wave.findings] });
-  return copies;
-}
-
-function copyOfReceivers(receivers: ReadonlyMap<PeerId, Receiver>): Map<PeerId, Receiver> {
-  const copies = new Map<PeerId, Receiver>();
-  for (const [peer, one] of receivers) {
-    copies.set(peer, { ...one, delegations: new Map(one.delegations) });
-  }
-  return copies;
 }

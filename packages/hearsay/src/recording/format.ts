@@ -23,7 +23,7 @@ import { writePlain } from "./plain-text.ts";
  * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
  * recording is run again by the code that made it.
  */
-export const RECORDING_VERSION = 28;
+export const RECORDING_VERSION = 29;
 
 /**
  * The version of c5a98ea. Recordings from it on can be shown; only those of `RECORDING_VERSION` can
@@ -122,18 +122,15 @@ export function checksumOf(json: string): string {
   return crcOf(encodeUtf8(json));
 }
 
-/** A hash of the names of a saved node's fields, of those of its tenants, and of those of their parts. */
+/** A hash of the names of a saved node's fields, and of its tenants' fields. */
 export function shapeOf(node: SavedNode): string {
-  const tenants = [...node.tenants].map(([name, saved]) => `${name}{${fieldsOf(saved, 2)}}`);
-  return checksumOf(`${fieldsOf(node, 2)}${tenants.join()}`);
+  const tenants = [...node.tenants].map(([name, saved]) => `${name}{${fieldsOf(saved)}}`);
+  return checksumOf(`${fieldsOf(node)}${tenants.join()}`);
 }
 
-function fieldsOf(value: Saved, depth: number): string {
-  const isLiteral = typeof value === "object" && value !== null && !Array.isArray(value);
-  if (depth === 0 || !isLiteral || value instanceof Uint8Array) return "";
-  if (value instanceof Map || value instanceof Set) return "";
-  const fields = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return fields.map(([name, inner]) => `${name}{${fieldsOf(inner, depth - 1)}}`).join();
+function fieldsOf(value: Saved): string {
+  const isLiteral = typeof value === "object" && value?.constructor === Object;
+  return isLiteral ? Object.keys(value).toSorted().join() : "";
 }
 
 export function crcOf(bytes: Uint8Array): string {
