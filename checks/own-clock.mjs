@@ -9,7 +9,10 @@ import { existsSync, openSync, readSync } from "node:fs";
 
 /** Its second field is the ns that the main thread has waited in a run queue. */
 const STATISTICS = "/proc/self/schedstat";
-/** A step of the clock below this hides no wait that matters, and saves a read. Our choice: timers have whole ms. */
+/**
+ * A step of the clock below this hides no wait that matters, and saves a read. Timers have whole
+ * ms.
+ */
 const SMALL_STEP_MS = 1;
 
 if (existsSync(STATISTICS)) {

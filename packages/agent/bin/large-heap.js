@@ -6,9 +6,9 @@
 
 const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");
 
-/** Our choice: twice what an idle agent has. */
+/** Twice what an idle agent has. */
 const LARGE_HEAP_BYTES = 24 << 20;
-/** Both halves. Our choice: V8's own limit is 32 MiB, and a collection of those took 14 ms. */
+/** Both halves. V8's own limit is 32 MiB, and a collection of those took 14 ms. */
 const YOUNG_BYTES = 8 << 20;
 
 /** V8's defaults. Like the agent's own values, they are only set for the V8 of Node 20. */

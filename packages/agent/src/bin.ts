@@ -6,7 +6,7 @@ import { runCommand } from "./cli.ts";
 
 /**
  * After a command has ended, an open connection keeps the process alive for this long at most.
- * Our choice: enough to flush the output.
+ * Enough to flush the output.
  */
 const LINGER_MS = 500;
 

@@ -11,14 +11,14 @@ import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
 /**
- * Ms of one turn of the event loop after which no further step for a client begins. Our choice: longer serves more
- * requests, and delays probes.
+ * Ms of one turn of the event loop after which no further step for a client begins. Longer serves
+ * more requests, and delays probes.
  */
 const MAX_SLICE_MS = 2;
 
 /**
- * Waiting steps that go on in one turn of the event loop. Further ones wait for the next. Our choice: it bounds a
- * turn of steps that are too short for the clock.
+ * Waiting steps that go on in one turn of the event loop. Further ones wait for the next. It bounds
+ * a turn of steps that are too short for the clock.
  */
 export const MAX_STEPS_PER_TURN = 128;
 

@@ -9,8 +9,8 @@
  */
 
 /**
- * Keys whose latest write a provider of cacheable remembers. Of more, the oldest is forgotten. Our
- * choice: a bound on memory; only recent writes can be overtaken.
+ * Keys whose latest write a provider of cacheable remembers. Of more, the oldest is forgotten. A
+ * bound on memory; only recent writes can be overtaken.
  */
 const MAX_WRITTEN_KEYS = 100_000;
 

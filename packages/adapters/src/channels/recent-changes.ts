@@ -13,18 +13,13 @@ interface Change<T> {
   readonly notice: T;
 }
 
-/**
- * Changes from so long before a loss are repeated. Our choice: longer than failure detection takes.
- */
+/** Changes from so long before a loss are repeated. Longer than failure detection takes. */
 const BEFORE_LOSS_MS = 60_000;
-/** The same for an instance that is new. Our choice: longer than a join takes. */
+/** The same for an instance that is new. Longer than a join takes. */
 const BEFORE_FIRST_UP_MS = 10_000;
-/**
- * Changes that are remembered, one for each key. Of more, the oldest is forgotten. Our choice: a
- * bound on memory.
- */
+/** Changes that are remembered, one for each key. Of more, the oldest is forgotten. */
 const MAX_CHANGES = 100_000;
-/** Instances whose loss is remembered. Our choice: more instances than an application has. */
+/** Instances whose loss is remembered. More instances than an application has. */
 const MAX_LOST = 1000;
 
 export class RecentChanges<T> {

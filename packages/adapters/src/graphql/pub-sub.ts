@@ -48,8 +48,8 @@ export class HearsayPubSub {
     if (deserializer !== undefined && reviver !== undefined) {
       throw refusedArgument("reviver", "none beside a deserializer", "both");
     }
-    // The same as the default of a node's `eventBuffer`.
-    // Our choice: more survives a longer stall of a reader, and takes more memory for each.
+    // The same as the default of a node's `eventBuffer`. More survives a longer stall of a reader,
+    // and takes more memory for each.
     this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 << 20;
     this.#triggers = new Triggers(programNode(node), key, {
       stringify: serializer ?? ((payload) => JSON.stringify(payload) ?? "null"),

@@ -10,17 +10,17 @@ import type { ProgramNode } from "../node/program-node.ts";
 
 /**
  * How long events and subscriptions wait for the other instances. Those that come later get the
- * events from the log of the topic. Our choice: longer than a usual join.
+ * events from the log of the topic. Longer than a usual join.
  */
 export const READY_TIMEOUT_MS = 5000;
 /**
- * A topic without a subscriber stays open for so long, because closing it costs a round trip. Our
- * choice: a burst of events opens it only once.
+ * A topic without a subscriber stays open for so long, because closing it costs a round trip. A
+ * burst of events opens it only once.
  */
 const IDLE_MS = 1000;
 /**
  * Topics of an adapter for GraphQL that are open without a subscriber. At this number, it closes
- * them at once. Our choice: a small part of a node's limit.
+ * them at once. A small part of a node's limit.
  */
 const MAX_IDLE_TOPICS = 1024;
 /**

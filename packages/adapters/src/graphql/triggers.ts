@@ -36,8 +36,8 @@ interface Subscribed {
 /** The longest name of a topic. The library's `MAX_TOPIC_BYTES`. */
 const TOPIC_BYTES = 128;
 /**
- * Losses are reported at most once in this time. Our choice: often enough to be noticed, and rare
- * enough for a log.
+ * Losses are reported at most once in this time. Often enough to be noticed, and rare enough for a
+ * log.
  */
 const REPEAT_MS = 60_000;
 

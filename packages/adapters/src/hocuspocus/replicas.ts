@@ -14,7 +14,7 @@ import type { DocumentHead } from "./messages.ts";
 
 /**
  * Documents that an instance of Hocuspocus has open. Further ones fail to load with
- * `ERR_QUEUE_FULL`. Our choice: a bound on memory, far above normal use.
+ * `ERR_QUEUE_FULL`. A bound on memory, far above normal use.
  */
 export const MAX_OPEN_DOCUMENTS = 131_072;
 

@@ -10,7 +10,7 @@ import type { HearsayNode, Ring, RingOptions } from "hearsay";
 
 /**
  * Documents that an instance of Hocuspocus stores at a time, or has asked to. Others wait: the
- * program needs jobs, too. Our choice: a quarter of a node's limit.
+ * program needs jobs, too. A quarter of a node's limit.
  */
 const MAX_STORE_LOCKS = 256;
 

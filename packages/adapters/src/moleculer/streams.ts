@@ -9,12 +9,12 @@ import type { Transform } from "node:stream";
 
 /**
  * About so many bytes of a stream of moleculer are sent before the sender waits for their reader.
- * Our choice: more would cost memory, and less would cost round trips.
+ * More would cost memory, and less would cost round trips.
  */
 const MAX_UNREAD_BYTES: number = 1 << 20;
 /**
- * Chunks of a stream of moleculer that are sent before the sender waits for their reader. Our
- * choice: the same trade-off, for small chunks.
+ * Chunks of a stream of moleculer that are sent before the sender waits for their reader. The same
+ * trade-off, for small chunks.
  */
 const MAX_UNREAD_CHUNKS = 64;
 

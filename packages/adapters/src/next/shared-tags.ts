@@ -31,8 +31,7 @@ interface RevalidatedTag {
 }
 
 /**
- * How long a revalidation is kept. Our choice: an application that is deployed more often has no
- * older pages.
+ * How long a revalidation is kept. An application that is deployed more often has no older pages.
  */
 const KEEP_MS: number = 90 * 86_400_000;
 

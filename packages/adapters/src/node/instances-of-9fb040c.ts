@@ -10,8 +10,8 @@ import type { ProgramNode } from "./program-node.ts";
 import { reportTrouble } from "./troubles.ts";
 
 /**
- * Members of 9fb040c that an adapter names in a `trouble`. Further ones are not reported. Our
- * choice: more instances than an application has.
+ * Members of 9fb040c that an adapter names in a `trouble`. Further ones are not reported. More
+ * instances than an application has.
  */
 const MAX_OLD_INSTANCES = 1000;
 

@@ -6,8 +6,8 @@ import { HearsayError } from "hearsay";
 import type { ProgramNode } from "./program-node.ts";
 
 /**
- * An adapter reports failed messages with the same code at most once in this time. Our choice:
- * often enough to be noticed, and rare enough for a log.
+ * An adapter reports failed messages with the same code at most once in this time. Often enough to
+ * be noticed, and rare enough for a log.
  */
 const REPEAT_MS = 60_000;
 

@@ -36,8 +36,8 @@ export interface Hits {
 }
 
 /**
- * Runs that have a share of their own in a window. Further ones add to the first share. Our choice:
- * a bound on the size of a window.
+ * Runs that have a share of their own in a window. Further ones add to the first share. A bound on
+ * the size of a window.
  */
 export const MAX_SHARES = 128;
 
@@ -46,7 +46,7 @@ export const LONGEST_MS: number = Number.MAX_SAFE_INTEGER;
 
 /**
  * How long a reset is kept at least: copies of a window that the instance did not have may be on
- * their way. Our choice: far longer than a message takes.
+ * their way. Far longer than a message takes.
  */
 const RESET_MS = 60_000;
 

@@ -29,13 +29,12 @@ interface CountRequest {
 }
 
 /**
- * Characters of a client's key that a rate limit keeps. A longer key is kept as its hash. Our
- * choice: addresses and ids fit, and clients cannot fill the memory.
+ * Characters of a client's key that a rate limit keeps. A longer key is kept as its hash. Addresses
+ * and ids fit, and clients cannot fill the memory.
  */
 const MAX_KEY_LENGTH = 200;
 /**
- * A trouble is reported once in this time. Our choice: often enough to be noticed, and rare enough
- * for a log.
+ * A trouble is reported once in this time. Often enough to be noticed, and rare enough for a log.
  */
 const REPEAT_MS = 60_000;
 

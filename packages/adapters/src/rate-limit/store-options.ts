@@ -23,8 +23,8 @@ export interface StoreOptions {
  */
 const MAX_NAME_BYTES = 108;
 /**
- * Rate limits without a name on one node. More are refused with `ERR_OPTION`. Our choice: this
- * catches a program that makes a store for each request.
+ * Rate limits without a name on one node. More are refused with `ERR_OPTION`. This catches a
+ * program that makes a store for each request.
  */
 const MAX_UNNAMED = 100;
 

@@ -15,13 +15,11 @@ type Copy = readonly [key: string, window: HitWindow];
 type Notice = readonly Copy[] | "reset all";
 
 /**
- * How long a request waits for another instance. Our choice: a busy instance still answers, and a
- * client does not wait long.
+ * How long a request waits for another instance. A busy instance still answers, and a client does
+ * not wait long.
  */
 export const REQUEST_TIMEOUT_MS = 1000;
-/**
- * Windows in one value of the channel. Our choice: parsing one value must not block the event loop.
- */
+/** Windows in one value of the channel. Parsing one value must not block the event loop. */
 const COPIES_AT_ONCE = 500;
 
 export class WindowCopies {

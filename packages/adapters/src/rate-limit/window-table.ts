@@ -7,7 +7,7 @@ import type { HitWindow } from "./hit-window.ts";
 
 /**
  * Clients of one rate limit that an instance remembers. For each further one it forgets another,
- * and reports a `trouble`. Our choice: a bound on memory in a flood from many addresses.
+ * and reports a `trouble`. A bound on memory in a flood from many addresses.
  */
 export const MAX_CLIENTS = 1_000_000;
 
@@ -37,7 +37,7 @@ export class WindowTable {
 
   set(key: string, window: HitWindow): void {
     const now = this.#now();
-    // Our choice: checks three keys, more than the one that a write can add.
+    // Checks three keys, more than the one that a write can add.
     for (let i = 0; i < 3; i++) {
       const next = this.#next();
       if (next !== undefined && next[1].keepUntil <= now) this.#windows.delete(next[0]);

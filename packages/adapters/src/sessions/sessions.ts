@@ -39,17 +39,17 @@ const DAY_MS: number = 24 * HOUR_MS;
 /** The longest time to live of a map's value. */
 const YEAR_MS: number = 365 * DAY_MS;
 /**
- * A logout leaves a tombstone for this time. Our choice: longer than any request that has read the
- * session before.
+ * A logout leaves a tombstone for this time. Longer than any request that has read the session
+ * before.
  */
 const LOGOUT_MS: number = HOUR_MS;
-/** Sessions that `clear` ends at a time. Our choice: enough to hide the round trips. */
+/** Sessions that `clear` ends at a time. Enough to hide the round trips. */
 const CLEARED_AT_ONCE = 256;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkSessionOptions(options: SessionOptions): Required<SessionOptions> {
   checkNames(options, OPTIONS, "options");
-  // Our choices: a day as in connect-redis, and a timeout that gives a failover time to end.
+  // A day as in connect-redis, and a timeout that gives a failover time to end.
   const { name = "sessions", policy = "majority", ttlMs = DAY_MS, timeoutMs = 10_000 } = options;
   if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
   checkInteger("ttlMs", ttlMs, 1, YEAR_MS);

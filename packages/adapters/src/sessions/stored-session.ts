@@ -18,7 +18,7 @@ export interface StoredSession {
 
 /**
  * A later end is written once it differs by this share of the lifetime. So a session ends so much
- * too early at most. Our choice: most requests then need no write.
+ * too early at most. Most requests then need no write.
  */
 const SLACK = 0.1;
 

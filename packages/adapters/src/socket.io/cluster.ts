@@ -18,8 +18,8 @@ import type { Answer, Requester } from "./pending-requests.ts";
 import { RoomChannel } from "./room-channel.ts";
 
 /**
- * How long a closing server waits for rooms that others have just announced. Our choice: half of
- * the two seconds that `node.stop()` allows.
+ * How long a closing server waits for rooms that others have just announced. Half of the two
+ * seconds that `node.stop()` allows.
  */
 const LAST_ROOMS_MS = 1000;
 

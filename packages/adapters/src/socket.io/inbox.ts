@@ -9,7 +9,7 @@ import type { Frame } from "./frames.ts";
 
 /**
  * Bytes of one socket.io server that wait for it to confirm a new room. Beyond that they are
- * delivered, with a `trouble`. Our choice: a bound on memory.
+ * delivered, with a `trouble`.
  */
 const MAX_HELD_BYTES: number = 64 << 20;
 /** Memory of a message beside its bytes. An estimate. */

@@ -5,7 +5,7 @@
 
 /**
  * A server announces a room as one of so many keys. Rooms with the same key only cost needless
- * messages. Our choice: collisions are rare, and a key has at most eight digits in JSON.
+ * messages. Collisions are rare, and a key has at most eight digits in JSON.
  */
 const MAX_ROOM_KEYS: number = 2 ** 24;
 

@@ -10,7 +10,7 @@ import type { Platform } from "../node/platform.ts";
 
 /**
  * Calls of socket.io, such as `fetchSockets`, that wait for other servers. More fail with
- * `ERR_QUEUE_FULL`. Our choice: a bound on memory, far above normal use.
+ * `ERR_QUEUE_FULL`. A bound on memory, far above normal use.
  */
 const MAX_PENDING_REQUESTS = 65_536;
 

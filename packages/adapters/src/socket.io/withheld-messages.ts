@@ -6,14 +6,11 @@
  */
 
 /**
- * A generation of withheld events of socket.io has so many bytes. A server keeps two. Our choice:
- * more would cost memory, and less would lose events sooner.
+ * A generation of withheld events of socket.io has so many bytes. A server keeps two. More would
+ * cost memory, and less would lose events sooner.
  */
 const MAX_WITHHELD_BYTES: number = 8 << 20;
-/**
- * A generation lasts so long, if it does not fill up. Our choice: far longer than an announcement
- * takes.
- */
+/** A generation lasts so long, if it does not fill up. Far longer than an announcement takes. */
 const GENERATION_MS = 10_000;
 /** Estimates of the memory of a message for each of its rooms, and for each receiver. */
 const ENTRY_BYTES = 256;

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Our choice: enough to hide the round trips. */
+/** Enough to hide the round trips. */
 const WRITES_AT_ONCE = 1000;
 
 /** Resolves with the results in the order of the items. */

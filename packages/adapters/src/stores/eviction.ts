@@ -22,13 +22,13 @@ export interface EvictionPorts {
 }
 
 /**
- * Beyond this multiple of `maxBytes`, a writer evicts at once. Our choice: room for the writes of
- * one round trip.
+ * Beyond this multiple of `maxBytes`, a writer evicts at once. Room for the writes of one round
+ * trip.
  */
 const OVERSHOOT = 1.25;
 /**
  * For each replica before it, an instance waits this long. That one may hang, or be an agent that
- * only keeps a copy. Our choice: many round trips in a LAN.
+ * only keeps a copy. Many round trips in a LAN.
  */
 const STAGGER_MS = 200;
 

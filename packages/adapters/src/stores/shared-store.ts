@@ -27,16 +27,16 @@ export interface StoredFacts {
 }
 
 /**
- * Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`.
- * Our choice: as UTF-16 it takes about half of a row.
+ * Characters of a key in a store, with its namespace. Longer ones are refused with `ERR_OPTION`. As
+ * UTF-16 it takes about half of a row.
  */
 const MAX_STORE_KEY_LENGTH = 16_384;
 /**
  * Bytes of a value in a store, however large its `maxBytes` is. More are refused with
- * `ERR_MESSAGE_TOO_LARGE`. Our choice: every instance copies it.
+ * `ERR_MESSAGE_TOO_LARGE`. Every instance copies it.
  */
 const MAX_STORE_VALUE_BYTES: number = 64 << 20;
-/** Our choice: about 1 MiB in flight. */
+/** About 1 MiB in flight. */
 const PIECES_AT_ONCE = 16;
 
 export class SharedStore {

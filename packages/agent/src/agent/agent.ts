@@ -57,11 +57,14 @@ import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 
 /**
- * A leave that takes longer than this is given up; the others will notice by themselves.
- * Our choice: below the 10 s after which `docker stop` kills.
+ * A leave that takes longer than this is given up; the others will notice by themselves. Below the
+ * 10 s after which `docker stop` kills.
  */
 const LEAVE_TIMEOUT_MS = 8_000;
-/** Time for running answers to finish when the agent ends. Our choice: open streams never finish, and delay each end by this. */
+/**
+ * Time for running answers to finish when the agent ends. Open streams never finish, and delay each
+ * end by this.
+ */
 const HTTP_GRACE_MS = 500;
 
 /** What `--ready-json` prints on stdout, one line. */

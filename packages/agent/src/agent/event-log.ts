@@ -8,10 +8,10 @@
  */
 import type { HearsayNode, Logger } from "hearsay";
 
-/** Time until a summary. Our choice: shorter fills the log, and longer delays the news. */
+/** Time until a summary. Shorter fills the log, and longer delays the news. */
 const PERIOD_MS = 60_000;
 
-/** Events and queries with a line of their own in each minute. Our choice: one a second on average. */
+/** Events and queries with a line of their own in each minute. One a second on average. */
 const MAX_LINES = 60;
 
 export class EventLog {

@@ -10,8 +10,8 @@ import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
 import { reasonWords } from "hearsay/membership";
 
 /**
- * A member that comes and goes gets one line in this time, after the first ones.
- * Our choice, as for other repeated entries of the log.
+ * A member that comes and goes gets one line in this time, after the first ones. Our choice, as for
+ * other repeated entries of the log.
  */
 const REPEAT_MS = 60_000;
 

@@ -8,7 +8,10 @@ import { formatHostPort } from "../configuration/host-port.ts";
 import { matchPattern } from "../serf/match-pattern.ts";
 import type { Credentials } from "./credentials.ts";
 
-/** Our choice: before its code is optimized, an agent merges so many rows in 5 ms, a quarter of what a turn may take. */
+/**
+ * Before its code is optimized, an agent merges so many rows in 5 ms, a quarter of what a turn may
+ * take.
+ */
 const ROWS_PER_MESSAGE = 128;
 /** The most that the wire counts: one comparison then copies four million rows. */
 const MESSAGES_PER_COMPARISON = 65_535;

@@ -6,7 +6,7 @@
 import { promisify } from "node:util";
 import type { Environment } from "@hearsay/terminal";
 
-/** Our choice: far below systemd's default start timeout of 90 s. */
+/** Far below systemd's default start timeout of 90 s. */
 const TIMEOUT_MS = 10_000;
 
 export async function reportReady(

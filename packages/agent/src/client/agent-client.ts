@@ -44,8 +44,8 @@ import { readPages } from "./key-pages.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
- * An examination takes some seconds for each 16 of its 64 members at most.
- * Our choice: that, and 15 s for packet sizes, with a margin.
+ * An examination takes some seconds for each 16 of its 64 members at most. That, and 15 s for
+ * packet sizes, with a margin.
  */
 const EXAMINATION_MS = 60_000;
 

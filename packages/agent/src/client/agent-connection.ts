@@ -10,7 +10,7 @@ import { UnreadableAnswer } from "./key-pages.ts";
 import { jsonOf, request } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** Timeout of the health check before an examination. Our choice: ten times the probe timeout of `lan`. */
+/** Timeout of the health check before an examination. Ten times the probe timeout of `lan`. */
 const HEALTH_TIMEOUT_MS = 5000;
 /** Timeout of a request. Above the 10 s of a join and the 13 s of an aggregate. */
 export const ANSWER_MS = 15_000;

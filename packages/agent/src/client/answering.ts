@@ -29,13 +29,16 @@ export interface Answering {
 }
 
 /**
- * Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`.
- * Our choice: a burst must not exhaust the machine's processes.
+ * Programs that `hearsay handle` runs at a time. Further requests fail with `ERR_HANDLER`. A burst
+ * must not exhaust the machine's processes.
  */
 const MAX_ANSWERING_PROGRAMS = 64;
 /** What the agent takes as an answer. */
 const OUTPUT_BYTES = 64 * 1024;
-/** If a child of the program keeps its output open, this much later output still counts. Our choice: enough for `tee`, as for event handlers. */
+/**
+ * If a child of the program keeps its output open, this much later output still counts. Enough for
+ * `tee`, as for event handlers.
+ */
 const AFTER_EXIT_MS = 200;
 
 /**

@@ -8,7 +8,7 @@ import type { AgentAnswer } from "./request.ts";
 /** Characters of one event. The longest is the list of all members. As `MAX_ANSWER_BYTES`. */
 const MAX_LINE_CHARS = 64 * 1024 * 1024;
 
-/** A stream that has ended is opened again after this time. Our choice: quick for people, and no load. */
+/** A stream that has ended is opened again after this time. Quick for people, and no load. */
 export const REOPEN_MS = 1000;
 
 export interface SourceEvent {

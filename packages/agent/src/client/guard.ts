@@ -14,8 +14,8 @@ import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 
 /**
- * Interval of polling for the end of the process group, for which there is no event.
- * Our choice: it delays the next holder by this at most.
+ * Interval of polling for the end of the process group, for which there is no event. It delays the
+ * next holder by this at most.
  */
 const POLL_MS = 20;
 const WATCHDOG_SCRIPT = 'read -r group && { read -r _ || kill -s KILL -- "-$group"; }';

@@ -17,7 +17,7 @@ import type { GuardOrder, GuardReport } from "./guard-messages.ts";
 const GUARD = fileURLToPath(new URL("./guard.js", import.meta.url));
 /** A renewal that takes longer is repeated: its connection may be the only one that hangs. Half of the longest promise. */
 const ANSWER_MS = 2000;
-/** Our choice: at most 50 renewals a second while they fail. */
+/** At most 50 renewals a second while they fail. */
 const MIN_PAUSE_MS = 20;
 
 export interface GuardedProgram {

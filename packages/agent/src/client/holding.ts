@@ -28,7 +28,10 @@ export interface Holding extends GuardedProgram {
   readonly query: object;
 }
 
-/** The agent takes the grant from a command that is frozen for so long. Our choice: well above the longest promise of 4 s. */
+/**
+ * The agent takes the grant from a command that is frozen for so long. Well above the longest
+ * promise of 4 s.
+ */
 const TTL_MS = 10_000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 

@@ -5,7 +5,10 @@
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 
-/** Bytes of one answer. The longest is the list of all members. Our choice: room for some 10,000 members with full tags. */
+/**
+ * Bytes of one answer. The longest is the list of all members. Room for some 10,000 members with
+ * full tags.
+ */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 export interface Request {

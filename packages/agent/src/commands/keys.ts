@@ -21,7 +21,7 @@ To rotate, do each step on every agent before the next:
   hearsay keys use < new.key
   hearsay keys remove FINGERPRINT-OF-THE-OLD`;
 
-/** Characters that a command reads as a key. Our choice: the longest key has 44. */
+/** Characters that a command reads as a key. The longest key has 44. */
 const MAX_KEY_LINE_CHARS = 256;
 
 type Change = (agent: AgentClient, key: string) => Promise<KeysJson>;

@@ -51,7 +51,7 @@ export const addRing: AddCommand = (program, context) => {
     .addHelpText("after", ONCE_HELP)
     .action(async (ring: string, key: string, flags: Flags) => {
       const ttlMs = wholeNumberFlag(flags, "ttlMs", 1000);
-      // Our choice: time for a failover, and short enough for a person to wait.
+      // Time for a failover, and short enough for a person to wait.
       const query = { ...ringQuery(flags), ttlMs, timeoutMs: msFlag(flags, "timeout") ?? 10_000 };
       const result = await (await callsOf(context.client(flags))).once(ring, key, query);
       // Cron mails all output.

@@ -8,7 +8,7 @@ import type { OptionSpec } from "./options.ts";
 /** Requests a second that the API lets in. About what one core serves: see docs/results/performance.md. */
 export const DEFAULT_HTTP_RATE = 20_000;
 
-/** Serf's agent lets scripts run for any time, and a deployment can take long. Our choice: an hour. */
+/** Serf's agent lets scripts run for any time, and a deployment can take long. An hour. */
 export const DEFAULT_HANDLER_SECONDS = 3600;
 
 export const PRESETS = ["lan", "wan", "local"] as const;

@@ -45,7 +45,7 @@ import {
 import type { Rule } from "./rules.ts";
 import { CLUSTER, keyTexts, LABEL } from "./wire-rules.ts";
 
-/** The ranges of numeric options. Our choice: wide, so that they only catch mistakes such as a wrong unit. */
+/** The ranges of numeric options. Wide, so that they only catch mistakes such as a wrong unit. */
 const RECORD_BYTES = { least: 0x1_0000, most: 0x4000_0000 } as const;
 const HANDLER_SECONDS = { least: 1, most: 86_400 } as const;
 const SNAPSHOT_SECONDS = { least: 1, most: 3600 } as const;

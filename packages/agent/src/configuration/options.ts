@@ -5,7 +5,7 @@
 
 export const DEFAULT_HTTP = "127.0.0.1:7980";
 
-/** Agents of a demo cluster. Our choice: 25 take about 1.4 GB. */
+/** Agents of a demo cluster. 25 take about 1.4 GB. */
 export const DEMO_NODES = { least: 2, most: 25, usual: 5 } as const;
 
 /** Lengths that a key can have: AES-128, AES-192, AES-256. */

@@ -26,9 +26,9 @@ export interface Ending {
   readonly stderrTail: string;
 }
 
-/** From the start of a process to the line that says it is up. Our choice: generous, for busy machines. */
+/** From the start of a process to the line that says it is up. Generous, for busy machines. */
 const READY_TIMEOUT_MS = 20_000;
-/** Our choice: enough for a stack trace. */
+/** Enough for a stack trace. */
 const STDERR_CHARS = 2000;
 
 const PROGRAM = fileURLToPath(new URL("bin/hearsay.js", PACKAGE_FOLDER));

@@ -36,7 +36,7 @@ interface Running {
 
 /** Processes that start at one time: enough to be quick, few enough for two cores. */
 const STARTING_TOGETHER = 4;
-/** Members that a new node joins. Our choice: one or two may just have been killed. */
+/** Members that a new node joins. One or two may just have been killed. */
 const SEEDS = 3;
 /** A leave takes at most this long before the process is killed. Above the agent's own 8 s. */
 const LEAVE_TIMEOUT_MS = 12_000;

@@ -70,11 +70,11 @@ export interface Observation {
   readonly at: number;
 }
 
-/** Changes that the demo remembers. Our choice: more than a screen shows. */
+/** Changes that the demo remembers. More than a screen shows. */
 const MAX_CHANGES = 100;
 /**
- * Observers see one change within this time; later, it is another change.
- * Our choice: well above a suspicion of the preset `local`.
+ * Observers see one change within this time; later, it is another change. Well above a suspicion of
+ * the preset `local`.
  */
 const SAME_CHANGE_MS = 20_000;
 /** `since` is computed for each answer, and differs by rounding. */

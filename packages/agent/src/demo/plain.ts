@@ -25,12 +25,12 @@ export interface PlainTerminal {
 }
 
 /**
- * Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. Our choice: they only
- * end a demo that hangs.
+ * Timeouts of the steps; detection takes some seconds by design, and busy machines are slow. They
+ * only end a demo that hangs.
  */
 const FORM_TIMEOUT_MS = 45_000;
 const STEP_TIMEOUT_MS = 45_000;
-/** A page that is loaded again, or whose agent has ended, is back within this time. Our choice. */
+/** A page that is loaded again, or whose agent has ended, is back within this time. */
 const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */

@@ -13,8 +13,7 @@ const OTHERS = 0o007;
 
 /**
  * Largest configuration, key or token file. A command that is given a larger one ends with status
- * 2.
- * Our choice: far above real files, and it stops a wrong path such as a log.
+ * 2. Far above real files, and it stops a wrong path such as a log.
  */
 const MAX_FILE_BYTES = 64 * 1024;
 

@@ -25,7 +25,7 @@ export type AggregateNode = Pick<HearsayNode, "aggregates">;
 
 /** Time to wait for a result, and the age at which one is stale. An aggregate that wakes up needs two epochs of 4 s; the rest is margin. */
 const RESULT_TIMEOUT_MS = 13_000;
-/** Results that wait for a slow reader of one stream. Our choice: about a minute of epochs. */
+/** Results that wait for a slow reader of one stream. About a minute of epochs. */
 const RESULT_BUFFER = 16;
 
 /** Numbers that are not known yet are left out. */

@@ -94,8 +94,8 @@ export interface Api {
 }
 
 /**
- * Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`.
- * Our choice: each has a buffer, and each event wakes all.
+ * Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`. Each has a
+ * buffer, and each event wakes all.
  */
 export const MAX_EVENT_STREAMS = 64;
 

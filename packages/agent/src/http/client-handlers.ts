@@ -14,8 +14,7 @@ import { VALUE_FIELDS, valueJson } from "./request-values.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
 /**
- * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`. Our choice: a bound
- * on memory.
+ * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`.
  */
 const MAX_OPEN_REQUESTS = 1024;
 

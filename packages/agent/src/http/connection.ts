@@ -16,11 +16,13 @@ import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Bytes that the parser gets in one step. It gets less if a head ends earlier. As `MAX_HEAD_BYTES`. */
 const MAX_STEP_BYTES = 8192;
-/** A body may be full of what looks like the end of a head. Our choice: a step then has a few requests at most. */
+/**
+ * A body may be full of what looks like the end of a head. A step then has a few requests at most.
+ */
 const MIN_STEP_BYTES = 128;
 /**
- * After the last answer, input is dropped for so long: closing with unread input would destroy that answer on its way.
- * Our choice: above a round trip.
+ * After the last answer, input is dropped for so long: closing with unread input would destroy that
+ * answer on its way. Above a round trip.
  */
 const LINGER_MS = 1000;
 

@@ -10,14 +10,17 @@
  */
 import type { HearsayEvent } from "hearsay";
 
-/** Changes within this time are counted together. Our choice: with the next two, a day has about 2,000 entries at most. */
+/**
+ * Changes within this time are counted together. With the next two, a day has about 2,000 entries
+ * at most.
+ */
 const FINE_MS = 5000;
 /** From this many entries on, changes within `COARSE_MS` are counted together. */
 const FINE_CHANGES = 500;
 const COARSE_MS = 60_000;
 /** Older data is removed. */
 export const DAY_MS: number = 24 * 60 * COARSE_MS;
-/** The newest events about members. Our choice: about a screen. */
+/** The newest events about members. About a screen. */
 export const LATEST_EVENTS = 50;
 
 export interface HistoryChange {

@@ -17,9 +17,11 @@ import { frame, longFrame } from "./event-stream.ts";
 import type { Listed, LongText } from "./json-pieces.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
-/** Events kept for readers that are slow or return. Our choice: one for each member of a large cluster. */
+/** Events kept for readers that are slow or return. One for each member of a large cluster. */
 export const EVENT_RING = 1024;
-/** Approximate bytes of these: payloads, and 512 for each event. Our choice: small beside the 57 MB of an agent. */
+/**
+ * Approximate bytes of these: payloads, and 512 for each event. Small beside the 57 MB of an agent.
+ */
 export const EVENT_RING_BYTES = 4 << 20;
 
 /** Memory of an event beside its payload. Our estimate. */

@@ -52,7 +52,7 @@ const HOLDING_QUERY = {
   ttlMs: msParameter("the grant ends when it is not renewed for so long; never if left out"),
 };
 
-/** How long `once` waits by default. Our choice: as long as a request, which outlasts an election. */
+/** How long `once` waits by default. As long as a request, which outlasts an election. */
 const ONCE_TIMEOUT_MS = 10_000;
 
 const ERRORS = ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"] as const;

@@ -26,13 +26,13 @@ export type Listed<T> = {
 };
 
 /**
- * Characters of an answer that are made in one step, and the rest of the last item. Longer answers are streamed. Our
- * choice: larger pieces need fewer writes, and make a step longer.
+ * Characters of an answer that are made in one step, and the rest of the last item. Longer answers
+ * are streamed. Larger pieces need fewer writes, and make a step longer.
  */
 const MAX_PIECE_CHARS = 16_384;
 /**
- * Objects and lists below this level are written in one step, unless they hold a `Listing`. Our choice: long lists
- * are near the top of an answer.
+ * Objects and lists below this level are written in one step, unless they hold a `Listing`. Long
+ * lists are near the top of an answer.
  */
 const SPLIT_LEVELS = 2;
 

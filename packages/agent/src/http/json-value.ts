@@ -7,8 +7,8 @@ import { inexactNumber } from "../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
 /**
- * Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers would run out of
- * stack. Our choice: far above real data.
+ * Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers
+ * would run out of stack. Far above real data.
  */
 const MAX_JSON_DEPTH = 512;
 

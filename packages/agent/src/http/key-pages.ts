@@ -11,18 +11,18 @@ import * as z from "zod";
 import { Listing } from "./json-pieces.ts";
 
 /**
- * Keys of one page of a map or set. A larger `limit` is refused with `ERR_QUERY`.
- * Our choice: each page costs a pass over all keys.
+ * Keys of one page of a map or set. A larger `limit` is refused with `ERR_QUERY`. Each page costs a
+ * pass over all keys.
  */
 const MAX_PAGE_KEYS = 10_000;
 /**
- * Keys that a listing holds at a time, divided by the number of listings under way. A larger map takes several passes.
- * Our choice: 1 MB of references.
+ * Keys that a listing holds at a time, divided by the number of listings under way. A larger map
+ * takes several passes. 1 MB of references.
  */
 const MAX_BATCH_KEYS = 131_072;
 /** `MAX_BATCH_KEYS` divided by `MAX_CONNECTIONS`. */
 const MIN_BATCH_KEYS = 256;
-/** Keys between two places to pause. Our choice: far below a slice of the event loop. */
+/** Keys between two places to pause. Far below a slice of the event loop. */
 const STEP_KEYS = 128;
 
 const limitRule = `a whole number in 1..${MAX_PAGE_KEYS}`;

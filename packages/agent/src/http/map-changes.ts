@@ -14,7 +14,7 @@ import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;
-/** Interval of polling for a map that is not open yet. Our choice: quick for people, and little load. */
+/** Interval of polling for a map that is not open yet. Quick for people, and little load. */
 const POLL_MS = 250;
 
 type Item = MapChange<unknown> | { type: "missed"; count: number };

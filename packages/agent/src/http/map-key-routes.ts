@@ -32,7 +32,10 @@ import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts"
 import type { Route } from "./route.ts";
 import { isTurnOver, laterTurn, nextTurn } from "../turns.ts";
 
-/** Bytes of one value of a map, in JSON. Our choice: a write of this size takes half of a turn (docs/http-api.md). */
+/**
+ * Bytes of one value of a map, in JSON. A write of this size takes half of a turn
+ * (docs/http-api.md).
+ */
 const MAX_VALUE_BYTES = 65_536;
 
 /**

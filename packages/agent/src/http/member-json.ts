@@ -45,8 +45,8 @@ export function reasonJson(reason: Reason): z.output<typeof reasonSchema> {
 }
 
 /**
- * A wall clock that is set anew by more than this moves the origin; less is jitter. Our choice: smaller would let
- * reported times jump.
+ * A wall clock that is set anew by more than this moves the origin; less is jitter. Smaller would
+ * let reported times jump.
  */
 const CLOCK_STEP_MS = 1000;
 

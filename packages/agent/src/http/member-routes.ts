@@ -40,7 +40,9 @@ export type MemberNode = Pick<
 
 type InfoLogger = Partial<Pick<Logger, "info">>;
 
-/** Addresses of one join over HTTP. More are refused with `ERR_BODY`. Our choice: one that answers is enough. */
+/**
+ * Addresses of one join over HTTP. More are refused with `ERR_BODY`. One that answers is enough.
+ */
 const MAX_ADDRESSES = 64;
 
 export const membersSchema = z.object({ members: z.array(memberSchema) });

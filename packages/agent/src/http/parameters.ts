@@ -12,11 +12,11 @@ import { ApiError } from "./errors.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
 
 /**
- * Unknown parameters of a query, or fields of a body. A request with more is refused.
- * Our choice: each is compared with all known names.
+ * Unknown parameters of a query, or fields of a body. A request with more is refused. Each is
+ * compared with all known names.
  */
 const MAX_UNKNOWN_PARAMETERS = 32;
-/** Characters of an unknown name that are compared and shown. Our choice: all known names are shorter. */
+/** Characters of an unknown name that are compared and shown. All known names are shorter. */
 const NAME_CHARS = 40;
 
 const IGNORED_HEADER = "hearsay-ignored";

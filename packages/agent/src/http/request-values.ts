@@ -7,8 +7,8 @@ import type { ApiRequest } from "./exchange.ts";
 import { bodyText, jsonValue } from "./json-value.ts";
 
 /**
- * Bytes of a request or an answer that a client sends. More are refused with `ERR_BODY_TOO_LARGE`. Our choice: a
- * value is parsed in one step, which must be short.
+ * Bytes of a request or an answer that a client sends. More are refused with `ERR_BODY_TOO_LARGE`.
+ * A value is parsed in one step, which must be short.
  */
 export const MAX_REQUEST_VALUE_BYTES = 64 * 1024;
 

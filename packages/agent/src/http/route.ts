@@ -20,7 +20,10 @@ import { bodyText, parseBody } from "./json-value.ts";
 import { ignoredInBody, withIgnoredHeader, queryOf } from "./parameters.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
-/** Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. Our choice: it is parsed and checked in one turn. */
+/**
+ * Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. It is parsed and
+ * checked in one turn.
+ */
 export const MAX_BODY_BYTES = 16 * 1024;
 
 /** What a route can be refused with, beside what any request can. */

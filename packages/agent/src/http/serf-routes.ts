@@ -18,14 +18,14 @@ import type { Route } from "./route.ts";
 export type SerfNode = Pick<HearsayNode, "serf" | "name">;
 
 /**
- * Bytes of the body of an event. The node refuses events beyond `maxEventBytes` itself. Our choice: the next power of
- * two above Serf's limit of 9,216.
+ * Bytes of the body of an event. The node refuses events beyond `maxEventBytes` itself. The next
+ * power of two above Serf's limit of 9,216.
  */
 const MAX_EVENT_BODY_BYTES = 16 * 1024;
 
 /**
- * Longest timeout of a query in ms. Proxies and the command line do not wait longer. Our choice, after the 60 s of
- * nginx's `proxy_read_timeout`.
+ * Longest timeout of a query in ms. Proxies and the command line do not wait longer. Our choice,
+ * after the 60 s of nginx's `proxy_read_timeout`.
  */
 export const MAX_QUERY_MS = 60_000;
 

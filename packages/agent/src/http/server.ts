@@ -25,24 +25,27 @@ export interface HttpServer {
 }
 
 /**
- * Connections to the API at the same time. As many more are refused with `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed.
- * Our choice: half of the usual limit of 1,024 open files.
+ * Connections to the API at the same time. As many more are refused with
+ * `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed. Half of the usual limit of 1,024 open
+ * files.
  */
 export const MAX_CONNECTIONS = 512;
 /**
- * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`.
- * Our choice: half of Node's default.
+ * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. Half
+ * of Node's default.
  */
 export const MAX_HEAD_BYTES = 8 * 1024;
 /**
- * A head that is not complete after this time is refused.
- * Our choice: below Node's 60 s, so that stalled clients free their connections.
+ * A head that is not complete after this time is refused. Below Node's 60 s, so that stalled
+ * clients free their connections.
  */
 const HEAD_TIMEOUT_MS = 10_000;
 /** The same for a whole request. It does not limit answers, such as streams. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
-/** How often Node checks these two limits while a client is connected. Our choice: a tenth of the shorter one. */
+/**
+ * How often Node checks these two limits while a client is connected. A tenth of the shorter one.
+ */
 const CHECK_MS = 1000;
 /** The same without a client: Node's default. Each check wakes the process. */
 const IDLE_CHECK_MS = 30_000;

@@ -36,7 +36,10 @@ const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 /** Bytes of one label of a DNS name. RFC 1035, section 2.3.4. */
 const MAX_LABEL_BYTES = 63;
 
-/** Addresses that wait to be joined. Further ones are dropped. Our choice: more agents than one link usually has. */
+/**
+ * Addresses that wait to be joined. Further ones are dropped. More agents than one link usually
+ * has.
+ */
 const MAX_FOUND = 1024;
 
 type Answer = multicastDns.ResponseOutgoingPacket["answers"][number];

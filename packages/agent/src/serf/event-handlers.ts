@@ -53,16 +53,19 @@ interface Run {
   readonly trigger: Trigger;
 }
 
-/** Scripts that wait for their turn. Further ones are not run, and logged. Our choice: a burst fits, and memory stays small. */
+/**
+ * Scripts that wait for their turn. Further ones are not run, and logged. A burst fits, and memory
+ * stays small.
+ */
 const MAX_WAITING = 1024;
 
 /** Results of event handlers that the agent keeps. Beyond it, the oldest is removed. As many as the dashboard shows. */
 const MAX_RESULTS = 100;
 
-/** After this time the log says that a script holds up the others. Our choice: most scripts are quicker. */
+/** After this time the log says that a script holds up the others. Most scripts are quicker. */
 const SLOW_MS = 10_000;
 
-/** Bytes of a script's output in the log, from its end. Our choice: enough for an error message. */
+/** Bytes of a script's output in the log, from its end. Enough for an error message. */
 const LOGGED_BYTES = 1024;
 
 /** @throws UsageError */

@@ -8,8 +8,8 @@ import { nextTurn } from "../turns.ts";
 import { classesOf, excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /**
- * Expressions that stay compiled, because each member of a list is compared with the same few. Beyond it, the oldest
- * is removed. Our choice: a bound on memory.
+ * Expressions that stay compiled, because each member of a list is compared with the same few.
+ * Beyond it, the oldest is removed.
  */
 const MAX_COMPILED = 16;
 

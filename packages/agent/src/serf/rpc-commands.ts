@@ -18,12 +18,12 @@ import { RPC_FIELDS, rpcStruct } from "./rpc-values.ts";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Kinds and names of events in the filter of one stream of the RPC. More are refused. Our choice: each event is
+ * Kinds and names of events in the filter of one stream of the RPC. More are refused. Each event is
  * compared with all of them.
  */
 const MAX_FILTER_PARTS = 256;
 
-/** Addresses that a `join` dials in one step. Our choice: more joins sooner, and makes the step longer. */
+/** Addresses that a `join` dials in one step. More joins sooner, and makes the step longer. */
 const JOINED_AT_ONCE = 16;
 
 const { text, payload: bytes, flag, count, names, texts } = RPC_FIELDS;

@@ -19,14 +19,14 @@ import { RpcOutbox } from "./rpc-outbox.ts";
 import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 
 /**
- * Streams and monitors of all clients of the RPC together. A further one is refused. Our choice: two for each of the
- * most clients.
+ * Streams and monitors of all clients of the RPC together. A further one is refused. Two for each
+ * of the most clients.
  */
 const MAX_RPC_STREAMS = 512;
 
 /**
- * A client that says nothing for so long, and has not greeted or given the key, loses its connection. Our choice:
- * real clients begin at once.
+ * A client that says nothing for so long, and has not greeted or given the key, loses its
+ * connection. Real clients begin at once.
  */
 const GREETING_MS = 10_000;
 

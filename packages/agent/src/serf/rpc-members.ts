@@ -23,8 +23,8 @@ type Condition = readonly [pattern: string, textOf: (member: MemberView) => stri
 const STATUS = { alive: "alive", suspect: "alive", dead: "failed", left: "left" } as const;
 
 /**
- * Filters with more parts can take seconds in a large cluster. Other lists do not wait for them. Our choice: more
- * than a filter that people write.
+ * Filters with more parts can take seconds in a large cluster. Other lists do not wait for them.
+ * More than a filter that people write.
  */
 const USUAL_PARTS = 64;
 

@@ -12,21 +12,23 @@ import type { RpcBody } from "./rpc-call.ts";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Bytes of events that a client of the RPC has not read yet. Beyond them, its connection ends. Our choice: more
+ * Bytes of events that a client of the RPC has not read yet. Beyond them, its connection ends. More
  * survives longer stalls, and takes more memory.
  */
 const MAX_UNREAD_BYTES = 8 << 20;
 
 /**
- * Bytes that all clients of the RPC together have not read yet. Beyond them, the connection with the most ends. Our
- * choice: eight clients at their limit.
+ * Bytes that all clients of the RPC together have not read yet. Beyond them, the connection with
+ * the most ends. Eight clients at their limit.
  */
 const MAX_ALL_UNREAD_BYTES = 64 << 20;
 
 /** What a message is counted as, besides its contents. Our estimate. */
 const MESSAGE_BYTES = 128;
 
-/** A write takes no further message beyond this. Our choice: larger needs fewer writes, and makes a step longer. */
+/**
+ * A write takes no further message beyond this. Larger needs fewer writes, and makes a step longer.
+ */
 const BATCH_BYTES = 32 * 1024;
 
 /** One for all: each takes memory of its own. */

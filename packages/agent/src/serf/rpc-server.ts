@@ -16,8 +16,8 @@ import { RpcConnection } from "./rpc-connection.ts";
 import type { RpcHost } from "./rpc-call.ts";
 
 /**
- * Clients at the same time. A further one takes the place of one that keeps silent. Our choice: a quarter of the
- * usual limit of 1,024 open files.
+ * Clients at the same time. A further one takes the place of one that keeps silent. A quarter of
+ * the usual limit of 1,024 open files.
  */
 const MAX_CLIENTS = 256;
 

@@ -23,18 +23,18 @@ import { DecodeError } from "hearsay/kernel";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection. Our choice: far
- * above Serf's largest event, and still read in one step.
+ * Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection.
+ * Far above Serf's largest event, and still read in one step.
  */
 export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 
 /**
- * Entries of a list or a map from a client of the RPC. More are refused, and end the connection. Our choice: it
+ * Entries of a list or a map from a client of the RPC. More are refused, and end the connection. It
  * bounds the work of one step.
  */
 const MAX_RPC_ENTRIES = 4096;
 
-/** A larger value is read in a step of its own. Our choice: usual commands are smaller. */
+/** A larger value is read in a step of its own. Usual commands are smaller. */
 const SMALL_VALUE_BYTES = 1024;
 
 /** The kinds of fields in requests. */

@@ -15,12 +15,14 @@ import type { Socket } from "node:net";
 /** Bytes of a script's output that are kept, from its end, as in Serf's agent. */
 const MAX_OUTPUT_BYTES = 8192;
 
-/** A script that has reached its time limit may clean up for so long. Our choice: other scripts wait meanwhile. */
+/**
+ * A script that has reached its time limit may clean up for so long. Other scripts wait meanwhile.
+ */
 const GRACE_MS = 5000;
 
 /**
- * Output may come so long after a script's end, as it does through `exec > >(tee log)`.
- * Our choice: it can delay the answer to a query.
+ * Output may come so long after a script's end, as it does through `exec > >(tee log)`. It can
+ * delay the answer to a query.
  */
 const AFTER_END_MS = 200;
 

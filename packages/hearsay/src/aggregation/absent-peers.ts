@@ -11,16 +11,14 @@ import type { PeerId, PeerSampler, Rng } from "../kernel/index.ts";
 
 /**
  * Remembered peers that do not take part in an aggregate. Beyond it, the peer contacted least
- * recently is contacted again. Our choice: a bound on memory, above the size of most clusters.
+ * recently is contacted again. A bound on memory, above the size of most clusters.
  */
 const MAX_ABSENT_PEERS = 4096;
-/**
- * Size of the first sample. Our choice: if most peers take part, it nearly always has one of them.
- */
+/** Size of the first sample. If most peers take part, it nearly always has one of them. */
 const FIRST_SAMPLE = 8;
 /**
- * In each epoch, one in so many absent peers is asked again. Our choice: few wasted cycles, and a
- * late participant is found within some epochs.
+ * In each epoch, one in so many absent peers is asked again. Few wasted cycles, and a late
+ * participant is found within some epochs.
  */
 const RETRY_ONE_IN = 10;
 

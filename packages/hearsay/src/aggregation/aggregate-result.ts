@@ -45,8 +45,8 @@ export type ResultFrame = Pick<
 >;
 
 /**
- * There is no result if a smaller share of the nodes has a value. Our choice: one in a billion,
- * well above errors of rounding.
+ * There is no result if a smaller share of the nodes has a value. One in a billion, well above
+ * errors of rounding.
  */
 export const MIN_WEIGHT = 1e-9;
 

@@ -64,8 +64,8 @@ export interface ValueWanted {
 }
 
 /**
- * So many cycles before an epoch ends, the application is asked for its next value. Our choice:
- * other nodes may begin the next epoch that much earlier.
+ * So many cycles before an epoch ends, the application is asked for its next value. Other nodes may
+ * begin the next epoch that much earlier.
  */
 const VALUE_CYCLES_AHEAD = 3;
 

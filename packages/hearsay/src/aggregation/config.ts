@@ -31,13 +31,13 @@ export interface AveragingConfig {
 
 /** The defaults of `AveragingConfig`. */
 export const AVERAGING_DEFAULTS: AveragingConfig = {
-  // Our choice: the interval at which memberlist gossips in a LAN.
+  // The interval at which memberlist gossips in a LAN.
   intervalMs: 200,
   // Each cycle leaves 0.303 of the variance (Jelasity et al. 2005), so 30 leave about 3e-16.
   cycles: 30,
-  // Our choice: many round trips in a LAN, and a node is busy for at most a quarter of a cycle.
+  // Many round trips in a LAN, and a node is busy for at most a quarter of a cycle.
   replyMs: 50,
-  // Our choice: more counts make the size more exact, and each message larger.
+  // More counts make the size more exact, and each message larger.
   leaders: 8,
   quantiles: false,
 };
@@ -62,6 +62,6 @@ export function resolveAveragingConfig(
   return config;
 }
 
-// Our choice: each aggregate costs two datagrams in a cycle.
+// Each aggregate costs two datagrams in a cycle.
 /** Aggregates of a node. More are refused (`tooManyAggregates`). */
 export const MAX_AGGREGATES = 64;

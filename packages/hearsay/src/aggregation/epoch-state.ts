@@ -53,24 +53,23 @@ import type { Exchange } from "./wire.ts";
 
 /**
  * Epochs that a peer may be ahead, so that a forged message cannot use up the numbers. A greater
- * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch. Our
- * choice: far more than a connected node lags, and a small share of the 2³² numbers.
+ * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch. Far
+ * more than a connected node lags, and a small share of the 2³² numbers.
  */
 const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
 /**
  * Exchanges of an epoch whose answers may be late. Beyond it, the oldest counts as lost
- * (`notAsked`). Our choice: a bound on memory.
+ * (`notAsked`).
  */
 const MAX_UNANSWERED = 8;
 /**
- * Round trips after which an answer counts as lost. Our choice: room for jitter, and a short stall
- * after a loss.
+ * Round trips after which an answer counts as lost. Room for jitter, and a short stall after a
+ * loss.
  */
 const TIMEOUT_ROUND_TRIPS = 1.5;
 /**
- * The share of the longest round trip that remains after each answer. Our choice: it halves in
- * seven answers.
+ * The share of the longest round trip that remains after each answer. It halves in seven answers.
  */
 const ROUND_TRIP_DECAY = 0.9;
 

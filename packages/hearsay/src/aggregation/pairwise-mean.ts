@@ -34,10 +34,7 @@ import type { Lists } from "./lists.ts";
 import { MAX_WANTED } from "./wire.ts";
 import type { Exchange, Holding } from "./wire.ts";
 
-/**
- * Relative tolerance of the check of bounds. Our choice: well above the rounding errors of an
- * epoch.
- */
+/** Relative tolerance of the check of bounds. Well above the rounding errors of an epoch. */
 const ROUNDING = 1e-9;
 
 export class PairwiseMean extends EpochRow {

@@ -12,7 +12,7 @@
 
 /**
  * Counts in an epoch. All nodes keep those with the lowest numbers. A message with more is invalid
- * (`tooMany`). Our choice: four times the default of `leaders`.
+ * (`tooMany`). Four times the default of `leaders`.
  */
 export const MAX_PEAKS = 32;
 

@@ -15,7 +15,7 @@
 import { exp, ln } from "../kernel/index.ts";
 import { LARGEST_VALUE } from "./limits.ts";
 
-// Our choice: 672 bytes, so that a message with all counts fits a packet.
+// 672 bytes, so that a message with all counts fits a packet.
 /**
  * Buckets for quantiles, 12 bytes each in a packet. Beyond it, neighbours are merged, and the
  * result has a larger error. A message with more is invalid (`tooMany`).
@@ -23,9 +23,9 @@ import { LARGEST_VALUE } from "./limits.ts";
 export const MAX_BUCKETS = 56;
 /** Collapses after which each sign has one bucket: 2¹⁵ is above `LARGEST_KEY`. */
 export const COARSEST_LEVEL = 15;
-/** Values nearer to 0 count as 0. Our choice: a nanosecond, if values are seconds. */
+/** Values nearer to 0 count as 0. A nanosecond, if values are seconds. */
 const MIN_MAGNITUDE = 1e-9;
-/** The growth of buckets at level 0, (1 + α) / (1 - α) in DDSketch. Our choice: α is 1 %. */
+/** The growth of buckets at level 0, (1 + α) / (1 - α) in DDSketch. Α is 1 %. */
 const LN_FACTOR = ln(1.01 / 0.99);
 /** The key of the largest value at level 0. */
 export const LARGEST_KEY: number = Math.ceil(ln(LARGEST_VALUE / MIN_MAGNITUDE) / LN_FACTOR);

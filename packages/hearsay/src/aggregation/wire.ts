@@ -22,7 +22,7 @@ import type { Bucket } from "./sketch.ts";
 
 export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
 
-// Our choice: each message carries the name.
+// Each message carries the name.
 /**
  * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
  * (`tooLarge`).
@@ -32,8 +32,8 @@ export const MAX_AGGREGATE_NAME = 64;
 const MAX_CYCLES = 1000;
 
 /**
- * Further epochs that a message may ask for. Our choice: the first may only wake nodes up, and the
- * second gives a result.
+ * Further epochs that a message may ask for. The first may only wake nodes up, and the second gives
+ * a result.
  */
 export const MAX_WANTED = 2;
 

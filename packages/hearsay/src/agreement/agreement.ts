@@ -64,8 +64,8 @@ interface SavedAgreement {
 }
 
 /**
- * Bytes for one member that are not acknowledged, before the session counts as full. Our choice:
- * four times `MAX_RECORD_BYTES`, so that a snapshot fits.
+ * Bytes for one member that are not acknowledged, before the session counts as full. Four times
+ * `MAX_RECORD_BYTES`, so that a snapshot fits.
  */
 const FULL_BYTES: number = 64 << 20;
 

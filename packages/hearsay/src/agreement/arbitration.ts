@@ -18,7 +18,7 @@ import { drawTimed } from "./ring-state.ts";
 import type { CoordinatorState, RingStep, LeaderRecord } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 
-/** Fencing tokens that one swap reserves. Our choice: far more than a ring grants in one beat. */
+/** Fencing tokens that one swap reserves. Far more than a ring grants in one beat. */
 const RESERVED_TOKENS: number = 1 << 20;
 
 export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {

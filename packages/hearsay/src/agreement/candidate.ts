@@ -21,7 +21,7 @@ import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 import type { VoteRequest, RingStatus } from "./wire.ts";
 
-/** Members that a node asks for the coordinator. Our choice: one may be down. */
+/** Members that a node asks for the coordinator. One may be down. */
 const FIRST_CONTACTS = 2;
 
 /**

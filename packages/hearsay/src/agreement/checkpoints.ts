@@ -19,10 +19,7 @@ import type { RingWish } from "./wire.ts";
 /** The key of the record that has the checkpoints. */
 export const CHECKPOINTS_KEY = "";
 
-/**
- * Below these limits, records stay in the ledger and need no store. Our choice: a snapshot stays
- * small.
- */
+/** Below these limits, records stay in the ledger and need no store. A snapshot stays small. */
 const FEW_RECORDS = 256;
 const FEW_BYTES: number = 32 << 10;
 const NONE: Checkpoints = { base: "", next: "" };

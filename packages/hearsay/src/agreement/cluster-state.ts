@@ -43,12 +43,12 @@ export interface SavedCluster {
 
 /**
  * Members that have gone, and rings of others, that agreement remembers. Beyond it, the oldest is
- * forgotten. Our choice: a bound on memory.
+ * forgotten.
  */
 const MAX_REMEMBERED = 4096;
 /**
- * A member that still lives so long after its `forceLeave` has refuted it. Our choice: gossip needs
- * only seconds.
+ * A member that still lives so long after its `forceLeave` has refuted it. Gossip needs only
+ * seconds.
  */
 const REFUTATION_MS = 30_000;
 

@@ -19,7 +19,7 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
   readonly missing: readonly string[];
 }
 
-/** Names in a sentence about a halt. The others are counted. Our choice: a message of one line. */
+/** Names in a sentence about a halt. The others are counted. A message of one line. */
 const MAX_LISTED = 5;
 const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
 const CONNECT =

@@ -29,8 +29,8 @@ interface TermStart {
 }
 
 /**
- * Voters that an announcement names. Our choice: one is enough to prevent a second founding, and
- * some may leave.
+ * Voters that an announcement names. One is enough to prevent a second founding, and some may
+ * leave.
  */
 const MAX_WITNESSES = 5;
 

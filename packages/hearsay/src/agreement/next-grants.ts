@@ -29,8 +29,8 @@ export interface GrantChanges {
 }
 
 /**
- * Expired ticks are swept in two of so many versions. Our choice: a sweep reads all ticks, and
- * there can be thousands.
+ * Expired ticks are swept in two of so many versions. A sweep reads all ticks, and there can be
+ * thousands.
  */
 const SWEEP_EVERY = 16;
 

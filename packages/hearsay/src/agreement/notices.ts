@@ -40,7 +40,10 @@ export interface SavedNotices {
   readonly serial: number;
 }
 
-/** The wait before a notice is sent again doubles from the first to the second. Our choice: gossip needs a second or two. */
+/**
+ * The wait before a notice is sent again doubles from the first to the second. Gossip needs a
+ * second or two.
+ */
 const FIRST_REPEAT_MS = 2000;
 const LAST_REPEAT_MS = 32_000;
 

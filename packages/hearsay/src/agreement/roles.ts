@@ -11,8 +11,8 @@ import type { RingStep } from "./ring-state.ts";
 import { sendStatus } from "./status-messages.ts";
 
 /**
- * Ranks among the founders of a ring. Later ones share the last rank. Our choice: they would wait
- * only a little longer.
+ * Ranks among the founders of a ring. Later ones share the last rank. They would wait only a little
+ * longer.
  */
 const MAX_RANKS = 64;
 

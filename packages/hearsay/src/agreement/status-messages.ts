@@ -13,8 +13,8 @@ import type { AgreementTiming } from "./timing.ts";
 import type { Notice, RingStatus } from "./wire.ts";
 
 /**
- * For so many lease times after its start, a process may still be opening its rings. Our choice: a
- * longer time delays recovery.
+ * For so many lease times after its start, a process may still be opening its rings. A longer time
+ * delays recovery.
  */
 const STARTING_LEASES = 2;
 

@@ -26,8 +26,8 @@ export type ElectionResult =
     };
 
 /**
- * Members that failed longer than this before a ring was opened do not count at its founding. Our
- * choice: a longer time guards against longer partitions, but blocks a founding after a scale-down.
+ * Members that failed longer than this before a ring was opened do not count at its founding. A
+ * longer time guards against longer partitions, but blocks a founding after a scale-down.
  */
 const FAILED_COUNT_MS = 60_000;
 

@@ -23,18 +23,18 @@ export interface AgreementTiming {
 
 /**
  * Beats without an answer after which a member is silent. It counts beats, not time, so a paused
- * coordinator blames no member. Our choice: two may be late.
+ * coordinator blames no member. Two may be late.
  */
 export const SILENT_BEATS = 3;
 /**
  * With more followers, a coordinator waits `staggerMs`, so that several share a round or a
- * publication. Our choice: small rings answer at once.
+ * publication. Small rings answer at once.
  */
 export const FEW_FOLLOWERS = 16;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
-  // Our choices. A lease of ten beats outlasts a silence of three and an election. The grace is a
-  // fifth longer, for clock drift. The stagger should exceed a round trip in a LAN.
+  // A lease of ten beats outlasts a silence of three and an election. The grace is a fifth longer,
+  // for clock drift. The stagger should exceed a round trip in a LAN.
   const beatMs = probeIntervalMs / 2;
   return {
     beatMs,

@@ -212,20 +212,18 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly ticks: readonly Grant[];
 }
 
-/**
- * Members in a list of a ring. A message with more is dropped. Our choice: far above any real ring.
- */
+/** Members in a list of a ring. A message with more is dropped. Far above any real ring. */
 const MAX_MEMBERS = 65_536;
 /**
- * Records in a message about a ledger. A message with more is dropped. Our choice: far above what a
- * full ledger has, as is the next.
+ * Records in a message about a ledger. A message with more is dropped. Far above what a full ledger
+ * has, as is the next.
  */
 const MAX_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
 
 /**
  * Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be
- * written. Our choice: room for 2⁴⁰ steps.
+ * written. Room for 2⁴⁰ steps.
  */
 const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 

@@ -85,8 +85,8 @@ interface SavedAntiEntropy {
 }
 
 /**
- * Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and further offers when there is room.
- * This is back-pressure. Our choice: 64 of the largest values.
+ * Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and
+ * further offers when there is room. This is back-pressure. 64 of the largest values.
  */
 const MAX_POSTED_BYTES = 4 << 20;
 

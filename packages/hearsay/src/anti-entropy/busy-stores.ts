@@ -4,9 +4,12 @@
  * @module
  */
 
-/** A store that gets so many bytes of changes in a round is busy. Our choice: about 500 small writes. */
+/** A store that gets so many bytes of changes in a round is busy. About 500 small writes. */
 const BUSY_BYTES: number = 64 << 10;
-/** A busy store is compared once in so many rounds. Our choice: it saves most of the cost, and a lost change still comes within seconds. */
+/**
+ * A busy store is compared once in so many rounds. It saves most of the cost, and a lost change
+ * still comes within seconds.
+ */
 const BUSY_ROUNDS = 4;
 
 type Counts = readonly (readonly [store: string, count: number])[];

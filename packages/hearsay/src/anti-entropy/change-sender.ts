@@ -42,8 +42,8 @@ export interface SavedChangeSender {
 }
 
 /**
- * For so long after an answer, the connection to a peer is probably open. Our choice: a wrong guess costs one datagram, or one round
- * trip.
+ * For so long after an answer, the connection to a peer is probably open. A wrong guess costs one
+ * datagram, or one round trip.
  */
 const CONNECTED_MS = 50_000;
 

@@ -36,11 +36,14 @@ export interface SavedChangeTree {
 }
 
 /**
- * Bytes of changes of one store that are sent again when its replicas are known. Further ones reach them by comparison. Our choice: a
- * quarter of `MAX_POSTED_BYTES`.
+ * Bytes of changes of one store that are sent again when its replicas are known. Further ones reach
+ * them by comparison. A quarter of `MAX_POSTED_BYTES`.
  */
 const MAX_EARLY_BYTES: number = 1 << 20;
-/** A replica whose process has ended is listed until it is declared dead. It is dialed at most once in this time. Our choice: one round. */
+/**
+ * A replica whose process has ended is listed until it is declared dead. It is dialed at most once
+ * in this time. One round.
+ */
 const REDIAL_MS = 1000;
 
 export class ChangeTree {

@@ -216,7 +216,7 @@ export class ComparisonStreams {
 }
 
 /**
- * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`). Our choice: 16 times what Node reads
- * at once.
+ * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`).
+ * 16 times what Node reads at once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;

@@ -63,9 +63,10 @@ export interface AntiEntropyConfig {
 
 /** The defaults of `AntiEntropyConfig`. */
 export const ANTI_ENTROPY_DEFAULTS: AntiEntropyConfig = {
-  // Our choices. A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic. The fanout is that of
-  // memberlist, and eight hops reach thousands. A message holds four of the largest values, and a packet fits IPv6's least MTU of 1,280.
-  // The other limits bound what one peer can make this node do.
+  // A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle
+  // traffic. The fanout is that of memberlist, and eight hops reach thousands. A message holds four
+  // of the largest values, and a packet fits IPv6's least MTU of 1,280. The other limits bound what
+  // one peer can make this node do.
   intervalMs: 1000,
   newsFanout: 3,
   newsHops: 8,

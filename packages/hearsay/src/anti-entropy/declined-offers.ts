@@ -7,8 +7,8 @@ import type { PeerId } from "../kernel/index.ts";
 export type SavedDeclinedOffers = readonly (readonly [store: string, peer: PeerId])[];
 
 /**
- * Pairs of a store that is not open and a peer that has offered a change of it. Beyond it, the oldest is forgotten. Our choice: a
- * forgotten pair only waits for the next round.
+ * Pairs of a store that is not open and a peer that has offered a change of it. Beyond it, the
+ * oldest is forgotten. A forgotten pair only waits for the next round.
  */
 const MAX_DECLINED = 64;
 

@@ -44,11 +44,13 @@ export interface SavedHandOverAnswers {
   readonly due: readonly (readonly [store: string, at: Instant])[];
 }
 
-/** A comparison that has broken off is begun again after this time. Our choice: half a round. */
+/** A comparison that has broken off is begun again after this time. Half a round. */
 const RETRY_MS = 500;
-/** Time for a node that holds all stores to open one that it hears of. Our choice: some turns of the event loop. */
+/**
+ * Time for a node that holds all stores to open one that it hears of. Some turns of the event loop.
+ */
 const OPENING_MS = 50;
-/** An asker is forgotten after this time. Our choice: twice as long as `map.close` waits. */
+/** An asker is forgotten after this time. Twice as long as `map.close` waits. */
 const MAX_ASKER_MS = 120_000;
 
 export class HandOverAnswers {

@@ -61,16 +61,20 @@ export interface SavedHandOvers {
   readonly due: readonly (readonly [store: string, at: Instant])[];
 }
 
-/** After this time without a successor, so many times as many replicas are asked. Our choice: 16 within the 250 ms of `stop`. */
+/**
+ * After this time without a successor, so many times as many replicas are asked. 16 within the 250
+ * ms of `stop`.
+ */
 const WIDENING = { afterMs: 100, times: 4 } as const;
 /**
- * Replicas that are asked if there was a witness: that one, and the next on the ring. So each replica that stays is asked by those before
- * it, and a cluster that ends at once opens no connection between every two. Our choice.
+ * Replicas that are asked if there was a witness: that one, and the next on the ring. So each
+ * replica that stays is asked by those before it, and a cluster that ends at once opens no
+ * connection between every two.
  */
 const MAX_ASKED = 16;
-/** The longest wait for a silent witness. Our choice: as long as `stop` waits for the last writes. */
+/** The longest wait for a silent witness. As long as `stop` waits for the last writes. */
 const WITNESS_MS = 250;
-/** The same for a member that is not listed. Our choice: a dial and a round trip between continents. */
+/** The same for a member that is not listed. A dial and a round trip between continents. */
 const UNLISTED_MS = 500;
 
 export class HandOvers {

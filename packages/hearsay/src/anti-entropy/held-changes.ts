@@ -25,13 +25,15 @@ export interface SavedHeldChanges {
   readonly latestAt: number;
 }
 
-/** Writes that follow each other faster than this are held. Our choice: several round trips in a data centre. */
+/**
+ * Writes that follow each other faster than this are held. Several round trips in a data centre.
+ */
 const FREQUENT_MS = 4;
-/** They are held so long at most. Our choice: half of the 20 ms within which every replica has a write. */
+/** They are held so long at most. Half of the 20 ms within which every replica has a write. */
 const HOLD_MS = 10;
-/** Larger changes are worth a system call of their own. Our choice: about a packet. */
+/** Larger changes are worth a system call of their own. About a packet. */
 const HELD_BYTES = 2048;
-/** A batch takes no further change from this size on. Our choice: far below the limit of a frame. */
+/** A batch takes no further change from this size on. Far below the limit of a frame. */
 const BATCH_BYTES = 16_384;
 
 export class HeldChanges {

@@ -12,11 +12,17 @@ export interface SavedHolderChanges {
   readonly lost: readonly (readonly [store: string, at: Instant])[];
 }
 
-/** The latest members count as new for this time. Our choice: the directory holds a newcomer's declaration back for up to 2 s. */
+/**
+ * The latest members count as new for this time. The directory holds a newcomer's declaration back
+ * for up to 2 s.
+ */
 const NEWCOMERS = { count: 4, ms: 3000 } as const;
 /** A dead replica is missed for this time. The default of `forgetAfterMs`. */
 const MISSED_MS = 86_400_000;
-/** A replica may have been cut off for so long when it is declared dead. Our choice: longer than that takes with the preset `lan`. */
+/**
+ * A replica may have been cut off for so long when it is declared dead. Longer than that takes with
+ * the preset `lan`.
+ */
 const DETECTION_MS = 30_000;
 
 export class HolderChanges {

@@ -28,8 +28,8 @@ import type { Confirmed, Declined, News, Offer } from "./messages.ts";
 /** Peers of c5a98ea that are asked for their context at a time. The default of `newsFanout`. */
 const COMPARED = 3;
 /**
- * Unlisted members that do not hold a store are silent. A search ends after so many tries, 3.2 s, and asks at most so many in one. Our
- * choice: these tries reach about 200 members.
+ * Unlisted members that do not hold a store are silent. A search ends after so many tries, 3.2 s,
+ * and asks at most so many in one. These tries reach about 200 members.
  */
 const SEARCH = { tries: 6, most: 64 } as const;
 

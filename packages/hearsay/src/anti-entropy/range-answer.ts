@@ -22,13 +22,13 @@ import type { StoreTurn } from "./store.ts";
 /** Bytes of a message without its contents. Its flags and headers, rounded up. */
 const OVERHEAD_BYTES = 64;
 /**
- * How often one answer may scan all items: ranges of an honest peer hardly overlap. Our choice: it bounds the work for a
- * hostile one.
+ * How often one answer may scan all items: ranges of an honest peer hardly overlap. It bounds the
+ * work for a hostile one.
  */
 const SCANS = 4;
 /**
- * Bytes of sums and versions that count as one row. Without that, they would ask for far more rows than the answer may have, again and
- * again. Our choice: two sums cost about as much time as a row.
+ * Bytes of sums and versions that count as one row. Without that, they would ask for far more rows
+ * than the answer may have, again and again. Two sums cost about as much time as a row.
  */
 const BYTES_PER_ROW = 32;
 

@@ -38,7 +38,10 @@ export interface SearchState {
   passes: number;
 }
 
-/** Children of a node in the tree of a search. Our choice: 1,000 replicas make five levels, and none sends the map to more than four. */
+/**
+ * Children of a node in the tree of a search. 1,000 replicas make five levels, and none sends the
+ * map to more than four.
+ */
 const CHILDREN = 4;
 
 export function newSearchState(): SearchState {

@@ -43,18 +43,19 @@ export interface SavedSearches {
 }
 
 /**
- * Time between two tries. It grows, so that a node that is too busy to read the answers does not get more of them. Our choice: from a
- * round trip between continents to one round.
+ * Time between two tries. It grows, so that a node that is too busy to read the answers does not
+ * get more of them. From a round trip between continents to one round.
  */
 const TRY_MS = { first: 200, longest: 1000 } as const;
 /**
- * In every so many tries, a node asks its parent again, and uses sessions: they find a way round, and show that a process has ended. So
- * does each try while a stream is stalled. Our choice: sessions cost connections.
+ * In every so many tries, a node asks its parent again, and uses sessions: they find a way round,
+ * and show that a process has ended. So does each try while a stream is stalled. Sessions cost
+ * connections.
  */
 const THOROUGH_EVERY = 3;
 /**
- * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for one more. Our choice: the answers fit
- * a socket's buffer.
+ * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for
+ * one more. The answers fit a socket's buffer.
  */
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
 /**

@@ -46,18 +46,18 @@ export interface SavedStoreOffers {
 }
 
 /**
- * Replicas of 9fb040c or c5a98ea that are asked for copies before other such members. Beyond it, the one silent for longest is forgotten.
- * Our choice: an offer needs few.
+ * Replicas of 9fb040c or c5a98ea that are asked for copies before other such members. Beyond it,
+ * the one silent for longest is forgotten. An offer needs few.
  */
 const MAX_HEARD_REPLICAS = 16;
 /**
- * Peers count as slow after so many times the usual time of a confirmation, within these bounds. Our choice: asking a further peer too
- * early only costs a message.
+ * Peers count as slow after so many times the usual time of a confirmation, within these bounds.
+ * Asking a further peer too early only costs a message.
  */
 const CONFIRM_TIMEOUT = { times: 4, minMs: 100, maxMs: 1000 } as const;
 /** The latest confirmation counts one eighth in the moving average, as in TCP's smoothed round-trip time (RFC 6298). */
 const AVERAGE_WEIGHT = 8;
-/** Reaches 250 members within 150 ms. Our choice: `stop` has 250 ms. */
+/** Reaches 250 members within 150 ms. `stop` has 250 ms. */
 const LAST_PACE = { timeoutMs: (): number => 50, growth: 3 } as const;
 
 export class StoreOffers {

@@ -41,11 +41,11 @@ export interface SavedSummaries {
 }
 
 /**
- * Summaries that a node sends in one round. If its stores have more groups of replicas, these take turns. Our choice: it bounds the
- * traffic of an idle node.
+ * Summaries that a node sends in one round. If its stores have more groups of replicas, these take
+ * turns. It bounds the traffic of an idle node.
  */
 const MAX_SUMMARIES = 4;
-/** Buckets of names in a summary. Our choice: 1,024 stores need 96. */
+/** Buckets of names in a summary. 1,024 stores need 96. */
 const MAX_BUCKETS = 256;
 /** Bytes of a sum: two lanes. */
 const SUM_BYTES = 10;

@@ -66,15 +66,18 @@ export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**
- * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`). Our choice: each change
- * repeats it.
+ * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message
+ * (`tooLarge`). Each change repeats it.
  */
 export const MAX_STORE_NAME = 64;
-/** Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). Our choice: far above the longest name. */
+/**
+ * Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). Far
+ * above the longest name.
+ */
 const MAX_CONFIRMER_BYTES = 1024;
 /**
- * Comparisons in one packet. Others go in another packet. A packet with more is invalid (`tooMany`). Our choice: more than fit a usual
- * packet.
+ * Comparisons in one packet. Others go in another packet. A packet with more is invalid
+ * (`tooMany`). More than fit a usual packet.
  */
 export const MAX_TALKS = 256;
 /**

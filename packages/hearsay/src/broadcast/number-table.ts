@@ -10,9 +10,9 @@ interface Numbered {
   readonly number: number;
 }
 
-/** Our choice: a small power of two. */
+/** A small power of two. */
 const MIN_SLOTS = 64;
-/** With more slots for each entry, a `Map` takes over. Our choice: it bounds the wasted memory. */
+/** With more slots for each entry, a `Map` takes over. It bounds the wasted memory. */
 const SPARSE_SLOTS = 8;
 
 export class NumberTable<T extends Numbered> {

@@ -58,7 +58,7 @@ export interface Delivered extends NodeEvent {
   readonly ageMs?: number;
 }
 
-// Our choice: each message carries the name.
+// Each message carries the name.
 /** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
 export const MAX_TOPIC_BYTES = 128;
 /**

@@ -10,13 +10,13 @@ import type { ChannelsCommand } from "./events.ts";
 import type { ChannelsMessage } from "./wire.ts";
 
 /**
- * Bytes of one channel that a member has not handled, from which on a sender waits. Our choice: a
- * larger window is faster on long links, and holds more memory.
+ * Bytes of one channel that a member has not handled, from which on a sender waits. A larger window
+ * is faster on long links, and holds more memory.
  */
 export const CHANNEL_WINDOW_BYTES: number = 1 << 20;
 /**
- * Handled values are reported after this time, or when a quarter of the window is free. Our choice:
- * many values share one acknowledgement.
+ * Handled values are reported after this time, or when a quarter of the window is free. Many values
+ * share one acknowledgement.
  */
 const REPORT_MS = 20;
 

@@ -21,21 +21,17 @@ import type { ChannelsMessage, ChannelValue } from "./wire.ts";
 
 /**
  * Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send`
- * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. Our choice: as much as the
- * largest value.
+ * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. As much as the largest value.
  */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
 /** What a value counts beside its bytes: the same as in a session. */
 const VALUE_BYTES = 128;
 /**
- * A living member whose conversation has ended is asked again after this time. Our choice: no busy
- * loop with a member that stays behind.
+ * A living member whose conversation has ended is asked again after this time. No busy loop with a
+ * member that stays behind.
  */
 const REOPEN_MS = 1000;
-/**
- * Flows of a session that conversations are spread over. Our choice: so many that two rarely share
- * one.
- */
+/** Flows of a session that conversations are spread over. So many that two rarely share one. */
 const FLOWS = 0xff_ffff;
 
 type Effects = SessionEffects<ChannelsMessage>;

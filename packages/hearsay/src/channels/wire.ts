@@ -17,14 +17,11 @@ import type { Channel, MessageType } from "../kernel/index.ts";
 
 export const CHANNELS_ID: Channel = registeredChannel("messaging");
 
-/**
- * Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. Our choice: the same as for
- * topics.
- */
+/** Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. The same as for topics. */
 export const MAX_CHANNEL_NAME_BYTES = 128;
 /**
- * Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. Our
- * choice: the receiver holds a whole value in memory.
+ * Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. The
+ * receiver holds a whole value in memory.
  */
 export const MAX_CHANNEL_VALUE_BYTES: number = 64 << 20;
 

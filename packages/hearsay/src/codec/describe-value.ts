@@ -103,9 +103,7 @@ export function describeUnknown(reader: Reader, depth = 0): DescribedValue {
   return describeScalar(reader, head);
 }
 
-/**
- * Bytes converted at a time. Our choice: few enough to pass as arguments without a stack overflow.
- */
+/** Bytes converted at a time. Few enough to pass as arguments without a stack overflow. */
 const HEX_STEP = 4096;
 
 /** The codes of the characters 0 to 9 and a to f. */

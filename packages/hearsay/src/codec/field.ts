@@ -298,7 +298,7 @@ function readText(reader: Reader, maxBytes: number): string {
 const RECENT: string[] = /* @__PURE__ */ Array.from({ length: 256 }, () => "");
 /**
  * Bytes of a name or topic that is kept as a string, as the latest 256 are. Longer ones are decoded
- * each time. Our choice: it covers usual names, and keeps the cache at 16 KiB.
+ * each time. It covers usual names, and keeps the cache at 16 KiB.
  */
 const MAX_RECENT_LENGTH = 64;
 

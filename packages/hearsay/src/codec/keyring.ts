@@ -11,7 +11,7 @@ import { HearsayError } from "../kernel/index.ts";
 import type { Aead, AeadKey } from "./aead.ts";
 import { decodeBase64 } from "./base64.ts";
 
-// Our choice: a rotation needs two or three, and each key adds to the cost of a forged packet.
+// A rotation needs two or three, and each key adds to the cost of a forged packet.
 /** Keys of a keyring. A packet that no key decrypts costs one attempt with each. */
 export const MAX_KEYS = 16;
 

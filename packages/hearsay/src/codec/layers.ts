@@ -25,7 +25,7 @@ export interface LayerLimits {
   readonly inflatedBytes: number;
 }
 
-// Our choice: a few times what honest peers send, which bounds the work of one hostile packet.
+// A few times what honest peers send, which bounds the work of one hostile packet.
 /** The defaults of `LayerLimits`. */
 export const DEFAULT_LAYER_LIMITS: LayerLimits = {
   depth: 4,

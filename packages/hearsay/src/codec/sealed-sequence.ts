@@ -21,7 +21,7 @@ import { PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.t
 import type { StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER } from "./type-byte.ts";
 
-// Our choice: one read of a socket. A frame is buffered whole before it is decrypted.
+// One read of a socket. A frame is buffered whole before it is decrypted.
 /** Bytes of plaintext in an encrypted frame between hearsay nodes. */
 export const MAX_SEALED_PART_BYTES: number = 64 * 1024;
 

@@ -31,18 +31,12 @@ export const MAX_COMPRESSED_STREAM_BYTES: number = 20 * 1024 * 1024;
 /** Bytes of plaintext from one compressed stream: memberlist's `maxDecompressedBytes`. */
 export const MAX_INFLATED_STREAM_BYTES: number = 40 * 1024 * 1024;
 
-/** Fields of a compression wrapper. Our choice: memberlist sends two. */
+/** Fields of a compression wrapper. Memberlist sends two. */
 const MAX_WRAPPER_FIELDS = 16;
-/**
- * Bytes of a field of a compression wrapper, except for the body. Our choice: memberlist's need
- * under ten.
- */
+/** Bytes of a field of a compression wrapper, except for the body. Memberlist's need under ten. */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 
-/**
- * Bytes of plaintext that are passed on at a time. Our choice: each stream has a buffer of this
- * size.
- */
+/** Bytes of plaintext that are passed on at a time. Each stream has a buffer of this size. */
 const SLICE_BYTES = 16 * 1024;
 
 const ALGORITHM_FIELD = "Algo";

@@ -31,7 +31,7 @@ import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 /** Bytes of payload in an encrypted frame of memberlist: its `maxPushStateBytes`. */
 export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
-// Our choice: three of the largest frames.
+// Three of the largest frames.
 /**
  * Bytes of all streams of a node that wait to be decrypted. Strangers can cause them. Beyond it,
  * the stream ends (`tooLarge` in `stats().envelopeDrops`).

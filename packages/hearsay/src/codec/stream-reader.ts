@@ -13,7 +13,7 @@ import { DecodeError } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import { Reader } from "./reader.ts";
 
-/** A larger buffer is freed when it is empty. Our choice: one read of a socket. */
+/** A larger buffer is freed when it is empty. One read of a socket. */
 const KEPT_BUFFER_BYTES = 64 * 1024;
 
 /** V8 keeps typed arrays of up to 64 bytes on its heap, where they are cheap. */

@@ -107,8 +107,8 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
 }
 
 /**
- * ASCII text between these lengths is decoded in one call. Our choice: shorter text is as fast in
- * the loop, and longer text could overflow the stack with its arguments.
+ * ASCII text between these lengths is decoded in one call. Shorter text is as fast in the loop, and
+ * longer text could overflow the stack with its arguments.
  */
 const LONG_BYTES = 24;
 const CALL_BYTES = 4096;

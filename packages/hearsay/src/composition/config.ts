@@ -42,10 +42,7 @@ const DEFAULTS: CompositionConfig = {
   maxLinkBacklogBytes: 4 << 20,
 };
 
-/**
- * Our choice: eight times as many streams, because the node has a link to every peer that it
- * contacts.
- */
+/** Eight times as many streams, because the node has a link to every peer that it contacts. */
 const STREAMS_ONLY_DEFAULTS: CompositionConfig = {
   ...DEFAULTS,
   maxAcceptedStreams: 1024,

@@ -21,13 +21,13 @@ export interface LinksDrained extends NodeEvent {
 const LINKS_DRAINED: LinksDrained = { type: "linksDrained" };
 
 /**
- * A link is congested above this, or above half of its limit. Our choice: four socket writes of 64
- * KiB; more adds latency, less makes senders wait more often.
+ * A link is congested above this, or above half of its limit. Four socket writes of 64 KiB; more
+ * adds latency, less makes senders wait more often.
  */
 const HIGH_WATER_BYTES: number = 256 << 10;
 /**
- * Ms for which senders wait for a congested link while others flow. Our choice: longer loses fewer
- * messages of a slow peer, but stalls all others.
+ * Ms for which senders wait for a congested link while others flow. Longer loses fewer messages of
+ * a slow peer, but stalls all others.
  */
 const SLOW_LINK_TIMEOUT_MS = 1000;
 

@@ -18,8 +18,7 @@ import type { NodeCall } from "./node-call.ts";
 
 /**
  * Inputs that the protocols of a node cause each other in one step. More means that they signal
- * each other in a circle: the input is lost, and `trouble` reports a bug. Our choice: far above any
- * real burst.
+ * each other in a circle: the input is lost, and `trouble` reports a bug. Far above any real burst.
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 

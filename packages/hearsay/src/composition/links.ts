@@ -66,8 +66,8 @@ export interface LinkEvents {
 }
 
 /**
- * How long after this node's dial is up a dial of the peer still counts as simultaneous. Our
- * choice: it covers one TCP retransmission. Longer delays the link of a restarted peer.
+ * How long after this node's dial is up a dial of the peer still counts as simultaneous. It covers
+ * one TCP retransmission. Longer delays the link of a restarted peer.
  */
 const CROSSING_MS = 2000;
 

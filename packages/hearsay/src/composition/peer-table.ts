@@ -13,13 +13,11 @@
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 
-// Our choice: 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
+// 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
 const SLOT_BITS = 20;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << 11;
-/**
- * Bytes of one buffer of IP addresses. Our choice: 256 IPv4 addresses; one live row pins it all.
- */
+/** Bytes of one buffer of IP addresses. 256 IPv4 addresses; one live row pins it all. */
 const IPS_BYTES = 1 << 10;
 
 /** Peers in a table at the same time: the slot has 20 bits. */

@@ -34,13 +34,13 @@ export const PACKET_FRAME = 0xe3;
 export const TCP_FALLBACK = -1;
 
 /**
- * A link that has carried no packet for this time is released. Our choice: longer saves dials, and
- * keeps more sockets open.
+ * A link that has carried no packet for this time is released. Longer saves dials, and keeps more
+ * sockets open.
  */
 const IDLE_MS = 60_000;
 /**
- * Packets that wait for one link to open. Later ones are lost (`ferryFull`). Our choice: packets
- * may be lost anyway, and old ones are of little use.
+ * Packets that wait for one link to open. Later ones are lost (`ferryFull`). Packets may be lost
+ * anyway, and old ones are of little use.
  */
 const MAX_WAITING = 32;
 

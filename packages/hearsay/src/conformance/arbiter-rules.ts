@@ -21,7 +21,7 @@ export const ARBITER_RULES: readonly (readonly [string, (connect: Connect) => Pr
 ];
 
 const NAME = "ring";
-/** Our choices: enough for a race to show, and few calls to a real store. */
+/** Enough for a race to show, and few calls to a real store. */
 const RIVALS = 6;
 const ROUNDS = 4;
 

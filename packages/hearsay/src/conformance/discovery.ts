@@ -40,7 +40,7 @@ export interface DiscoveryCase {
 /** From the ranges for documentation (RFC 5737, RFC 3849). Nothing connects to them. */
 const [ANN, BOB, SIX] = ["192.0.2.1:7946", "192.0.2.2:7946", "[2001:db8::6]:7946"] as const;
 const MANY = Array.from({ length: 60 }, (_, i) => `198.51.100.${i + 1}:7946`);
-/** Our choice: no entry expires during a case. */
+/** No entry expires during a case. */
 const TTL_MS = 60_000;
 
 const RULES: readonly (readonly [string, (stage: DiscoveryStage) => Promise<void>])[] = [

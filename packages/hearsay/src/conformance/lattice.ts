@@ -46,7 +46,7 @@ interface Story<V> {
   readonly rng: Rng;
 }
 
-/** Our choices: many short histories, so that a failure is easy to read. */
+/** Many short histories, so that a failure is easy to read. */
 const STORIES = 60;
 const STEPS = 30;
 const NAMES = ["ann", "bob", "cee"];

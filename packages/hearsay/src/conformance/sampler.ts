@@ -40,7 +40,7 @@ export interface SamplerCase {
   run(): void;
 }
 
-/** Our choices: each of the 66 pairs is drawn about 360 times, which is enough for chi-square. */
+/** Each of the 66 pairs is drawn about 360 times, which is enough for chi-square. */
 const SIZE = 12;
 const DRAWS = 24_000;
 const MANY = 1000;

@@ -30,8 +30,8 @@ import type { SavedStreamTurns } from "./tenant-streams.ts";
 import type { TenantTrial } from "./tenant-trial.ts";
 
 /**
- * A timeout that comes so much later is late: the node was paused. Our choice: a quarter of the
- * pause in the story.
+ * A timeout that comes so much later is late: the node was paused. A quarter of the pause in the
+ * story.
  */
 const LATE_MS = 1000;
 /** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */

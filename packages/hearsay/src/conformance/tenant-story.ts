@@ -54,7 +54,7 @@ const BYSTANDER = "f";
 const NEW_HOME = "10.0.9.9:7946" as Address;
 /** Any seed will do. A fixed one makes a failure repeatable. */
 const SEED = 7;
-/** Our choice: a packet of 1,400 bytes, less room for its envelope. */
+/** A packet of 1,400 bytes, less room for its envelope. */
 const DATAGRAM_BYTES = 1300;
 const TICK_MS = 100;
 const END_MS = 18_000;

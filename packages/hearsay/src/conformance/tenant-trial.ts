@@ -43,12 +43,9 @@ export interface Sample {
   readonly bytes: Uint8Array;
 }
 
-/** Our choice: enough to meet the rare fields of a message, and few enough to try all. */
+/** Enough to meet the rare fields of a message, and few enough to try all. */
 const SAMPLES_PER_TYPE = 40;
-/**
- * Our choice: far more than news needs to reach all nodes. A lost packet would often end a longer
- * chain.
- */
+/** Far more than news needs to reach all nodes. A lost packet would often end a longer chain. */
 const MAX_ANSWERS = 50;
 const SHOWN_LETTERS = 400;
 

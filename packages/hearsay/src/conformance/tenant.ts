@@ -28,7 +28,7 @@ export interface TenantCase {
   run(): void;
 }
 
-/** Our choice: far above the state for six nodes, and below what the flood leaves without a limit. */
+/** Far above the state for six nodes, and below what the flood leaves without a limit. */
 const MAX_STATE_BYTES = 1 << 18;
 
 /** All rules of `Tenant`. */
@@ -142,8 +142,7 @@ function explain(mistake: string, run: () => void): void {
 }
 
 /**
- * Datagrams that come to one node every 100 ms. Our choices: enough to find a leak, and the suite
- * stays fast.
+ * Datagrams that come to one node every 100 ms. Enough to find a leak, and the suite stays fast.
  */
 const DAMAGED = 10;
 const FLOOD = 100;

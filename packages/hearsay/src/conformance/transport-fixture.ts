@@ -24,11 +24,11 @@ export interface TransportCase {
   run(): Promise<void>;
 }
 
-/** How long something may take that must happen. Our choice: only a failure waits so long. */
+/** How long something may take that must happen. Only a failure waits so long. */
 const TIMEOUT_MS = 10_000;
-/** How long to watch that something does not happen. Our choice: far above the latency of loopback. */
+/** How long to watch that something does not happen. Far above the latency of loopback. */
 const WATCH_MS = 60;
-/** A datagram may be lost: it is sent again after this. Our choice: many tries fit into the timeout. */
+/** A datagram may be lost: it is sent again after this. Many tries fit into the timeout. */
 const RESEND_MS = 200;
 
 /** What every transport has, whichever halves it is made of. */

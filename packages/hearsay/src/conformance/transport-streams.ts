@@ -29,7 +29,7 @@ import { connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
 import type { StreamFixture } from "./transport-stream-fixture.ts";
 import type { StreamTransport } from "../runtime/index.ts";
 
-/** Our choice: enough to interleave, and far below a system's limit of open files. */
+/** Enough to interleave, and far below a system's limit of open files. */
 const MANY = 50;
 
 export function streamCases(subject: TransportSubject<StreamTransport>): readonly TransportCase[] {

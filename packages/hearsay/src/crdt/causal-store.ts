@@ -20,7 +20,10 @@ import type { Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
 
-/** Concurrent values of one key. More are refused (`tooManyEntries`). Our choice: one for each node of a large cluster. */
+/**
+ * Concurrent values of one key. More are refused (`tooManyEntries`). One for each node of a large
+ * cluster.
+ */
 const MAX_SIBLINGS = 1024;
 
 /** What `keys()` of a `Map` returns; compilers before TypeScript 5.6 do not know `MapIterator`. */

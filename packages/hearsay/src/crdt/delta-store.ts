@@ -51,8 +51,9 @@ export interface RowsOutcome<V> {
 export type RowRest = Pick<Row<unknown>, "arrived" | "expires">;
 
 /**
- * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the limit refuses what a replica writes
- * itself, and two that reach it at the same time still come to the same. Our choice.
+ * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the
+ * limit refuses what a replica writes itself, and two that reach it at the same time still come to
+ * the same.
  */
 export const MERGE_ROOM = 2;
 

@@ -47,7 +47,7 @@ export function isInRuns(runs: readonly number[], number: number): boolean {
   return low > 0 && number <= at(runs, 2 * low - 1);
 }
 
-/** As many as there are in a packet. Our choice. */
+/** As many as there are in a packet. */
 const FEW_DOTS = 16;
 
 /** A set of writes, each known by its replica and number, stored as ranges. */

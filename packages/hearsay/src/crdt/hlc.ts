@@ -68,7 +68,7 @@ export function timesOf(arrived?: number, expires?: number): RowTimes | undefine
   return expires === undefined ? { arrived } : { arrived, expires };
 }
 
-/** Keys that are looked at to find a middle age. Our choice: the median is then right within a few percent. */
+/** Keys that are looked at to find a middle age. The median is then right within a few percent. */
 const SAMPLES = 1000;
 
 /** The age that half of some keys exceed, from a sample of them; 0 if there are none. */

@@ -39,7 +39,7 @@ export interface CrdtLimits {
 
 /** The defaults of `CrdtLimits`. */
 export const CRDT_DEFAULTS: CrdtLimits = {
-  // Our choices: far above ordinary use, so that they only bound the memory that a faulty peer can take.
+  // Far above ordinary use, so that they only bound the memory that a faulty peer can take.
   maxEntries: 1_048_576,
   maxKeyBytes: 1024,
   maxValueBytes: 65_536,
@@ -49,8 +49,9 @@ export const CRDT_DEFAULTS: CrdtLimits = {
 };
 
 /**
- * How far a replica's number or a version may be ahead of the known one. Greater ones are refused (`leap`), so that a liar cannot use up
- * the numbers. A replica that was away for long has missed fewer. Our choice: 2³² leaves room for two million leaps.
+ * How far a replica's number or a version may be ahead of the known one. Greater ones are refused
+ * (`leap`), so that a liar cannot use up the numbers. A replica that was away for long has missed
+ * fewer. 2³² leaves room for two million leaps.
  */
 export const MAX_LEAP = 4_294_967_296;
 

@@ -22,8 +22,8 @@ export interface Sibling<V> {
 export type SiblingRow<V> = Row<Sibling<V>>;
 
 /**
- * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that has seen them sets the key. Our
- * choice: each write is compared with all of them.
+ * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
+ * has seen them sets the key. Each write is compared with all of them.
  */
 export const MAX_SIBLINGS = 256;
 /**

@@ -66,11 +66,14 @@ export interface SnapshotForm<V> {
 const MAGIC = encodeUtf8("hsmap\n");
 /** Length, CRC and kind, as in the diagram above. */
 const RECORD_HEAD_BYTES = 9;
-/** A record ends after so many rows, or bytes of values. Our choice: making one takes about 1 ms. */
+/** A record ends after so many rows, or bytes of values. Making one takes about 1 ms. */
 const RECORD = { rows: 256, bytes: 256 << 10 } as const;
-/** Bytes of one record of a snapshot. A longer one counts as damaged. Our choice: 16 times 256 of the largest values. */
+/**
+ * Bytes of one record of a snapshot. A longer one counts as damaged. 16 times 256 of the largest
+ * values.
+ */
 const MAX_RECORD_BYTES = 268_435_456;
-/** Bytes of the name in a snapshot. A longer one counts as damaged. Our choice: far above the name of a map. */
+/** Bytes of the name in a snapshot. A longer one counts as damaged. Far above the name of a map. */
 const MAX_HEAD_TEXT = 4096;
 
 type RecordKind = "head" | "rows" | "end";
@@ -133,8 +136,8 @@ interface Found {
 }
 
 /**
- * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of the file counts as damaged. Our
- * choice: it bounds the time for a file of garbage.
+ * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of
+ * the file counts as damaged. It bounds the time for a file of garbage.
  */
 const MAX_SEARCHED_BYTES = 1 << 26;
 

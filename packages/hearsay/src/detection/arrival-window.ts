@@ -8,10 +8,7 @@
  * @module
  */
 
-/**
- * Initial slots; they double up to the window's size. Our choice: small, since each member has a
- * window.
- */
+/** Initial slots; they double up to the window's size. Small, since each member has a window. */
 const FIRST_SLOTS = 8;
 
 export interface SavedWindow {

@@ -75,8 +75,8 @@ export function resolveDetectionConfig(options: DetectionOptions = {}): Detectio
   checkNames(options, OPTIONS);
   const { detector = "phi", intervalMs = 1000 } = options;
   if (!DETECTORS.has(detector)) throw optionError("detector", "heartbeat, phi or gems", detector);
-  // One peer a round is the protocol of van Renesse et al. Our choice: a round as long as SWIM's
-  // probe interval, and packets that fit IPv6's smallest MTU. More packets spread large tables sooner.
+  // One peer a round is the protocol of van Renesse et al. A round as long as SWIM's probe
+  // interval, and packets that fit IPv6's smallest MTU. More packets spread large tables sooner.
   const config: DetectionConfig = {
     detector,
     intervalMs,

@@ -22,8 +22,8 @@ export type Merged = "newer" | "old" | "unknownMember" | "farAhead";
  */
 const MAX_CLOCK_HEARTBEAT = 406_000_000_000;
 /**
- * Larger heartbeats may be this far ahead of the known one. Our choice: 2^31, so that one lie
- * cannot use up the numbers.
+ * Larger heartbeats may be this far ahead of the known one. 2^31, so that one lie cannot use up the
+ * numbers.
  */
 const MAX_AHEAD = 2_147_483_648;
 

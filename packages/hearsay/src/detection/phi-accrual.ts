@@ -82,8 +82,8 @@ const MAX_DEVIATIONS = 100;
 /** Steps of the bisection: more than the 53 bits of a double. */
 const HALVINGS = 64;
 /**
- * The first two intervals differ from the initial one by this share. Our choice: it gives the
- * window a deviation to start from.
+ * The first two intervals differ from the initial one by this share. It gives the window a
+ * deviation to start from.
  */
 const INITIAL_SPREAD = 0.25;
 

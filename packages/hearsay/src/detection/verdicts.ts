@@ -47,8 +47,8 @@ type Counts = Pick<TenantEffects, "drop">;
 /** T_cleanup is twice T_fail, as in van Renesse et al. 1998. */
 const CLEANUP = 2;
 /**
- * Rounds by which a row's stamp may be ahead of its owner's known heartbeat. Our choice: far more
- * than gossip delays a heartbeat.
+ * Rounds by which a row's stamp may be ahead of its owner's known heartbeat. Far more than gossip
+ * delays a heartbeat.
  */
 const STAMPS_AHEAD = 64;
 

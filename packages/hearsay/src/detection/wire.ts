@@ -15,7 +15,7 @@ export const HEARTBEAT_CHANNEL: Channel = registeredChannel("detection");
 
 /** The largest heartbeat: 2^52, which leaves room within the safe integers. */
 export const LARGEST_HEARTBEAT: number = 4_503_599_627_370_496;
-// Our choice: a row's bits then take at most 32 bytes.
+// A row's bits then take at most 32 bytes.
 /**
  * Suspects in one message. Others go in further messages. A message with more is invalid
  * (`tooMany`).

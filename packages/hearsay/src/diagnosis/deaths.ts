@@ -16,8 +16,8 @@ import { shellWord } from "./shell-word.ts";
 import { namesOf, time } from "./format.ts";
 
 /**
- * After this time, nodes that reach each other agree on which members are alive. Deaths further apart have separate causes.
- * Our choice: four state exchanges of `lan`.
+ * After this time, nodes that reach each other agree on which members are alive. Deaths further
+ * apart have separate causes. Four state exchanges of `lan`.
  */
 const SETTLED_MS = 120_000;
 

@@ -31,7 +31,7 @@ export interface DiagnoseOptions {
 /** The findings, notes last; none if everything observed is well. */
 export function diagnose(
   observations: Observations,
-  // Our choice: what is an hour old rarely explains today's trouble.
+  // What is an hour old rarely explains today's trouble.
   { noteAfterMs = 3_600_000 }: DiagnoseOptions = {},
 ): readonly Finding[] {
   const { silent } = observations;
@@ -109,7 +109,7 @@ function agentSilent(at: string): Finding {
   };
 }
 
-/** Whether it was paused for 5 s of its examination. Our choice. Trials outlast pauses below 1 s. */
+/** Whether it was paused for 5 s of its examination. Trials outlast pauses below 1 s. */
 function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
   const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
   return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;

@@ -37,7 +37,8 @@ export function traitOf(
   const common = [...counted(some)].filter(([, count]) => count > 1 && 2 * count > some.length);
   if (common.length === 0) return undefined;
   const elsewhere = counted(others);
-  // If others have the trait too, it may be chance. Our choice: it then needs five members, and less than a third of the others.
+  // If others have the trait too, it may be chance. It then needs five members, and less than a
+  // third of the others.
   const [best] = common
     .map(([label, count]) => ({ label, count, also: elsewhere.get(label) ?? 0 }))
     .filter(({ count, also }) => also === 0 || (count > 4 && 3 * also < others.length))

@@ -20,7 +20,10 @@ import { groupBy, traitOf } from "./groups.ts";
 import type { NodeReport, TriedPath } from "./report.ts";
 import { namesOf } from "./format.ts";
 
-/** Of the pings that were sent, this share must have been answered. Our choice: a loss of 10 % almost never falls below it. */
+/**
+ * Of the pings that were sent, this share must have been answered. A loss of 10 % almost never
+ * falls below it.
+ */
 const FAIR_SHARE = 0.5;
 
 /** How a stream or a join ends if keys or labels differ. */

@@ -8,17 +8,20 @@ import { splitHostPort } from "../kernel/index.ts";
 import type { Address, Instant } from "../kernel/index.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
 
-/** Remembered refusals, by source and reason. Beyond it, the oldest is removed. Our choice: as many as an examination tries. */
+/**
+ * Remembered refusals, by source and reason. Beyond it, the oldest is removed. As many as an
+ * examination tries.
+ */
 const MAX_REFUSALS = 64;
-/** Remembered pauses of the process. Beyond it, the oldest is removed. Our choice: enough for a finding. */
+/** Remembered pauses of the process. Beyond it, the oldest is removed. Enough for a finding. */
 const MAX_PAUSES = 64;
 /**
- * Remembered ports of one refused host. Beyond it, the oldest is removed.
- * Our choice: a member's port outlasts the random ones of some joins.
+ * Remembered ports of one refused host. Beyond it, the oldest is removed. A member's port outlasts
+ * the random ones of some joins.
  */
 const MAX_PORTS = 16;
 
-/** A wake-up that is later than this is a pause: timers of a busy process fire some ms late. Our choice. */
+/** A wake-up that is later than this is a pause: timers of a busy process fire some ms late. */
 export const PAUSE_MS = 100;
 
 interface Refusal {

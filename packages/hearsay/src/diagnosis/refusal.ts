@@ -9,7 +9,7 @@ import type { NodeReport, ReportedRefusal } from "./report.ts";
 import { isMisread } from "./reports-of-9fb040c.ts";
 import { namesOf, time } from "./format.ts";
 
-/** Older observations do not count. Our choice: time for an operator to react to an alert. */
+/** Older observations do not count. Time for an operator to react to an alert. */
 export const RECENT_MS = 600_000;
 
 export interface RefusalDescription {

@@ -43,14 +43,14 @@ export interface DirectoryOptions {
 
 /**
  * Time between two checks with a neighbour. Waves miss a member only while the members change,
- * which has checks of its own. Our choice: little traffic at rest.
+ * which has checks of its own. Little traffic at rest.
  */
 const ROUND_MS = 5000;
 /** How long an echo waits for the news that its origin has joined: gossip takes about a second among 500 members. */
 const JOIN_NEWS_MS = 2000;
 /**
- * Bytes of the directory that wait for one peer. It gets further changes when it reads again. Our
- * choice: a bound on memory, with room for a large table.
+ * Bytes of the directory that wait for one peer. It gets further changes when it reads again. A
+ * bound on memory, with room for a large table.
  */
 const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
 

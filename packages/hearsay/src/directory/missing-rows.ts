@@ -15,16 +15,15 @@ import type { DirectoryContext } from "./context.ts";
 import type { RowVersion } from "./wire.ts";
 
 /**
- * Time for a wave that is under way to arrive by itself. Our choice: as long as a wave waits before
- * it probes.
+ * Time for a wave that is under way to arrive by itself. As long as a wave waits before it probes.
  */
 export const WAVE_GRACE_MS = 250;
 /**
- * A node that has not answered by then is not waited for, unless the row is its own. Our choice: a
- * dial between continents fits.
+ * A node that has not answered by then is not waited for, unless the row is its own. A dial between
+ * continents fits.
  */
 const ANSWER_MS = 1000;
-/** Our choice: the source may itself still wait for the row the first time. */
+/** The source may itself still wait for the row the first time. */
 const ATTEMPTS_AT_SOURCE = 2;
 
 interface MissingRow {

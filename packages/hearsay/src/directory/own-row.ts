@@ -12,8 +12,8 @@ import type { Rng } from "../kernel/index.ts";
 import type { DirectoryRow, RowChanges } from "./wire.ts";
 
 /**
- * Versions for each second since 1970: a process begins above those of the one before it. Our
- * choice: a million changes a second, and versions stay safe integers.
+ * Versions for each second since 1970: a process begins above those of the one before it. A million
+ * changes a second, and versions stay safe integers.
  */
 const VERSIONS_A_SECOND: number = 1 << 20;
 

@@ -9,8 +9,8 @@ import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage } from "./wire.ts";
 
 /**
- * A node sends at most 250 frames a second for the directory, after a first burst of 50. Our
- * choice: a cap on the CPU time for the directory.
+ * A node sends at most 250 frames a second for the directory, after a first burst of 50. A cap on
+ * the CPU time for the directory.
  */
 const FRAME_MS = 4;
 const BURST_MS = 200;

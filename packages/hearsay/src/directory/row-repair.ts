@@ -21,8 +21,8 @@ import type { DirectoryContext } from "./context.ts";
 import type { DirectoryMessage, DirectoryRow, RowVersion } from "./wire.ts";
 
 /**
- * After so many keys, an answer continues in another message. Our choice: decoding one must not
- * block the event loop.
+ * After so many keys, an answer continues in another message. Decoding one must not block the event
+ * loop.
  */
 const KEYS_A_MESSAGE = 8192;
 

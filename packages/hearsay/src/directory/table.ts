@@ -15,12 +15,11 @@ import type { DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /**
  * Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten.
- * Our choice: a bound on memory.
  */
 const MAX_ABSENT_ROWS = 1024;
 /**
- * How long such a row is kept. A member that returns later costs one transfer of its row. Our
- * choice: it covers a short partition.
+ * How long such a row is kept. A member that returns later costs one transfer of its row. It covers
+ * a short partition.
  */
 const ABSENT_MS = 60_000;
 

@@ -51,28 +51,26 @@ export interface BootstrapOptions {
 
 /** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
 const MARGIN_MS = 5000;
-/**
- * A provider that has not answered by then counts as failed. Our choice: the same as the margin.
- */
+/** A provider that has not answered by then counts as failed. The same as the margin. */
 export const ANSWER_MS = 5000;
 /**
  * Time between two questions: while the node starts, and later. A provider gets about five a second
- * from a large cluster. Our choice: a fast start, and a bounded load on the provider.
+ * from a large cluster. A fast start, and a bounded load on the provider.
  */
 const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
 /**
- * For so long after its start, a node asks often, and does not warn of an empty list. Our choice:
- * providers can lag for many seconds.
+ * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
+ * lag for many seconds.
  */
 const STARTING_MS = 30_000;
 /**
- * The lifetime of an entry in a registry, in intervals between questions. Our choice: it outlasts
- * two lost ones.
+ * The lifetime of an entry in a registry, in intervals between questions. It outlasts two lost
+ * ones.
  */
 const TTL_ASKS = 3;
 /**
- * Parallel joins: while the node is forming, so many more with each list, up to a limit. Our
- * choice: few at first, because one join brings many members.
+ * Parallel joins: while the node is forming, so many more with each list, up to a limit. Few at
+ * first, because one join brings many members.
  */
 const JOINS = { perAnswer: 4, max: 32 } as const;
 

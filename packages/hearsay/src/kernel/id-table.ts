@@ -8,7 +8,7 @@
  */
 import { stateClass } from "./saved.ts";
 
-/** Our choice: small, since most tables stay nearly empty. It must be a power of two. */
+/** Small, since most tables stay nearly empty. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
 /** @internal */

@@ -18,8 +18,8 @@ export interface Rng {
 export type SavedRng = readonly [a: number, b: number, c: number, counter: number];
 
 /**
- * Our choice: outputs discarded after seeding, so that similar seeds diverge. Changing it changes
- * every seeded run.
+ * Outputs discarded after seeding, so that similar seeds diverge. Changing it changes every seeded
+ * run.
  */
 const WARM_UP_ROUNDS = 12;
 const TWO_32 = 4294967296;

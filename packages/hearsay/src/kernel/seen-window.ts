@@ -12,8 +12,7 @@ import { restoreState, saveState, stateClass } from "./saved.ts";
 import type { Saved } from "./saved.ts";
 import type { Instant } from "./time.ts";
 
-// Our choice: 128 bytes for each origin. A broadcast is lost if a whole window of later ones
-// arrives before it.
+// 128 bytes for each origin. A broadcast is lost if a whole window of later ones arrives before it.
 /** Broadcasts of one origin that are remembered. */
 export const SEEN_WINDOW = 1024;
 
@@ -88,8 +87,8 @@ export class SeenWindow {
   }
 }
 
-// Our choice: longer than any broadcast travels. An origin that is evicted earlier would count as
-// new again, and its broadcasts would circulate for ever.
+// Longer than any broadcast travels. An origin that is evicted earlier would count as new again,
+// and its broadcasts would circulate for ever.
 /** Ms of silence after which an origin may be evicted for another. */
 export const ORIGIN_SILENT_MS = 60_000;
 

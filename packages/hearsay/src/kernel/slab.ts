@@ -6,15 +6,12 @@
  * lifetime.
  * @module
  */
-/** Our choice: a larger slab allocates less often, but one live view pins more memory. */
+/** A larger slab allocates less often, but one live view pins more memory. */
 const SLAB_BYTES = 16_384;
-/**
- * Our choice: data above 1/16 of a slab gets its own buffer, so at most that much of a slab is
- * wasted.
- */
+/** Data above 1/16 of a slab gets its own buffer, so at most that much of a slab is wasted. */
 const PARTS = 16;
 
-// Our choice: the size of one frame of a session.
+// The size of one frame of a session.
 /** For slabs that hold a burst of messages. @internal */
 export const BURST_SLAB_BYTES: number = 64 << 10;
 

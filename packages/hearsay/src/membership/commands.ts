@@ -37,7 +37,7 @@ import type { Tags } from "./tags.ts";
 
 /**
  * Running joins, and as many leaves and changes of tags. More are refused with `ERR_QUEUE_FULL`.
- * Our choice: only a loop that does not await reaches it.
+ * Only a loop that does not await reaches it.
  */
 const MAX_WAITING_COMMANDS = 256;
 

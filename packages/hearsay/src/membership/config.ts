@@ -184,7 +184,7 @@ const WAN: MembershipConfig = {
   streamTimeoutMs: 30_000,
 };
 
-// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (decision 0008). Our choice:
+// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (decision 0008).
 // `lateWakeUpMs` is half the probe timeout, and `reconnectIntervalMs` half that of `lan`.
 const LOCAL: MembershipConfig = {
   ...LAN,
@@ -199,7 +199,7 @@ const LOCAL: MembershipConfig = {
   streamTimeoutMs: 1000,
 };
 
-// Our choice: so small that tests reach every limit.
+// So small that tests reach every limit.
 const TINY: MembershipConfig = {
   ...LOCAL,
   probeIntervalMs: 100,
@@ -267,8 +267,8 @@ const SWITCHES: Readonly<Record<Switch, true>> = {
 };
 
 /**
- * Minimum and maximum of each integer option. Our choice: wide, to catch only wrong units and typos. Our choice,
- * where no constant is named: wide, so that they only catch mistakes such as a wrong unit.
+ * Minimum and maximum of each integer option. Wide, to catch only wrong units and typos. Our
+ * choice, where no constant is named: wide, so that they only catch mistakes such as a wrong unit.
  */
 const RANGES: Readonly<Record<NumericOption, readonly [min: number, max: number]>> = {
   probeIntervalMs: [1, 3_600_000],

@@ -85,7 +85,7 @@ export const HEALING: HealingOptions = {
   conflictIntervalMs: 60_000,
 };
 
-// Our choice: wide, so that they only catch mistakes such as a wrong unit.
+// Wide, so that they only catch mistakes such as a wrong unit.
 export const HEALING_RANGES: Readonly<
   Record<keyof HealingOptions, readonly [min: number, max: number]>
 > = {

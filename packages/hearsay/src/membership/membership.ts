@@ -59,11 +59,10 @@ import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
 import type { MembershipMessage } from "./wire.ts";
 import { channelsIn, FORMING } from "./tags.ts";
 
-/** The first probe number is below this. Our choice: numbers below 128 take one byte in msgpack. */
+/** The first probe number is below this. Numbers below 128 take one byte in msgpack. */
 const FIRST_SEQS = 32;
 /**
- * Probe numbers wrap here. Our choice: larger ones take two more bytes, and so many probes never
- * run at once.
+ * Probe numbers wrap here. Larger ones take two more bytes, and so many probes never run at once.
  */
 const LAST_SEQ = 0xffff;
 

@@ -40,7 +40,7 @@ export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
 
-// Our choice: an eighth of `MAX_META_BYTES`, which it shares with the tags.
+// An eighth of `MAX_META_BYTES`, which it shares with the tags.
 /** Bytes of the name of a cluster in UTF-8. */
 export const MAX_CLUSTER_BYTES = 64;
 

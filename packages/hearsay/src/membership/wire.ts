@@ -285,7 +285,7 @@ export const PUSH_NODE_STATE: Field<PushNodeState> = struct<PushNodeState>({
   versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
 });
 
-// Our choice: twice `MAX_META_RECEIVED_BYTES`, the largest field.
+// Twice `MAX_META_RECEIVED_BYTES`, the largest field.
 /** Bytes of a header or row on a stream, with room for fields of later versions. */
 export const MAX_STREAM_STRUCT_BYTES = 4096;
 

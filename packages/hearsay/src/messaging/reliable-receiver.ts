@@ -23,7 +23,7 @@ export interface Received {
   readonly from: Address;
 }
 
-/** Bytes of the header of a reliable message. Our choice: today's has at most 18. */
+/** Bytes of the header of a reliable message. Today's has at most 18. */
 const MAX_HEADER_BYTES = 64;
 
 /** A partly received message. */

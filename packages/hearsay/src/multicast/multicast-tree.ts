@@ -21,7 +21,7 @@ export const EACH_MEMBER: number = WHOLE_RING + 2;
 
 /**
  * So many members of a zone get a message directly. Fingers would save hardly a connection, and
- * cost a hop. Our choice.
+ * cost a hop.
  */
 export const MAX_DIRECT = 12;
 

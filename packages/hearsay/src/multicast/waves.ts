@@ -18,8 +18,8 @@ import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
 /**
- * The wait for an echo before its sender is probed, and the wait for the probe. Our choice: a dial
- * between continents fits.
+ * The wait for an echo before its sender is probed, and the wait for the probe. A dial between
+ * continents fits.
  */
 const PROBE_AFTER_MS = 250;
 const PROBE_MS = 500;

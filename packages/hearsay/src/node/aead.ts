@@ -8,12 +8,11 @@ import type { Aead, AeadKey, NonceSource } from "../codec/index.ts";
 import { crypto } from "./builtins.ts";
 
 /**
- * Nonces drawn from the system at a time: one call costs as much as sealing a small packet. Our
- * choice: 6 KiB.
+ * Nonces drawn from the system at a time: one call costs as much as sealing a small packet. 6 KiB.
  */
 const POOLED_NONCES = 512;
 
-/** Our choice: 64 bits of the hash distinguish the keys of a keyring. */
+/** 64 bits of the hash distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
 
 export const nodeAead: Aead = { importKey: (bytes) => new AesGcmKey(bytes) };

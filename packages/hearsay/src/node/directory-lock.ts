@@ -24,13 +24,13 @@ const PREFIX = ".lock-";
 /** Bytes of a socket's path. The smallest limit of a system is 104. */
 const MAX_PATH_BYTES = 100;
 /**
- * A process that does not answer in this time is paused, and keeps its lock. Our choice: a start
- * waits this long.
+ * A process that does not answer in this time is paused, and keeps its lock. A start waits this
+ * long.
  */
 const ANSWER_MS = 1000;
 /**
- * Time between two questions to a competitor that has not decided yet. Our choice: deciding takes
- * only a few local calls.
+ * Time between two questions to a competitor that has not decided yet. Deciding takes only a few
+ * local calls.
  */
 const RETRY_MS = 20;
 

@@ -19,8 +19,8 @@ export type Construct = <Metadata>(
 const SHARED = Symbol.for("hearsay.node");
 const globals = globalThis as { [SHARED]?: HearsayNode | undefined };
 /**
- * How long a program may take to start the node that it shares, before it is warned. Our choice:
- * longer than a usual start.
+ * How long a program may take to start the node that it shares, before it is warned. Longer than a
+ * usual start.
  */
 const START_MS = 5000;
 const expected = new WeakSet<HearsayNode>();

@@ -15,17 +15,17 @@ const NAMES = Object.keys(SIGNALS) as Signal[];
 
 /**
  * One Ctrl-C arrives twice under `npm start`: from the terminal, and from npm. A signal within this
- * time is the same one. Our choice: less than a person needs to press it again on purpose.
+ * time is the same one. Less than a person needs to press it again on purpose.
  */
 const ECHO_MS = 250;
 /**
  * How long a process may take to end by itself after its last node, so that logs are written and
- * `exit` is emitted. Our choice: too short to be noticed.
+ * `exit` is emitted. Too short to be noticed.
  */
 const LINGER_MS = 100;
 /**
  * That time is split into timers, so that a paused process still gets the turns of the event loop
- * that closing needs. Our choice: closing takes fewer.
+ * that closing needs. Closing takes fewer.
  */
 const LINGER_STEPS = 10;
 

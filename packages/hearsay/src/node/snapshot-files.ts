@@ -23,14 +23,11 @@ import { PipeLock } from "./pipe-lock.ts";
 import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 
 const OWNER_ONLY = 0o600;
-/**
- * Without a lock, a newer temporary file may be another process's. Our choice: no write takes an
- * hour.
- */
+/** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
 const ABANDONED_MS = 3_600_000;
 /**
- * Pieces are gathered until there are so many bytes: fewer, larger writes. Our choice: 256 KiB cost
- * little memory.
+ * Pieces are gathered until there are so many bytes: fewer, larger writes. 256 KiB cost little
+ * memory.
  */
 const WRITE_BYTES = 1 << 18;
 

@@ -26,7 +26,7 @@ export function toAddress(host: string, port: number): Address | undefined {
 
 /**
  * Peers whose IPv6 text is remembered; parsing it for each datagram costs half as much as its
- * receipt. Our choice: more than a usual cluster has.
+ * receipt. More than a usual cluster has.
  */
 const CACHED_HOSTS = 4_096;
 /** From the system's text to ours, brackets included. */

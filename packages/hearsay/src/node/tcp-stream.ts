@@ -29,7 +29,7 @@ export interface TcpStreamOwner {
 const NOTHING = new Uint8Array(0);
 /**
  * Writes up to this size are copied together: that costs less than a call of the socket for each.
- * Our choice: one page of memory.
+ * One page of memory.
  */
 const SMALL_BYTES = 4096;
 /** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */

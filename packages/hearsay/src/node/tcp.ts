@@ -46,10 +46,7 @@ export interface TcpOptions {
   readonly lingerMs?: number;
 }
 
-/**
- * Our choices: bounds on the descriptors, memory and time that peers can take, far above normal
- * use.
- */
+/** Bounds on the descriptors, memory and time that peers can take, far above normal use. */
 const DEFAULT_ACCEPTED_STREAMS = 4_096;
 const DEFAULT_UNSENT_BYTES = 32 << 20;
 const DEFAULT_LINGER_MS = 10_000;

@@ -8,7 +8,7 @@
 import { HearsayError } from "../kernel/index.ts";
 import type { ErrorCode } from "../kernel/index.ts";
 
-// Our choice: a flood of errors must not flood the log.
+// A flood of errors must not flood the log.
 /** At most one report of a kind in this time. */
 export const TROUBLE_INTERVAL_MS = 1_000;
 

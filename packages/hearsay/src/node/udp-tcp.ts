@@ -16,7 +16,7 @@ import type { UdpOptions } from "./udp.ts";
 /** The options of UDP and TCP, which share `bind`. */
 export interface UdpTcpOptions extends UdpOptions, TcpOptions {}
 
-// Our choice: the first attempt nearly always succeeds.
+// The first attempt nearly always succeeds.
 /** With port 0, how many TCP ports to try until one is free for UDP, too. */
 export const PORT_ATTEMPTS = 16;
 

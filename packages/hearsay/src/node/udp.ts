@@ -42,9 +42,9 @@ export interface UdpOptions {
   readonly receiveBufferBytes?: number;
 }
 
-/** Our choice: the slots take 2 MiB at most. */
+/** The slots take 2 MiB at most. */
 const DEFAULT_SENDS_IN_FLIGHT = 1_024;
-/** Our choice: twice memberlist's `udpRecvBufSize`. */
+/** Twice memberlist's `udpRecvBufSize`. */
 const DEFAULT_RECEIVE_BUFFER = 4 << 20;
 /** Room for the largest datagram. */
 const MIN_RECEIVE_BUFFER = 64 << 10;

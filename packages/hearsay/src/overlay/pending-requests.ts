@@ -25,8 +25,8 @@ export interface PendingRequestsConfig {
 }
 
 /**
- * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). Our
- * choice: as many as the largest active view.
+ * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). As many
+ * as the largest active view.
  */
 const MAX_PENDING_REQUESTS = 64;
 

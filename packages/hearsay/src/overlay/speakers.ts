@@ -6,8 +6,8 @@
 import type { Channel, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 
 /**
- * The first sample has so many members for each wanted one, and at least `MIN_SAMPLE`. Our choice:
- * enough unless most members lack the channel.
+ * The first sample has so many members for each wanted one, and at least `MIN_SAMPLE`. Enough
+ * unless most members lack the channel.
  */
 const OVERSAMPLING = 4;
 const MIN_SAMPLE = 16;

@@ -74,9 +74,7 @@ const NO_MEMBERS: Refused<NoOwnerReason> = {
 /** The view before the node has joined. */
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };
 
-/**
- * The greatest weight of a member. Greater ones count as this. Our choice: shares stay comparable.
- */
+/** The greatest weight of a member. Greater ones count as this. Shares stay comparable. */
 const MAX_WEIGHT = 1_000_000;
 
 /**

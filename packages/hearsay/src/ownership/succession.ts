@@ -30,10 +30,7 @@ const GAP: Refused<NoOwnerReason> = {
   words: "this node has just become the owner, and the earlier one may not know yet",
 };
 
-/**
- * Number of earlier views that are kept for a gap. Our choice: each lookup of an own key reads all
- * of them.
- */
+/** Number of earlier views that are kept for a gap. Each lookup of an own key reads all of them. */
 const MAX_EARLIER = 16;
 
 export class Succession {

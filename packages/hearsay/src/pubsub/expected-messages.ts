@@ -9,13 +9,13 @@ import type { MessagesLost, TopicOrigin } from "./events.ts";
 import type { PubSubContext } from "./context.ts";
 
 /**
- * How long such a message may take. A rumor has died out by then, also among thousands of nodes.
- * Our choice: 25 cycles of a rumor at its default interval.
+ * How long such a message may take. A rumor has died out by then, also among thousands of nodes. 25
+ * cycles of a rumor at its default interval.
  */
 const EXPECTED_MS = 5000;
 /**
  * Messages by flood, rumor or mail that have come before their publisher has named them. Beyond it,
- * the older half is forgotten. Our choice: a bound on memory.
+ * the older half is forgotten.
  */
 const MAX_UNNAMED_MESSAGES = 32_768;
 

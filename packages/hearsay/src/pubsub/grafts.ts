@@ -17,23 +17,23 @@ import type { PubSubContext } from "./context.ts";
 import type { GapEnd, StreamHead } from "./wire.ts";
 
 /**
- * A source that has sent nothing for this time is passed over, if there is another. Our choice: a
- * dial between continents fits.
+ * A source that has sent nothing for this time is passed over, if there is another. A dial between
+ * continents fits.
  */
 const NEXT_SOURCE_MS = 1000;
 /**
- * Nodes that are remembered as having a stream, beside its publisher. Further ones replace the
- * one that is least ahead. Our choice: the publisher remains as the last resort.
+ * Nodes that are remembered as having a stream, beside its publisher. Further ones replace the one
+ * that is least ahead. The publisher remains as the last resort.
  */
 const MAX_STREAM_SOURCES = 4;
 /**
- * How long a gap without sources waits for one after its publisher has ended. Our choice: the
- * announcement of another subscriber has time to come round the ring.
+ * How long a gap without sources waits for one after its publisher has ended. The announcement of
+ * another subscriber has time to come round the ring.
  */
 const PUBLISHER_ENDED_MS = 5000;
 /**
- * The same if the publisher may only be cut off. Our choice: a short partition loses nothing, and
- * the loss of a machine is still reported.
+ * The same if the publisher may only be cut off. A short partition loses nothing, and the loss of a
+ * machine is still reported.
  */
 const PUBLISHER_UNREACHABLE_MS = 60_000;
 

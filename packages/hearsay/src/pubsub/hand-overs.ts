@@ -20,8 +20,8 @@ import type { TopicStreams } from "./streams.ts";
 import type { StreamEnd } from "./wire.ts";
 
 /**
- * A stream that has not grown for this time gets no wave. Our choice: its gaps have long been
- * filled, and a node with many quiet topics ends at once.
+ * A stream that has not grown for this time gets no wave. Its gaps have long been filled, and a
+ * node with many quiet topics ends at once.
  */
 const QUIET_STREAM_MS = 60_000;
 

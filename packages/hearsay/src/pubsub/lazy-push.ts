@@ -19,13 +19,11 @@ import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./context.ts";
 
 /**
- * A stream that has not grown between two checks has paused. Our choice: a shorter time repairs
- * sooner, and announces more often.
+ * A stream that has not grown between two checks has paused. A shorter time repairs sooner, and
+ * announces more often.
  */
 const CHECK_MS = 100;
-/**
- * Checks after which a stream that keeps growing is announced anyway. Our choice: once a second.
- */
+/** Checks after which a stream that keeps growing is announced anyway. Once a second. */
 const MAX_CHECKS = 10;
 
 export interface LazyPushConfig {

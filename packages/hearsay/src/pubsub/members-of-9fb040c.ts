@@ -8,8 +8,8 @@ import { HAS_DIRECTORY, later, NEVER, registeredChannel } from "../kernel/index.
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 
 /**
- * How long such a member still counts when it is gone: it may restart, or be behind a partition.
- * Our choice: a minute for a restart, and ten for a partition.
+ * How long such a member still counts when it is gone: it may restart, or be behind a partition. A
+ * minute for a restart, and ten for a partition.
  */
 const AFTER_LEAVE_MS = 60_000;
 const AFTER_FAILURE_MS = 600_000;

@@ -12,13 +12,13 @@ import type { PubSubMessage } from "./wire.ts";
 /** Unacknowledged bytes of topics for one peer, from which on streams wait: two of the steps in which a session acknowledges. */
 export const SEND_QUEUE_BYTES: number = 256 << 10;
 /**
- * Publishers wait so long for a subscriber that reads nothing, while others read. Our choice: a
- * short pause loses nothing, and a hung member stalls a topic only once.
+ * Publishers wait so long for a subscriber that reads nothing, while others read. A short pause
+ * loses nothing, and a hung member stalls a topic only once.
  */
 const SLOW_TIMEOUT_MS = 1000;
 /**
  * A subscriber whose address refuses connections is tried again after this time, until it is known
- * to be dead. Our choice: no busy loop of dials.
+ * to be dead. No busy loop of dials.
  */
 const RETRY_MS = 1000;
 /** What a session counts for each message beside its bytes: its `BOOKKEEPING_BYTES`. */

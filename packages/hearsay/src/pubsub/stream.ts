@@ -110,7 +110,7 @@ export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
 
 /**
  * A message that was published after a topic was opened must not seem older, also if this clock
- * runs faster than the subscriber's. Our choice: a tenth less, and rounded down.
+ * runs faster than the subscriber's. A tenth less, and rounded down.
  */
 export function ageOf(publishedAt: number, now: Instant): number {
   const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);

@@ -15,7 +15,7 @@ import type { GapEnd, StreamName } from "./wire.ts";
 
 /**
  * Pairs of a topic and a publisher that a node remembers after their messages have left the log.
- * Beyond it, the oldest is forgotten. Our choice: a bound on memory.
+ * Beyond it, the oldest is forgotten.
  */
 const MAX_IDLE_STREAMS = 16_384;
 /** What a run costs in memory beside its payloads. An estimate. */
@@ -230,8 +230,7 @@ export class TopicStreams {
     this.#streams.delete(stream.name.id);
     topic.streams?.delete(stream);
     if (topic.own === stream) topic.own = undefined;
-    // A second copy of its last message would seem younger by its travel time. Our choice: allow
-    // one second.
+    // A second copy of its last message would seem younger by its travel time. Allow one second.
     if (stream.head > 0) topic.forgottenAt = Math.max(topic.forgottenAt, stream.floorAt + 1000);
     this.tidy(topic);
   }

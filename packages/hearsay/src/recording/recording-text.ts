@@ -22,7 +22,7 @@ export interface Recording {
   readonly tornLine: number | undefined;
 }
 
-/** Characters of a line that an error message shows. Our choice: enough to find the line. */
+/** Characters of a line that an error message shows. Enough to find the line. */
 const SHOWN_CHARS = 40;
 
 /** @throws RecordingError at the first line that is not what it should be */

@@ -28,8 +28,8 @@ const MAX_AWAITED = 65_536;
 /** Greater than any ticket. */
 const FIRST_GROUP = 0x80_0000_0000;
 /**
- * Stale groups are dropped when there are so many more groups than twice the waiting writes. Our choice: it makes the search for
- * them rare.
+ * Stale groups are dropped when there are so many more groups than twice the waiting writes. It
+ * makes the search for them rare.
  */
 const SPARE_GROUPS = 1024;
 

@@ -15,8 +15,8 @@
 import type { Instant } from "../kernel/index.ts";
 
 /**
- * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is removed. Our choice: enough for a median,
- * and cheap to sort.
+ * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is
+ * removed. Enough for a median, and cheap to sort.
  */
 const MAX_CLOCKS = 64;
 /**
@@ -25,8 +25,8 @@ const MAX_CLOCKS = 64;
 const AGREEING_CLOCKS = 2;
 
 /**
- * Other nodes can move the time of this one by no more than this, unless its own clock has shown that time. Our choice: a day covers a
- * wrong time zone.
+ * Other nodes can move the time of this one by no more than this, unless its own clock has shown
+ * that time. A day covers a wrong time zone.
  */
 const FURTHEST_MS = 86_400_000;
 /** The beginning of 2020. A clock that shows less was never set: machines without a battery start in 1970. */

@@ -16,12 +16,18 @@ import { stampMs } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 
 /**
- * Deletions of up to an hour are forgotten together, at the same time on all nodes. Our choice: each step costs one exchange of contexts.
+ * Deletions of up to an hour are forgotten together, at the same time on all nodes. Each step costs
+ * one exchange of contexts.
  */
 const LONGEST_STEP_MS = 3_600_000;
-/** A deletion is remembered at least this long: until all running nodes have seen it. Our choice: ten rounds. */
+/**
+ * A deletion is remembered at least this long: until all running nodes have seen it. Ten rounds.
+ */
 const MIN_REMEMBERED_MS = 10_000;
-/** Steps in the time for which a deletion is remembered. Our choice: it is remembered at most a sixteenth longer. */
+/**
+ * Steps in the time for which a deletion is remembered. It is remembered at most a sixteenth
+ * longer.
+ */
 const STEPS = 16;
 /** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. See decision 0018. */
 const TICKS = 64;

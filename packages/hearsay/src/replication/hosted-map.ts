@@ -19,11 +19,13 @@ import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import type { MapStore } from "./map-store.ts";
 import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
 
-/** Time until the first check whether a map is ready. Events of the machine cause earlier checks. Our choice. */
+/**
+ * Time until the first check whether a map is ready. Events of the machine cause earlier checks.
+ */
 export const ASK_MS = 200;
-/** The pause between checks grows to one round. Our choice: events end it sooner. */
+/** The pause between checks grows to one round. Events end it sooner. */
 const LONGEST_PAUSE_MS = 1000;
-/** How long a snapshot waits for a first comparison. Our choice: three rounds. */
+/** How long a snapshot waits for a first comparison. Three rounds. */
 const SNAPSHOT_WAIT_MS = 3000;
 
 /** @internal */

@@ -22,13 +22,16 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly everyMs: number;
 }
 
-/** The machine gets the time as often, at least. Our choice: it notices a step of the wall clock soon, and an idle node wakes rarely. */
+/**
+ * The machine gets the time as often, at least. It notices a step of the wall clock soon, and an
+ * idle node wakes rarely.
+ */
 const CLOCK_MS = 5000;
-/** From a first change to the snapshot: changes that come together are written together. Our choice. */
+/** From a first change to the snapshot: changes that come together are written together. */
 const SOON_MS = 100;
 /**
- * A node with seeds that has found no member counts as alone after this time, unless it is overloaded. Our choice: a second more than the
- * wait for the first join.
+ * A node with seeds that has found no member counts as alone after this time, unless it is
+ * overloaded. A second more than the wait for the first join.
  */
 const ALONE_AFTER_MS = 3000;
 

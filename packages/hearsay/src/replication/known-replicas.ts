@@ -4,7 +4,10 @@
  */
 import type { Instant } from "../kernel/index.ts";
 
-/** Remembered other replicas of a map. Beyond it, the one silent for longest is removed. Our choice: four times a cluster of 1,000. */
+/**
+ * Remembered other replicas of a map. Beyond it, the one silent for longest is removed. Four times
+ * a cluster of 1,000.
+ */
 const MAX_KNOWN_REPLICAS = 4096;
 
 export type SavedKnownReplicas = readonly (readonly [node: string, at: Instant])[];

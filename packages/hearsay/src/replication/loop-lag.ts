@@ -7,8 +7,9 @@ import type { Instant } from "../kernel/index.ts";
 import type { MapHost } from "./map-host.ts";
 
 /**
- * Time between two samples, the lag from which a node is overloaded, and for how long it then counts so. Our choice: the driver
- * takes the same lag for a pause of the process, and five good samples end the state.
+ * Time between two samples, the lag from which a node is overloaded, and for how long it then
+ * counts so. The driver takes the same lag for a pause of the process, and five good samples end
+ * the state.
  */
 const LAG = { everyMs: 1000, busyFromMs: 250, busyForMs: 5000 } as const;
 

@@ -140,5 +140,8 @@ export type MapEvent =
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 
-/** So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the receiver. Our choice. */
+/**
+ * So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the
+ * receiver.
+ */
 export const MANY_WRITES = 16;

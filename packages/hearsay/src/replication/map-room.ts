@@ -51,7 +51,10 @@ interface Sifted {
   readonly lacked: number;
 }
 
-/** Deletions are forgotten early when they take this part of a limit. Our choice: tombstones leave most room to values. */
+/**
+ * Deletions are forgotten early when they take this part of a limit. Tombstones leave most room to
+ * values.
+ */
 const DELETIONS_KEPT = 1 / 4;
 /** Deletions of keys that are not here have this part of a limit, however full the map is. Twice as much, like all rows of other nodes. */
 const DELETIONS_TAKEN = 1 / 2;

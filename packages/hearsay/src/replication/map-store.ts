@@ -53,7 +53,10 @@ interface SavedMapStore extends SavedOwnWrites {
   readonly folding: Saved | undefined;
 }
 
-/** A full map is compared in the first seconds of each minute. Our choice: deletions still reach it, at a twelfth of the traffic. */
+/**
+ * A full map is compared in the first seconds of each minute. Deletions still reach it, at a
+ * twelfth of the traffic.
+ */
 const FULL_EVERY_MS = 60_000;
 const FULL_FOR_MS = 5000;
 /** A node that has sent no message about a map for so long no longer counts as a replica. The default of `forgetAfterMs`. */

@@ -64,7 +64,7 @@ export type OwnMutation = Exclude<
   AgreedMutation | { readonly type: "load" | "takeUp" }
 >;
 
-/** One slice of a hand-over. Our choice: encoding it for a dozen peers takes about 1 ms. */
+/** One slice of a hand-over. Encoding it for a dozen peers takes about 1 ms. */
 const SLICE = { keys: 128, bytes: 32 << 10 } as const;
 
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies {

@@ -9,19 +9,21 @@
  */
 import type { Instant } from "../kernel/index.ts";
 
-/** Older writes have been part of several comparisons. Our choice: three rounds. */
+/** Older writes have been part of several comparisons. Three rounds. */
 export const RECENT_WRITE_MS = 3000;
 /**
- * Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many before them. Our choice: all of them,
- * written and copied, stay within `MAX_AWAITED`.
+ * Keys of a map for which a node that ends asks for a copy: the latest so many, and up to as many
+ * before them. All of them, written and copied, stay within `MAX_AWAITED`.
  */
 const MAX_RECENT_WRITES = 8192;
 /**
- * By then, members that had ended unnoticed no longer take the place of others in comparisons. Our choice: longer than failure detection
- * takes with the preset `lan`.
+ * By then, members that had ended unnoticed no longer take the place of others in comparisons.
+ * Longer than failure detection takes with the preset `lan`.
  */
 const AGED_MS = 30_000;
-/** Keys written more than 3 s ago that a node hands on, too, when it ends. Our choice: one slice of a hand-over. */
+/**
+ * Keys written more than 3 s ago that a node hands on, too, when it ends. One slice of a hand-over.
+ */
 const MAX_AGED_WRITES = 128;
 
 export interface SavedRecentKeys {

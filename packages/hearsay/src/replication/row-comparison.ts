@@ -20,12 +20,14 @@ import { ROW_HEAD_BYTES, wallOf } from "./wire.ts";
 import type { RowMessage } from "./wire.ts";
 import { rowVersion } from "./row-index.ts";
 
-/** Our choice, as in `KeyedComparison`: 16 sums, or 32 versions, take 256 bytes and fit a packet. */
+/**
+ * Our choice, as in `KeyedComparison`: 16 sums, or 32 versions, take 256 bytes and fit a packet.
+ */
 const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
 
 /**
- * Bytes of a row beside its key and its value: what its writer had seen of the key among them. Our choice: room for about 140 replaced
- * writes.
+ * Bytes of a row beside its key and its value: what its writer had seen of the key among them. Room
+ * for about 140 replaced writes.
  */
 const ROW_MARGIN_BYTES = 4096;
 const TWO_32 = 0x1_0000_0000;

@@ -13,7 +13,10 @@ import type { Row, RowObserver } from "../crdt/index.ts";
 /** A million rows at four to a leaf, and twice as many at eight. */
 const DEEPEST_LEVEL = 18;
 
-/** Rows that are replaced enter the tree together, so that a single write does not wait for it. Our choice: that takes some µs. */
+/**
+ * Rows that are replaced enter the tree together, so that a single write does not wait for it. That
+ * takes some µs.
+ */
 const BATCH_ROWS = 32;
 
 export class RowIndex implements RowObserver {

@@ -11,8 +11,8 @@ import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 
 /**
- * After this time without a message, the other node counts as silent. Our choice: a stream that waits for the next round is silent for 1
- * s.
+ * After this time without a message, the other node counts as silent. A stream that waits for the
+ * next round is silent for 1 s.
  */
 const SILENCE_MS = 1500;
 

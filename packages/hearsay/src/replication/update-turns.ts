@@ -27,8 +27,8 @@ interface Line<Call> {
 }
 
 /**
- * How long others wait for the caller that has the turn, and for one that was too slow before. Our choice: both are well within the 10 s
- * of an update.
+ * How long others wait for the caller that has the turn, and for one that was too slow before. Both
+ * are well within the 10 s of an update.
  */
 const TURN_MS = 1000;
 const SLOW_TURN_MS = 4000;

@@ -65,7 +65,7 @@ const MAX_REPLICA_BYTES = 64;
 /** Bytes before the message about ranges, at most. */
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
 
-/** More than a packet has. Our choice. */
+/** More than a packet has. */
 const LATEST_BYTES = 2048;
 const DELTAS = /* @__PURE__ */ new Slab();
 

@@ -29,13 +29,13 @@ export interface RequestsConfig {
 }
 
 /**
- * A node's total limit is so many times that for one member or handler. Our choice: seven can hang
- * without blocking the others.
+ * A node's total limit is so many times that for one member or handler. Seven can hang without
+ * blocking the others.
  */
 export const SHARES = 8;
 
 const DEFAULTS: RequestsConfig = {
-  // Our choices: bounds on memory and sockets that ordinary load does not reach.
+  // Bounds on memory and sockets that ordinary load does not reach.
   maxRequests: 65_536,
   maxHandled: 16_384,
   maxWaitingBytes: 64 << 20,

@@ -37,8 +37,7 @@ export type SavedHandlerDirectory = readonly (readonly [
 
 /**
  * Names of handlers of which a node remembers whether one member has them. Beyond it, the oldest is
- * forgotten (`tooManyRemembered`). Our choice: a bound on memory, above the handlers of most
- * programs.
+ * forgotten (`tooManyRemembered`). A bound on memory, above the handlers of most programs.
  */
 const MAX_REMEMBERED_HANDLERS = 1024;
 

@@ -35,22 +35,21 @@ export type ServerChoice =
 
 /**
  * Age at which a cached answer is checked again, although its member reports changes: after a
- * restart, that member no longer knows whom to tell. Our choice: little traffic, and a short stale time.
+ * restart, that member no longer knows whom to tell. Little traffic, and a short stale time.
  */
 const RECHECK_WATCHED_MS = 5000;
 /**
  * Age at which a cached answer is checked again if its member does not report changes, or if the
- * answer seems wrong. Our choice: one question a
- * second.
+ * answer seems wrong. One question a second.
  */
 const RECHECK_DOUBTED_MS = 1000;
 /**
- * If no member seems to have the handler, a request waits so long for them to confirm that. Our
- * choice: a hung member delays the error only briefly.
+ * If no member seems to have the handler, a request waits so long for them to confirm that. A hung
+ * member delays the error only briefly.
  */
 const CONFIRM_MS = 500;
 /**
- * A search that has reached rank r asks the members up to this multiple of r. Our choice: few rounds, and few
+ * A search that has reached rank r asks the members up to this multiple of r. Few rounds, and few
  * needless questions.
  */
 const SEARCH_GROWTH = 4;

@@ -11,8 +11,7 @@ import type { RequestsParts } from "./parts.ts";
 import { REQUESTS_CHANNEL } from "./wire.ts";
 
 /**
- * Exponential backoff between attempts. Our choice: a fast first retry, and then the pace of gossip
- * in a LAN.
+ * Exponential backoff between attempts. A fast first retry, and then the pace of gossip in a LAN.
  */
 const FIRST_BACKOFF_MS = 10;
 export const LONGEST_BACKOFF_MS = 200;

@@ -25,7 +25,7 @@ import type { Channel, ErrorCode, MessageType, Thrown } from "../kernel/index.ts
 
 export const REQUESTS_CHANNEL: Channel = registeredChannel("requests");
 
-// Our choices: each request carries the name, the key and the trace.
+// Each request carries the name, the key and the trace.
 /** Bytes of a handler's name. Longer ones are refused with `ERR_OPTION`. */
 export const MAX_HANDLER_BYTES = 128;
 /** Bytes of a request's key. Longer ones are refused with `ERR_OPTION`. */
@@ -35,17 +35,17 @@ export const MAX_REQUEST_KEY_BYTES = 1024;
 export const MAX_REQUEST_BYTES: number = 1 << 20;
 /** Bytes of the headers of a trace that go with a request. Beyond them, only `traceparent` goes. @internal */
 export const MAX_TRACE_BYTES = 512;
-// Our choice: room for any message that people read.
+// Room for any message that people read.
 /** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
 export const MAX_WORDS_BYTES = 4096;
 /**
- * Bytes of the name and of the code of a handler's error. The rest is cut off. Our choice: 128
- * characters of three bytes.
+ * Bytes of the name and of the code of a handler's error. The rest is cut off. 128 characters of
+ * three bytes.
  */
 const MAX_LABEL_BYTES = 384;
 /**
- * Bytes of an answer in parts that may be under way, or wait for the application. Our choice: a
- * larger window is faster on long links, and holds more memory.
+ * Bytes of an answer in parts that may be under way, or wait for the application. A larger window
+ * is faster on long links, and holds more memory.
  */
 export const STREAM_WINDOW_BYTES: number = 256 << 10;
 /** What a part counts toward that window beside its payload: the same as in a session. */

@@ -24,7 +24,7 @@ const LEAVE_KEY = "leave";
  * The Lamport times of this node's joins are multiples of this, and at least so far ahead.
  * Otherwise a Serf agent that missed the join could give its `force-leave` the same time. Others
  * ignore such a leave, so it is never refuted, and that agent lists this node as leaving for ever.
- * Our choice: more than the intents that an agent is likely to miss.
+ * More than the intents that an agent is likely to miss.
  */
 const JOIN_STEP = 16;
 

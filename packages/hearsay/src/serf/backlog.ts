@@ -16,8 +16,8 @@ import type { LayerMessage } from "./multicast-wire.ts";
 import type { SerfMulticastTree } from "./multicast-tree.ts";
 
 /**
- * Bytes of new events in one packet that trigger a ping. Our choice: half a packet suggests that
- * more are queued.
+ * Bytes of new events in one packet that trigger a ping. Half a packet suggests that more are
+ * queued.
  */
 const FETCH_THRESHOLD_BYTES = 700;
 

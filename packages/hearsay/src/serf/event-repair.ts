@@ -21,19 +21,16 @@ import type { SeenBuffer } from "./seen-buffer.ts";
 import type { Spreader } from "./spreader.ts";
 import type { UserEvent } from "./wire.ts";
 
-/** Ms between two rounds. Our choice: shorter repairs sooner, and sends more digests. */
+/** Ms between two rounds. Shorter repairs sooner, and sends more digests. */
 const ROUND_MS = 250;
 
 /**
- * Rounds in which an event is compared, starting after its arrival. Our choice: more miss fewer
- * events, and send more digests.
+ * Rounds in which an event is compared, starting after its arrival. More miss fewer events, and
+ * send more digests.
  */
 const ROUNDS = 6;
 
-/**
- * Packets with events that answer one digest. Our choice: it limits the burst; later rounds send
- * the rest.
- */
+/** Packets with events that answer one digest. It limits the burst; later rounds send the rest. */
 const MAX_ANSWER_PACKETS = 8;
 
 type Effects = TenantEffects<LayerMessage>;

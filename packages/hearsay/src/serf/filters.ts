@@ -23,7 +23,7 @@ export type PatternMatcher = (pattern: string, text: string) => boolean | undefi
 /** Bytes of an expression in a filter of a query. */
 export const MAX_PATTERN_BYTES = 1024;
 
-// Our choice: real queries have a few.
+// Real queries have a few.
 /** Filters that are matched, since each takes its time. Queries with more match no member. */
 export const MAX_MATCHED_FILTERS = 64;
 

@@ -21,21 +21,18 @@ import type { SerfLayerOptions } from "./config.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
 
 /**
- * Children of a node in the tree. Our choice: two hops reach about 150 members; more children mean
- * more packets from each sender.
+ * Children of a node in the tree. Two hops reach about 150 members; more children mean more packets
+ * from each sender.
  */
 const FANOUT = 12;
 
 /**
- * Serf agents that get a message directly; gossip reaches the others. Our choice: it bounds the
- * burst of one sender.
+ * Serf agents that get a message directly; gossip reaches the others. It bounds the burst of one
+ * sender.
  */
 const MAX_PLAIN = 64;
 
-/**
- * Members tried to find one that reads digests. Our choice: it bounds the search among many Serf
- * agents.
- */
+/** Members tried to find one that reads digests. It bounds the search among many Serf agents. */
 const MAX_TRIED = 64;
 
 /** The golden ratio less 1. Its multiples modulo 1 are spread evenly. */

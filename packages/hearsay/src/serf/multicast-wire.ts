@@ -37,7 +37,7 @@ export const SERF_MULTICAST: Channel = registeredChannel("serfMulticast");
 /** Bytes of the packet in a multicast: the largest UDP payload. */
 const MAX_MULTICAST_BYTES = 65_507;
 
-/** Lamport times of one digest. Our choice: at one byte each, they fit into one datagram. */
+/** Lamport times of one digest. At one byte each, they fit into one datagram. */
 export const MAX_DIGEST_TIMES = 1024;
 
 /** Events and queries on their way to all members. */

@@ -16,21 +16,14 @@ import { encodeNews, pack } from "./multicast-wire.ts";
 import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
 import { done } from "./outcomes.ts";
 
-/**
- * Ms between two rounds of sending. Our choice: longer packs more messages together, and delays
- * them more.
- */
+/** Ms between two rounds of sending. Longer packs more messages together, and delays them more. */
 const ROUND_MS = 20;
 
-/**
- * Packets of one round. Our choice: each goes to a dozen members, and more could overflow socket
- * buffers.
- */
+/** Packets of one round. Each goes to a dozen members, and more could overflow socket buffers. */
 const ROUND_PACKETS = 16;
 
 /**
- * Queued messages above which a program's commands wait (back-pressure). Our choice: a short burst
- * never waits.
+ * Queued messages above which a program's commands wait (back-pressure). A short burst never waits.
  */
 const MAX_QUEUED = 1024;
 

@@ -7,8 +7,8 @@ import type { Address, Instant } from "../kernel/index.ts";
 import type { Query } from "./wire.ts";
 
 /**
- * Received queries that can still be answered. Beyond it, the one that ends first is given up. Our
- * choice: as many as Serf's `MaxQueueDepth`.
+ * Received queries that can still be answered. Beyond it, the one that ends first is given up. As
+ * many as Serf's `MaxQueueDepth`.
  */
 export const MAX_OPEN_QUERIES = 4096;
 

@@ -10,27 +10,23 @@ import { ANSWER_IS_ACK, payloadOf } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
 /**
- * Running queries of this node. More are refused with `ERR_QUEUE_FULL`. Our choice: each keeps sets
- * of all members.
+ * Running queries of this node. More are refused with `ERR_QUEUE_FULL`. Each keeps sets of all
+ * members.
  */
 export const MAX_OWN_QUERIES = 256;
 
-/**
- * Members that get a query again in one round. Gossip reaches the others. Our choice: it bounds the
- * burst.
- */
+/** Members that get a query again in one round. Gossip reaches the others. It bounds the burst. */
 const MAX_ASKED_AGAIN = 64;
 
 /**
- * So many of them get it at once, of all queries together, and the next ones after the gap. Our choice: 3 ms of work,
- * and then time for pings.
+ * So many of them get it at once, of all queries together, and the next ones after the gap. 3 ms of
+ * work, and then time for pings.
  */
 const BURST = 16;
 const BURST_GAP_MS = 2;
 
 /**
- * The query's timeout is divided into so many rounds, and it is resent between them. Our choice:
- * three retries.
+ * The query's timeout is divided into so many rounds, and it is resent between them. Three retries.
  */
 const ROUNDS = 4;
 

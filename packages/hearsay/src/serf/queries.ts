@@ -35,9 +35,7 @@ import { CONFLICT_QUERY, INTERNAL_PREFIX, PING_QUERY } from "./internal-queries.
 import { ANSWER, ANSWER_IS_ACK, payloadOf, QUERY, QUERY_FLAG } from "./wire.ts";
 import type { Query, QueryAnswer, Relayed } from "./wire.ts";
 
-/**
- * Longest timeout of a received query, in ms. Our choice: a day, so that every open query expires.
- */
+/** Longest timeout of a received query, in ms. A day, so that every open query expires. */
 const MAX_QUERY_MS = 24 * 3_600_000;
 
 /** Serf's query ids are random numbers of 31 bits. */

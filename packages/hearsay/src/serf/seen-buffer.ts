@@ -10,12 +10,12 @@
  */
 import type { LamportClock } from "./lamport-clock.ts";
 
-/** Lamport times that are remembered. Our choice: 16 times Serf's `EventBuffer`. */
+/** Lamport times that are remembered. 16 times Serf's `EventBuffer`. */
 export const SEEN_TIMES = 8192;
 
 /**
- * Bytes of remembered events and queries. Beyond it, the oldest are removed. Our choice:
- * `SEEN_TIMES` events of Serf's `UserEventSizeLimit`, 512 bytes.
+ * Bytes of remembered events and queries. Beyond it, the oldest are removed. `SEEN_TIMES` events of
+ * Serf's `UserEventSizeLimit`, 512 bytes.
  */
 const MAX_SEEN_BYTES = 4 << 20;
 

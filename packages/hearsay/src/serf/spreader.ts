@@ -22,15 +22,14 @@ const QUERY_TIMEOUT_MULT = 16;
 
 /**
  * These are sent more often than other messages. No state exchange repairs a query, and a Serf
- * agent that misses a leave intent reports a failure. Our choice: twice memberlist's
- * `RetransmitMult`.
+ * agent that misses a leave intent reports a failure. Twice memberlist's `RetransmitMult`.
  */
 const URGENT: ReadonlySet<SerfMessage["type"]> = new Set(["query", "leaveIntent"]);
 const URGENT_RETRANSMIT_MULT = 8;
 
 /**
- * Rounds of gossip for each digit of the number of members. Our choice: a fanout of 3 multiplies
- * the informed members by more than ten in three rounds.
+ * Rounds of gossip for each digit of the number of members. A fanout of 3 multiplies the informed
+ * members by more than ten in three rounds.
  */
 const SPREADING_ROUNDS = 3;
 

@@ -32,7 +32,7 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { DecodeError, encode, MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Message, MessageType } from "../kernel/index.ts";
 
-// Our choice: 2^50 leaves room to count on within the safe integers.
+// 2^50 leaves room to count on within the safe integers.
 /** Greatest Lamport time that is accepted. */
 export const MAX_LAMPORT_TIME: number = 0x4_0000_0000_0000;
 

@@ -87,22 +87,22 @@ export interface StateConfig {
 export const STATE_DEFAULTS: StateConfig = {
   // Cassandra's interval.
   intervalMs: 1000,
-  // Our choice: the interval at which memberlist gossips in a LAN.
+  // The interval at which memberlist gossips in a LAN.
   eagerMs: 200,
   digest: "summary",
   order: "fair",
-  // Our choices: a packet below memberlist's 1400 bytes, about seven of them in a step, and a
-  // stream for more than four steps.
+  // A packet below memberlist's 1400 bytes, about seven of them in a step, and a stream for more
+  // than four steps.
   packetBytes: 1200,
   budgetBytes: 8192,
   budgetKeys: Infinity,
   streamBytes: 32_768,
   toDeadAndSeeds: true,
-  // Our choice: a longer time keeps more tombstones, and a shorter one sends more whole states.
+  // A longer time keeps more tombstones, and a shorter one sends more whole states.
   graceMs: 3_600_000,
-  // Our choice: two runs rarely draw the same start, and versions stay short on the wire.
+  // Two runs rarely draw the same start, and versions stay short on the wire.
   versionsBelow: 65_536,
-  // Our choices: bounds on memory. Each node stores the state of all members.
+  // Each node stores the state of all members.
   maxKeyBytes: 256,
   maxValueBytes: 65_536,
   maxKeys: 1024,

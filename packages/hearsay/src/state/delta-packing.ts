@@ -31,8 +31,8 @@ export interface PackedDeltas {
 }
 
 /**
- * Bytes of an owner in one turn of the order `fair`. Our choice: a few small keys, and 32 turns in
- * the default budget.
+ * Bytes of an owner in one turn of the order `fair`. A few small keys, and 32 turns in the default
+ * budget.
  */
 const QUANTUM_BYTES = 256;
 

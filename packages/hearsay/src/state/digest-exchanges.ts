@@ -21,12 +21,12 @@ type Effects = TenantEffects<StateMessage>;
 
 /**
  * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
- * Our choice: far above the few that come on average.
+ * Far above the few that come on average.
  */
 const MAX_ANSWERS = 256;
 /**
  * Owners that each syn lists in rotation, and their bytes. This finds differences that a collision
- * of sums hides. Our choice: a tenth of a packet.
+ * of sums hides. A tenth of a packet.
  */
 const ROTATING_DIGESTS = 4;
 const ROTATING_BYTES = 128;

@@ -24,7 +24,7 @@ export interface TargetPorts {
   understands(peer: PeerId): boolean;
 }
 
-/** Dead members that get gossip. Others get none. Our choice: a bound on memory. */
+/** Dead members that get gossip. Others get none. */
 const MAX_DEAD = 4096;
 
 export interface SavedTargets {

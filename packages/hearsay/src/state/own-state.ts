@@ -41,10 +41,7 @@ export interface SavedOwnState {
  * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
  */
 export const MAX_GENERATION = 4_060_000_000;
-/**
- * Generations that stay free if the clock is beyond that year. Our choice: more than a node ever
- * restarts.
- */
+/** Generations that stay free if the clock is beyond that year. More than a node ever restarts. */
 const MANY_RUNS = 1_000_000;
 /**
  * No owner can reach a greater version by writing: 2⁴⁸ takes nine years at a million writes a

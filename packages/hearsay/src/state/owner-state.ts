@@ -51,8 +51,8 @@ export interface SavedOwnerState {
 }
 
 /**
- * What a key takes beside its own bytes and those of its value. Our choice: a round figure for its
- * version and times.
+ * What a key takes beside its own bytes and those of its value. A round figure for its version and
+ * times.
  */
 const ENTRY_BYTES = 32;
 

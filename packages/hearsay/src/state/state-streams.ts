@@ -18,14 +18,13 @@ import type { StateAck2, StateDigest, OwnerDelta, Pull, StateMessage } from "./w
 
 /**
  * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
- * requested again. Our choice: many joins at once must not overload one node.
+ * requested again. Many joins at once must not overload one node.
  */
 const MAX_ANSWERED = 4;
-/** Ms from the end of a stream to the next that we dial. Our choice: one default interval. */
+/** Ms from the end of a stream to the next that we dial. One default interval. */
 const PAUSE_MS = 1000;
 /**
- * Bytes of one piece of an answer, about: an owner's whole state goes in one. Our choice: one read
- * of a socket.
+ * Bytes of one piece of an answer, about: an owner's whole state goes in one. One read of a socket.
  */
 const PIECE_BYTES = 65_536;
 /**

@@ -29,7 +29,7 @@ export interface DigestPart {
   readonly digests: readonly StateDigest[];
 }
 
-/** The aim for the owners in one part. Our choice: their digests take a small share of a packet. */
+/** The aim for the owners in one part. Their digests take a small share of a packet. */
 const OWNERS_A_PART = 8;
 const LARGEST_HASH = 0xffff_ffff;
 const TWO_32 = 0x1_0000_0000;

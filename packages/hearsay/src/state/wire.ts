@@ -87,15 +87,14 @@ export interface Pull extends Message {
 export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
 
 /**
- * Parts of the owners for which sums are sent. Beyond it, the parts become larger. Our choice: 256
- * bytes of sums in a syn.
+ * Parts of the owners for which sums are sent. Beyond it, the parts become larger. 256 bytes of
+ * sums in a syn.
  */
 export const MAX_PARTS = 64;
 /** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
 const MAX_RANGES = 128;
 /**
- * Owners in one message. A message with more is invalid (`tooMany`). Our choice: far above any real
- * cluster.
+ * Owners in one message. A message with more is invalid (`tooMany`). Far above any real cluster.
  */
 export const MAX_DIGESTS = 65_536;
 /**

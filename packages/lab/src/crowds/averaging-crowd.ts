@@ -13,13 +13,11 @@ import type { CrowdProtocol, CrowdSetup, CrowdView } from "./crowd-protocol.ts";
 
 const AGGREGATE = "x";
 /**
- * Rounds until the protocol begins anew with the first numbers. Our choice: far more than
- * convergence takes.
+ * Rounds until the protocol begins anew with the first numbers. Far more than convergence takes.
  */
 const EPOCH = 1000;
 /**
- * Nodes agree when they differ by less than this, relative to the mean. Our choice: far above
- * rounding errors.
+ * Nodes agree when they differ by less than this, relative to the mean. Far above rounding errors.
  */
 const PRECISION = 1e-6;
 

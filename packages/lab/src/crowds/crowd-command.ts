@@ -25,9 +25,9 @@ export type CrowdCommand =
   | { readonly type: "kill"; readonly nodes: readonly number[] }
   | { readonly type: "run"; readonly rounds: number; readonly untilOver: boolean };
 
-/** Most nodes of a crowd. Each has the tenants of a real node. Our choice: a bound on memory. */
+/** Most nodes of a crowd. Each has the tenants of a real node. */
 export const MAX_CROWD_NODES = 100_000;
-/** Most rounds of one command. Our choice: a bound on time. */
+/** Most rounds of one command. */
 const MAX_ROUNDS = 100_000;
 
 /** @throws ScenarioError */

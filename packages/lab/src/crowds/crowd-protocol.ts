@@ -56,7 +56,7 @@ export interface CrowdProtocol {
   view(): CrowdView;
 }
 
-/** Ms of one round, for options in ms. Our choice: any length would do. */
+/** Ms of one round, for options in ms. Any length would do. */
 export const ROUND_MS = 100;
 
 export function allNodes({ peers }: Crowd): readonly PeerId[] {

@@ -31,7 +31,7 @@ import type {
  * it.
  */
 const DEFAULTS = { ...PLUMTREE_DEFAULTS, degree: 4, graftAfterMs: 500, graftAgainMs: 200 };
-/** Rounds until all links are up. Our choice: two round trips. */
+/** Rounds until all links are up. Two round trips. */
 const FIRST_ROUNDS = 4;
 
 export class PlumtreeCrowd implements CrowdProtocol {

@@ -31,7 +31,7 @@ export interface Cell {
 
 type Parameterised = Pick<Experiment, "defaults" | "choices" | "docs" | "options" | "check">;
 
-/** Most cells of one command. Our choice: this catches a mistyped range. */
+/** Most cells of one command. This catches a mistyped range. */
 const MAX_CELLS = 1000;
 
 /** The options for an experiment's parameters, in their order. */

@@ -43,11 +43,10 @@ export const CLUSTER_DOCS = {
 } satisfies Partial<Record<keyof ClusterParameters, string>>;
 
 /**
- * Longest time for a cluster to form on a good network. Our choice: only a bound, so that a broken
- * run ends.
+ * Longest time for a cluster to form on a good network. Only a bound, so that a broken run ends.
  */
 const MAX_FORMING_MS = 300_000;
-/** Time until the news of the joins is no longer sent. Our choice: many times what gossip needs. */
+/** Time until the news of the joins is no longer sent. Many times what gossip needs. */
 const SETTLING_MS = 30_000;
 
 export interface LabOptions extends ClusterParameters {

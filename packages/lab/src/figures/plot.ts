@@ -31,7 +31,7 @@ export interface Series {
   readonly colour?: number;
 }
 
-/** Series that have a colour of their own. Our choice: more cannot be distinguished. */
+/** Series that have a colour of their own. More cannot be distinguished. */
 export const COLOURS = 10;
 
 /** A finished drawing. */

@@ -53,7 +53,7 @@ export interface Report {
   readonly missing: number;
 }
 
-/** Crashes of healthy nodes in a run with trouble. Our choice: more would make a run longer. */
+/** Crashes of healthy nodes in a run with trouble. More would make a run longer. */
 const TROUBLED_CRASHES = 4;
 
 type Place = Omit<TableCell, "values">;

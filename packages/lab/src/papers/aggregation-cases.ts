@@ -34,7 +34,6 @@ function factor(
   return { what: `factor, ${variant}`, paper, expected, tolerance, ...limit, quick, ours };
 }
 
-/** Our choice of points on the paper's curve. */
 const LINK_FAILURES = [0, 0.2, 0.4, 0.6, 0.8] as const;
 const failureOf = (probability: number): string => `P = ${probability}`;
 

@@ -14,9 +14,9 @@ function sets(differing: number, parameters: object, n = 100_000): object {
   return { n, differing, ...parameters };
 }
 
-/** Numbers of differing keys. Our choice: powers of ten, to show how the cost grows. */
+/** Numbers of differing keys. Powers of ten, to show how the cost grows. */
 const COUNTS = [1, 10, 100, 1000] as const;
-/** Our choice: a tenth of a full run. */
+/** A tenth of a full run. */
 const QUICK_KEYS = 10_000;
 const countName = (count: number): string => `${count} differ`;
 /** If few keys differ, some of them are in one range by chance. */

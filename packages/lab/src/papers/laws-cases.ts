@@ -9,7 +9,7 @@
  */
 import type { PaperCase } from "./paper-case.ts";
 
-/** Our choice: the size of the cases from Demers et al. */
+/** The size of the cases from Demers et al. */
 const N = 1000;
 const DIE = { n: N, response: "blind", interest: "counter", k: 1 };
 /**

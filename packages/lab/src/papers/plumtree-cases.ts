@@ -19,7 +19,7 @@ const STEADY = { unmeasured: 2, broadcasts: 30 };
 const LATE = { brokenAfterMs: 2000 };
 const MASSIVE = { ...PLAIN, ...LATE, unmeasured: 3, broadcasts: 3 };
 
-/** Percent of the nodes that fail. Our choice of points on the paper's curves. */
+/** Percent of the nodes that fail. */
 const SHARES = [10, 30, 50, 60, 70, 80] as const;
 
 const OWN_LEAST =

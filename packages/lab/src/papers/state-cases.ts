@@ -6,7 +6,10 @@ import type { PaperCase } from "./paper-case.ts";
 
 /** As in van Renesse et al. 2008: 128 participants with 64 keys each, and 100 deltas in a message. */
 const LOAD = { n: 128, keys: 64, deltas: 100 };
-/** Numbers of live members, dead ones and seeds. Our choice: each rule of Cassandra's has a chance well between 0 and 1. */
+/**
+ * Numbers of live members, dead ones and seeds. Each rule of Cassandra's has a chance well between
+ * 0 and 1.
+ */
 const TARGETS = { live: 20, dead: 5, seeds: 3 };
 
 export const STATE_CASES: readonly PaperCase[] = [

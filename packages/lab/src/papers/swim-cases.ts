@@ -26,7 +26,7 @@ const FIGURE_4: MembershipOptions = {
   suspicionMult: 12,
   pushPullIntervalMs: 86_400_000,
 };
-/** Our choice: the formulas count periods, so latency must not matter. */
+/** The formulas count periods, so latency must not matter. */
 const NEAR = { latencyMs: [1, 1] };
 
 const PHASES =

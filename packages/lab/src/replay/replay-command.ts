@@ -34,7 +34,7 @@ export interface ReplayFlags {
   readonly node?: string;
 }
 
-/** A line of an answer at a stop. Our choice: more than a person types. */
+/** A line of an answer at a stop. More than a person types. */
 const MAX_ANSWER_CHARS = 1000;
 
 /**

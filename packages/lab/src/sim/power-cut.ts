@@ -11,7 +11,7 @@ import { expectWithin } from "./expect-within.ts";
 
 /** Longer than the time between two snapshots, and between two tries to read or write one. */
 const WRITTEN_AFTER = "12s";
-/** How long a disk denies access after the start. Our choice: several tries to read fail. */
+/** How long a disk denies access after the start. Several tries to read fail. */
 const DENIED = "8s";
 
 type Damage = (cluster: VirtualCluster, names: readonly string[]) => void;

@@ -21,20 +21,23 @@ import type { SeedJob, SeedResult } from "./seed-work.ts";
 
 const QUEUE = "hearsay-seeds";
 /**
- * Ms after which a worker that has not renewed its lock counts as dead. Our choice: shorter than
- * BullMQ's 30 s, because a seed may run twice.
+ * Ms after which a worker that has not renewed its lock counts as dead. Shorter than BullMQ's 30 s,
+ * because a seed may run twice.
  */
 const LOCK_MS = 5000;
 const STALLED_CHECK_MS = 1000;
-/** How many workers may die with one seed. Our choice: a death is rarely the fault of the seed. */
+/** How many workers may die with one seed. A death is rarely the fault of the seed. */
 const MAX_DEATHS = 100;
-/** Longest time to connect to Redis, ms. Our choice: a person waits. */
+/** Longest time to connect to Redis, ms. A person waits. */
 const CONNECT_MS = 5000;
-/** Longest time to disconnect, ms. Our choice: a person waits. */
+/** Longest time to disconnect, ms. A person waits. */
 const DISCONNECT_MS = 2000;
 /** The default port of Redis. */
 const DEFAULT_PORT = 6379;
-/** How long results wait in Redis for a campaign that does not return. Our choice: enough to reconnect, and Redis does not fill up. */
+/**
+ * How long results wait in Redis for a campaign that does not return. Enough to reconnect, and
+ * Redis does not fill up.
+ */
 const KEEP_SECONDS = 3600;
 
 interface QueuedSeed {

@@ -19,7 +19,7 @@ export interface SeedJob {
 
 export type SeedResult = SeedReport;
 
-/** Our choice: a try with 64 nodes takes about a second, so shrinking takes minutes at most. */
+/** A try with 64 nodes takes about a second, so shrinking takes minutes at most. */
 const MAX_TRIES = 150;
 
 /** In place of a checker's name if the run itself failed. */

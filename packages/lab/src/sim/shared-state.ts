@@ -27,7 +27,7 @@ interface Load {
   readonly maps: Exclude<NodeOptions["maps"], false | undefined>;
 }
 
-/** Our choice: each load presses on the limit or the timer that its name says. */
+/** Each load presses on the limit or the timer that its name says. */
 const LOADS: readonly Load[] = [
   {
     name: "mixed",

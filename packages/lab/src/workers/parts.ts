@@ -73,7 +73,7 @@ export function withSimulationProgress<T>(job: () => T): T {
   }
 }
 
-/** Real ms of a stretch before which there is no estimate. Our choice: earlier estimates jump. */
+/** Real ms of a stretch before which there is no estimate. Earlier estimates jump. */
 const FEW_MS = 2000;
 
 /** One call of `World.run`, whose end is known. */

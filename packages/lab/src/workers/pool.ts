@@ -48,8 +48,8 @@ export function moduleBeside(url: string, name: string): string {
 }
 
 /**
- * Number of last jobs that are sorted. Sorting all would take too long. Our choice: only the last jobs can leave
- * threads idle.
+ * Number of last jobs that are sorted. Sorting all would take too long. Only the last jobs can
+ * leave threads idle.
  */
 const SORTED_JOBS = 256;
 

@@ -85,7 +85,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Ms before which there is no estimate. Our choice: earlier estimates jump. */
+/** Ms before which there is no estimate. Earlier estimates jump. */
 const FEW_MS = 2000;
 
 /**

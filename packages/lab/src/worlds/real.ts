@@ -20,7 +20,7 @@ import { DetectionTimes } from "./story.ts";
 import type { Step, Story, RunCounts } from "./story.ts";
 
 const BIND = "127.0.0.1:0";
-/** Ms between two measurements of the event loop's lateness. Our choice: it adds little load. */
+/** Ms between two measurements of the event loop's lateness. It adds little load. */
 const LATENESS_RESOLUTION_MS = 20;
 /** The percentile of the lateness that is reported. */
 const HIGH_PERCENTILE = 99;

@@ -35,7 +35,7 @@ export interface RunCounts {
   readonly leftMs: readonly number[];
 }
 
-/** Our choice: joins do not overlap. */
+/** Joins do not overlap. */
 const JOIN_EVERY_MS = 250;
 
 export function storyOf(n: number, seconds: number): Story {

@@ -9,7 +9,7 @@ import { askJson } from "./api.ts";
 /** Whether this page comes from the demo. */
 export const isDemo: boolean = document.querySelector('meta[name="hearsay-demo"]') !== null;
 
-/** Our choice: fresh enough for a person, and little load for the agent. */
+/** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 1000;
 
 export interface Demo {

@@ -20,7 +20,7 @@ export interface FeedNeeds {
 
 /** The agent sends a comment every 15 s. The other 5 s are our margin. */
 const SILENCE_MS = 20_000;
-/** The back-off between reconnections. Our choice: a restarted agent shows within seconds. */
+/** The back-off between reconnections. A restarted agent shows within seconds. */
 const FIRST_WAIT_MS = 500;
 const MAX_WAIT_MS = 5000;
 

@@ -12,7 +12,7 @@ export interface Group {
 
 /** Tags that most people group by, the most usual one first. */
 const USUAL = ["role", "service", "app", "zone", "az", "dc", "region", "env"];
-/** Our choice: they fit on one screen. */
+/** They fit on one screen. */
 const MAX_GROUPS = 12;
 
 const STATES: readonly MemberJson["state"][] = ["suspect", "dead", "alive", "left"];

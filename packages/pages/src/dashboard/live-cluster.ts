@@ -15,7 +15,7 @@ import { Cluster } from "./cluster.ts";
 import { EventFeed } from "./event-feed.ts";
 import type { FeedState } from "./event-feed.ts";
 
-/** Our choice: only a fallback, since events bring the changes. */
+/** Only a fallback, since events bring the changes. */
 const REFRESH_MS = 60_000;
 /** The page shows times in seconds. */
 const TICK_MS = 1000;

@@ -8,11 +8,9 @@ import { counted, figure } from "../parts/amounts.ts";
 import { PagedTable, Pager, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Our choice: fresh enough for a person, and little load for the agent. */
+/** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 5000;
-/**
- * The page asks when typing has paused for this time. Our choice: about the time between two keys.
- */
+/** The page asks when typing has paused for this time. About the time between two keys. */
 const TYPING_MS = 200;
 /** A longer value is folded. Chosen by eye. */
 const VALUE_CHARACTERS = 100;

@@ -7,7 +7,7 @@ import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
 import { askJson } from "./api.ts";
 
-/** Our choice: fresh enough for a person, and little load for the agent. */
+/** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 10_000;
 
 export interface OtherView {

@@ -14,7 +14,7 @@ import { differences } from "./view-differences.ts";
 
 /**
  * Number of members that the page asks. In larger clusters, these are spread evenly over the list.
- * Our choice: the cost must not grow with the cluster.
+ * The cost must not grow with the cluster.
  */
 const MAX_ASKED = 12;
 /** Two long lists at once would hold up the agent. So a second request begins only if the first takes this long. */
@@ -22,8 +22,8 @@ const SLOW_MS = 500;
 /** Further ones are folded. Chosen by eye. */
 const MAX_SENTENCES = 2;
 /**
- * The page waits this long before it compares, because news needs a moment to reach all nodes. Our
- * choice: many rounds of gossip.
+ * The page waits this long before it compares, because news needs a moment to reach all nodes. Many
+ * rounds of gossip.
  */
 const SETTLE_MS = 5000;
 

@@ -7,7 +7,7 @@ import { useState } from "preact/hooks";
 import { figure } from "../parts/amounts.ts";
 import type { Answer } from "./use-answer.ts";
 
-/** Our choice: they fit on one screen. */
+/** They fit on one screen. */
 export const PAGE_ROWS = 12;
 
 export interface PagedTableProps<Row> {

@@ -10,7 +10,7 @@ import { MapBrowser } from "./map-browser.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Our choice: fresh enough for a person, and little load for the agent. */
+/** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 5000;
 
 export function SharedData() {

@@ -10,7 +10,7 @@ import { Plot } from "../parts/plot.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
-/** Our choice: fresh enough for a person, and little load for the agent. */
+/** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 1000;
 /** Five minutes of samples. */
 const MAX_SAMPLES = 300;

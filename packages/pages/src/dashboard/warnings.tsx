@@ -14,11 +14,11 @@ import { clockTime } from "../parts/duration.ts";
 import { askJson } from "./api.ts";
 import { shortSentence } from "./short-finding.ts";
 
-/** Least time between two checks. Our choice: a check costs the cluster requests. */
+/** Least time between two checks. A check costs the cluster requests. */
 const PAUSE_MS = 20_000;
 /**
- * The page waits this long, because a suspect member may still refute the suspicion. Our choice:
- * three probe intervals in a LAN.
+ * The page waits this long, because a suspect member may still refute the suspicion. Three probe
+ * intervals in a LAN.
  */
 const SETTLE_MS = 3000;
 

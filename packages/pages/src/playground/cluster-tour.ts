@@ -13,7 +13,7 @@ interface ClusterChapter {
 }
 
 const VICTIM = "n4";
-/** Ms. Our choice: the reader first sees some probes that succeed. */
+/** Ms. The reader first sees some probes that succeed. */
 const DOWN_AT = 2000;
 
 /** Reports by other nodes that a node has this state, from a time on. */

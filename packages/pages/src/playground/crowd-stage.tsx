@@ -7,7 +7,7 @@ import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 import { treePlaces } from "./tree-places.ts";
 
-// Our choices, by eye. Sizes are px of the picture.
+// Sizes are px of the picture.
 const WIDTH = 600;
 /** Sizes in the picture of a tree. */
 const [HEIGHT, MARGIN, NODE] = [524, 24, 17];

@@ -17,7 +17,10 @@ interface Note extends Pick<Explanation, "suspicion" | "lost" | "localHealth"> {
   readonly at: number;
 }
 
-/** Our choice, to bound the work of a run: a node's suspicions beyond this number have a history, but no confirmations. */
+/**
+ * Our choice, to bound the work of a run: a node's suspicions beyond this number have a history,
+ * but no confirmations.
+ */
 const MAX_FOLLOWED = 8;
 /** As many changes of a member as a node remembers. */
 const MAX_ENTRIES = 16;

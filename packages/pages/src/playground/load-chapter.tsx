@@ -6,7 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Load } from "./run-story.ts";
 import { openWorker } from "./story-worker.ts";
 
-/** Our choice: round sizes up to the limit of the page. */
+/** Round sizes up to the limit of the page. */
 const SIZES = [5, 10, 20, 50, 100, 200, 500];
 
 export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {

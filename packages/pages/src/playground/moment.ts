@@ -6,7 +6,10 @@
 import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { StoryPacket, StoryRun, StoryView } from "./run-story.ts";
 
-/** Our choice, so that the eye can follow: a packet is drawn for this time, much longer than it really travels. */
+/**
+ * Our choice, so that the eye can follow: a packet is drawn for this time, much longer than it
+ * really travels.
+ */
 export const FLIGHT_MS = 300;
 
 export interface Moment {
@@ -20,7 +23,7 @@ export interface Moment {
   readonly reports: readonly StoryView[];
 }
 
-/** Our choice: so many reports fit below the plot. */
+/** So many reports fit below the plot. */
 const MAX_REPORTS = 6;
 
 export function momentOf(run: StoryRun, at: number): Moment {

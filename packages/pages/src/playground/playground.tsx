@@ -20,9 +20,15 @@ import { useTravel } from "./use-travel.ts";
 import type { Travel } from "./use-travel.ts";
 import { MAX_ROWS, Views } from "./views.tsx";
 
-/** Our choice, slow enough to follow a packet: the duration of the step to the next frame, whatever time passes in the story. */
+/**
+ * Our choice, slow enough to follow a packet: the duration of the step to the next frame, whatever
+ * time passes in the story.
+ */
 const STEP_MS = 1800;
-/** Our choice, likewise: the speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a crowd. */
+/**
+ * The speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a
+ * crowd.
+ */
 const SPEED = { cluster: 0.5, crowd: 0.0025 };
 
 const start = placeOf(location.hash) ?? { chapter: "crash", frame: 0, choice: 0 };

@@ -27,7 +27,9 @@ export interface CrowdRun {
   readonly file: string;
 }
 
-/** Our choice: the page keeps each node's state of each round in memory. Use the command line for larger runs. */
+/**
+ * The page keeps each node's state of each round in memory. Use the command line for larger runs.
+ */
 const MAX_NODES = 1000;
 const MAX_ROUNDS = 500;
 

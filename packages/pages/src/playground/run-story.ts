@@ -66,7 +66,7 @@ export interface StoryRun {
   readonly file: string;
 }
 
-/** Our choice: the page keeps each packet in memory. Use the command line for larger runs. */
+/** The page keeps each packet in memory. Use the command line for larger runs. */
 export const MAX_NODES = 500;
 export const MAX_RUN_MS = 300_000;
 const MAX_PACKETS = 400_000;

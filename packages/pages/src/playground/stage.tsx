@@ -9,7 +9,7 @@ import { FLIGHT_MS } from "./moment.ts";
 import { ringPlaces } from "./ring-places.ts";
 import type { StoryPacket } from "./run-story.ts";
 
-// Our choices, by eye. Sizes are px of the picture.
+// Sizes are px of the picture.
 const [WIDTH, HEIGHT] = [600, 470];
 const RADIUS = 205;
 /** Circles smaller than this have no names in them. */

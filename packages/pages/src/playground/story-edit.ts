@@ -9,9 +9,9 @@
 import type { Run } from "./run.ts";
 import { storyLines } from "./scenario-lines.ts";
 
-/** Our choice: commands take effect at multiples of this time, so that the text has short numbers. */
+/** Commands take effect at multiples of this time, so that the text has short numbers. */
 const STEP_MS = 100;
-/** Our choice: after a command the story goes on for this many ms or rounds, so that users see its effect. */
+/** After a command the story goes on for this many ms or rounds, so that users see its effect. */
 const MIN_REMAINING = { cluster: 10_000, crowd: 10 };
 
 /** The time at which a command is added that is chosen at `at`. */

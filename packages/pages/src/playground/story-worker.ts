@@ -55,7 +55,7 @@ const { ask } = openWorker();
 
 /** The latest runs: users who compare scenarios switch between them. */
 const runs = new Map<string, Promise<Run>>();
-/** Our choice: more than the stories of one chapter. */
+/** More than the stories of one chapter. */
 const MAX_RUNS = 12;
 
 export function runText(text: string): Promise<Run> {

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Our choice: so many steps stay apart on a phone. */
+/** So many steps stay apart on a phone. */
 const MAX_STEPS = 8;
 
 /** Whole, round numbers from 0 to `last`. */

@@ -6,7 +6,7 @@ import { useMemo } from "preact/hooks";
 import { Chart } from "./chart.tsx";
 import type { StoryRun } from "./run-story.ts";
 
-/** Our choice: bars of about 4 px in a wide window. */
+/** Bars of about 4 px in a wide window. */
 const PARTS = 120;
 
 export interface StoryPlotProps<R> {

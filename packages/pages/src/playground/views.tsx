@@ -7,7 +7,10 @@ import { momentOf, viewsOf } from "./moment.ts";
 import { Reasons } from "./reasons.tsx";
 import type { StoryRun } from "./run-story.ts";
 
-/** Our choice, by the width of the page: with more nodes than this, the views of one member are shown, not of all. */
+/**
+ * Our choice, by the width of the page: with more nodes than this, the views of one member are
+ * shown, not of all.
+ */
 export const MAX_ROWS = 16;
 /** Likewise: with this number of rows or fewer, cells are larger. */
 const FEW_ROWS = 6;

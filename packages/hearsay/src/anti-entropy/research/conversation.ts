@@ -30,7 +30,7 @@ export interface ConversationOptions {
  * @throws DecodeError when one does not understand the other
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
-  // Our choice: it only ends a comparison that would never end.
+  // It only ends a comparison that would never end.
   const { maxSteps = 100_000, onWords } = options;
   const turn = turnOf(options);
   let [sender, receiver] = [from, to];

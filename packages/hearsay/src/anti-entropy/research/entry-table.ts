@@ -11,7 +11,7 @@ import { positionOf, versionOf } from "./entry.ts";
 import type { Certificate, Entry } from "./entry.ts";
 import { TimeIndex } from "./time-index.ts";
 
-/** Our choice: small stores stay small. */
+/** Small stores stay small. */
 const FIRST_CAPACITY = 64;
 
 export class EntryTable<V> {

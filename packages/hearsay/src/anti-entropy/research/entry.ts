@@ -42,13 +42,13 @@ export const TICKS_PER_MS = 2048;
  */
 export const MAX_KEY_BYTES = 1024;
 /**
- * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`).
- * Our choice: any name of a node fits.
+ * Bytes of the name of an origin or a retention site. Longer ones are refused with `ERR_OPTION`, or
+ * invalid in a message (`tooLarge`). Any name of a node fits.
  */
 export const MAX_ORIGIN_BYTES = 255;
 /**
- * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a message (`tooMany`). Our choice: four times
- * the default.
+ * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a
+ * message (`tooMany`). Four times the default.
  */
 export const MAX_SITES = 16;
 /** Entries of one message. A message with more is invalid (`tooMany`). `MAX_BYTES` at 16 bytes each. */

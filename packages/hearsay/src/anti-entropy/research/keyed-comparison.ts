@@ -58,7 +58,7 @@ export class KeyedComparison<V> implements Comparison {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
-    // Our choices: 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute.
+    // 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute.
     const { strategy = "ranges", direction = "pushPull", fanOut = 16 } = options;
     const { branching = 16, listed = 32, recentMs = 60_000 } = options;
     if (!STRATEGIES.includes(strategy)) {

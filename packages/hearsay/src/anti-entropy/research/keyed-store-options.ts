@@ -32,7 +32,7 @@ export interface KeyedStoreLimits {
 
 /** The defaults of `KeyedStoreLimits`. */
 export const KEYED_STORE_LIMITS: KeyedStoreLimits = {
-  // Our choices: room for experiments with millions of keys, at four keys to a leaf.
+  // Room for experiments with millions of keys, at four keys to a leaf.
   maxEntries: 4_194_304,
   maxValueBytes: 65_536,
   maxOrigins: 65_536,

@@ -46,7 +46,7 @@ interface SavedKeyedStore<V> {
   readonly last: number;
 }
 
-/** Certificates that are looked at in one round. Our choice: it keeps a round short. */
+/** Certificates that are looked at in one round. It keeps a round short. */
 const EXPIRED_PER_ROUND = 4096;
 
 export class KeyedStore<V = Uint8Array | undefined> implements Store {

@@ -46,7 +46,7 @@ type Flags = Pick<TimeMessage<unknown>, "gives" | "wants">;
 
 export const TIME_TAG = 2;
 const END_OF_TIME = Number.MAX_SAFE_INTEGER;
-/** Entries of the first batch; each further one doubles, up to what a message can have. Our choice. */
+/** Entries of the first batch; each further one doubles, up to what a message can have. */
 const FIRST_BATCH = 16;
 const LARGEST_BATCH = 1 << 20;
 /** The fields of a message beside its entries, rounded up. */

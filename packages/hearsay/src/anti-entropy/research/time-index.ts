@@ -8,7 +8,7 @@
  * @module
  */
 
-/** Slots of a chunk; one that is full is halved. Our choice: an insertion moves at most 2 KiB. */
+/** Slots of a chunk; one that is full is halved. An insertion moves at most 2 KiB. */
 const CHUNK = 512;
 
 class Chunk {

@@ -21,13 +21,13 @@ export interface MailConfig extends PacingLimits {
 
 /** The defaults of `MailConfig`. */
 export const MAIL_DEFAULTS: MailConfig = {
-  // Our choice: clusters of up to 256 members get a message at once, and larger ones do not
-  // overflow the socket.
+  // Clusters of up to 256 members get a message at once, and larger ones do not overflow the
+  // socket.
   burst: 256,
   burstMs: 10,
-  // Our choice: memberlist's 1400 bytes, less room for label, encryption and gossip.
+  // Memberlist's 1400 bytes, less room for label, encryption and gossip.
   packetBytes: 1200,
-  // Our choice: a bound on memory, above the size of most clusters.
+  // A bound on memory, above the size of most clusters.
   maxOrigins: 4096,
 };
 

@@ -25,10 +25,7 @@ export interface SavedPacedSender<M> {
   readonly deadline: Instant;
 }
 
-/**
- * Publications that wait to be mailed. More are refused (`tooMuchMail`). Our choice: a bound on
- * memory.
- */
+/** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
 const MAX_MAILINGS = 256;
 
 export class PacedSender<M extends Message> {

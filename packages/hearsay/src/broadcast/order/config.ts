@@ -25,7 +25,7 @@ export interface OrderOptions {
 }
 
 const DEFAULTS: Required<OrderOptions> = {
-  // Our choice: five rounds of repair, and the limits of the repair's log.
+  // Five rounds of repair, and the limits of the repair's log.
   waitMs: 10_000,
   maxHeld: 4096,
   maxHeldBytes: 16 << 20,

@@ -83,8 +83,8 @@ interface OriginBuffer {
 
 /**
  * With named topics, the wait at the first gap of a new origin. It is short, because neighbours
- * keep only recent publications. Our choices: time for a new neighbour's repair, and with history,
- * for one regular round of 2 s.
+ * keep only recent publications. Time for a new neighbour's repair, and with history, for one
+ * regular round of 2 s.
  */
 const FIRST_WAIT_MS = 250;
 const HISTORY_WAIT_MS = 2500;

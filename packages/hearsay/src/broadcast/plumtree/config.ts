@@ -53,15 +53,15 @@ export interface PlumtreeConfig {
 /** The defaults of `PlumtreeConfig`. */
 export const PLUMTREE_DEFAULTS: PlumtreeConfig = {
   trees: "one",
-  // Our choices. The paper gives no values: the first timeout must exceed the way through the tree,
-  // and the second a round trip.
+  // The paper gives no values: the first timeout must exceed the way through the tree, and the
+  // second a round trip.
   graftAfterMs: 1000,
   graftAgainMs: 250,
   announceEveryMs: 0,
   // The paper's threshold for several senders (Leitão et al. 2007, section 4).
   optimizeHops: 7,
   replaceParent: false,
-  // Our choices: bounds on memory. `maxKept` is as large as `SEEN_WINDOW`.
+  // `maxKept` is as large as `SEEN_WINDOW`.
   maxKept: 1024,
   maxKeptBytes: 16 << 20,
   maxMissing: 4096,

@@ -45,7 +45,7 @@ export interface SavedMissing {
 
 /**
  * One neighbour may fill one of so many shares of the table, so that false announcements cannot
- * fill it all. Our choice: a quarter.
+ * fill it all. A quarter.
  */
 const NEIGHBOUR_SHARES = 4;
 

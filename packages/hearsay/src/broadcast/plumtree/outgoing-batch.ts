@@ -16,22 +16,20 @@ type Effects = TenantEffects<PlumtreeMessage>;
 type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
 
 /**
- * A publication is part of a burst if it follows another within this time. Our choice: the
- * resolution of timers.
+ * A publication is part of a burst if it follows another within this time. The resolution of
+ * timers.
  */
 const BURST_MS = 1;
-/**
- * The same after a batch of several. Our choice: the next turn of a busy event loop still counts.
- */
+/** The same after a batch of several. The next turn of a busy event loop still counts. */
 const NEXT_BURST_MS = 20;
 /**
- * Bytes of publications that leave as one message. A larger one leaves alone. Our choice: half of
- * one read of a socket.
+ * Bytes of publications that leave as one message. A larger one leaves alone. Half of one read of a
+ * socket.
  */
 const MAX_BATCH_BYTES: number = 32 << 10;
 /**
- * Publications that leave as one message. Others follow in the next. Our choice: larger batches
- * save little more.
+ * Publications that leave as one message. Others follow in the next. Larger batches save little
+ * more.
  */
 const MAX_BURST = 64;
 

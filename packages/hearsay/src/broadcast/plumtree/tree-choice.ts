@@ -10,13 +10,13 @@ import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
 /**
- * Publications on others' trees before a node grows its own. Our choice: an own tree costs one
- * flood, and shortens all later paths (decision 0019).
+ * Publications on others' trees before a node grows its own. An own tree costs one flood, and
+ * shortens all later paths (decision 0019).
  */
 const BORROWED_PUBLICATIONS = 8;
 /**
- * A tree can be borrowed for so long after its owner's last publication. Our choice: only
- * publications repair a tree, so a quiet one decays.
+ * A tree can be borrowed for so long after its owner's last publication. Only publications repair a
+ * tree, so a quiet one decays.
  */
 const BORROW_WITHIN_MS = 10_000;
 

@@ -19,7 +19,7 @@ type Effects = TenantEffects<PlumtreeMessage>;
 
 /**
  * A node with at least so many neighbours sends to all of them when it publishes on a borrowed
- * tree. Our choice: in a large overlay, a shorter path is worth a few more copies.
+ * tree. In a large overlay, a shorter path is worth a few more copies.
  */
 const MIN_NEIGHBOURS_TO_FLOOD = 6;
 

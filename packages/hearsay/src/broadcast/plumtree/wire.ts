@@ -39,13 +39,10 @@ export type { Gossip } from "./gossip.ts";
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 
 /**
- * Announcements in one message. Others go in another message. Our choice: it bounds the work for
- * one message.
+ * Announcements in one message. Others go in another message. It bounds the work for one message.
  */
 export const MAX_ANNOUNCED = 1024;
-/**
- * Consecutive publications that one announcement can name. Our choice: as many as a batch may have.
- */
+/** Consecutive publications that one announcement can name. As many as a batch may have. */
 export const MAX_RUN = 1024;
 export interface Announcement extends PublicationId {
   /** Hops that the payload would have crossed. */

@@ -26,9 +26,9 @@ export interface RepairOptions {
 type RepairConfig = Required<Omit<RepairOptions, "sampler" | "overlay">>;
 
 const DEFAULTS: RepairConfig = {
-  // Our choice: a shorter interval repairs sooner, and costs more digests at rest.
+  // A shorter interval repairs sooner, and costs more digests at rest.
   intervalMs: 2000,
-  // Our choices: bounds on memory, and the packets of mail.
+  // Bounds on memory, and the packets of mail.
   maxCount: 4096,
   maxBytes: 16 << 20,
   maxOrigins: 4096,

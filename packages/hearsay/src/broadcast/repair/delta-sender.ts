@@ -29,40 +29,36 @@ interface Packed {
   readonly hasLarge: boolean;
 }
 
-/**
- * A younger publication may still be in flight in the inner protocol. Our choice: one round of
- * repair.
- */
+/** A younger publication may still be in flight in the inner protocol. One round of repair. */
 const IN_FLIGHT_MS = 2000;
 /**
- * Packets that answer one digest. More goes on a link. Our choice: small repairs need no
- * connection, and a digest causes little UDP traffic.
+ * Packets that answer one digest. More goes on a link. Small repairs need no connection, and a
+ * digest causes little UDP traffic.
  */
 const MAX_PACKETS = 4;
 /**
  * Peers that get missed publications on a link at a time. The others get those that fit a packet,
- * and the rest after a later comparison (`tooManyRepairs`). Our choice: it bounds the links of
- * repair.
+ * and the rest after a later comparison (`tooManyRepairs`). It bounds the links of repair.
  */
 const MAX_REPAIR_QUEUES = 8;
 /**
- * Back-pressure: bytes that go to a link before it must drain. Our choice: new publications keep
- * their room on it.
+ * Back-pressure: bytes that go to a link before it must drain. New publications keep their room on
+ * it.
  */
 const WINDOW_BYTES: number = 256 << 10;
 /**
- * A new neighbour gets at once the publications up to this age. Our choice: it covers the time to
- * replace a lost link.
+ * A new neighbour gets at once the publications up to this age. It covers the time to replace a
+ * lost link.
  */
 const RECENT_MS = 10_000;
 /**
  * Recent publications that a new neighbour gets at once. The others follow at the next comparison.
- * Our choice: as many as Plumtree keeps by default.
+ * As many as Plumtree keeps by default.
  */
 const MAX_RECENT = 1024;
 /**
  * Bytes of the recent publications that a new neighbour gets at once. The others follow at the next
- * comparison. Our choice: as much as the largest message.
+ * comparison. As much as the largest message.
  */
 const MAX_RECENT_BYTES: number = 1 << 20;
 /** Bytes of a delta or digest without its contents. Rounded up from the wire format. */

@@ -6,7 +6,7 @@
 
 /**
  * How long a node waits for the digest of its first neighbour: c5a98ea sends none on a new link.
- * Our choice: many round trips in a data centre, and a short delay for the first publication.
+ * Many round trips in a data centre, and a short delay for the first publication.
  */
 export const HANDSHAKE_TIMEOUT_MS = 100;
 

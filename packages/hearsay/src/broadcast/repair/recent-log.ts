@@ -73,7 +73,7 @@ export interface SavedRecentLog {
 
 /**
  * Ranges of numbers of one origin in a digest. Lower ones are not requested. A digest with more is
- * invalid (`tooMany`). Our choice: one origin fills at most a third of a packet.
+ * invalid (`tooMany`). One origin fills at most a third of a packet.
  */
 export const MAX_RUNS = 32;
 /**
@@ -82,12 +82,9 @@ export const MAX_RUNS = 32;
  */
 const ORIGIN_BYTES = 16;
 const RUN_BYTES = 10;
-/**
- * Numbers above the floor that `lowest` tries before it scans all. Our choice: most gaps are
- * shorter.
- */
+/** Numbers above the floor that `lowest` tries before it scans all. Most gaps are shorter. */
 const LINEAR_STEPS = 64;
-/** Below this size, `#order` is not compacted. Our choice: it would save little memory. */
+/** Below this size, `#order` is not compacted. It would save little memory. */
 const MIN_ORDER = 1024;
 
 class OriginLog {

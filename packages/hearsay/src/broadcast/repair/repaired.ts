@@ -59,11 +59,11 @@ interface SavedRepaired {
 }
 
 /**
- * Digests answered between two of this node's own. More are not answered (`tooManyDigests`). Our
- * choice: one comes on average.
+ * Digests answered between two of this node's own. More are not answered (`tooManyDigests`). One
+ * comes on average.
  */
 const MAX_DIGESTS = 16;
-/** Bytes of a digest on a link. Our choice: about as much as `MAX_DIGESTED` origins take. */
+/** Bytes of a digest on a link. About as much as `MAX_DIGESTED` origins take. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
   readonly name: string;

@@ -41,7 +41,7 @@ export interface TreeConfig {
 /** The defaults of `TreeConfig`. */
 export const TREE_DEFAULTS: TreeConfig = {
   repair: "ack",
-  // Our choices: retries for two seconds, Plumtree's bounds on memory, and the packets of mail.
+  // Retries for two seconds, Plumtree's bounds on memory, and the packets of mail.
   retryMs: 200,
   maxTries: 10,
   maxChores: 4096,

@@ -77,7 +77,7 @@ export interface RumorConfig {
 
 /** The defaults of `RumorConfig`. */
 export const RUMOR_DEFAULTS: RumorConfig = {
-  // Our choice: the interval at which memberlist gossips in a LAN.
+  // The interval at which memberlist gossips in a LAN.
   intervalMs: 200,
   // The variant of Demers et al. 1987, section 1.4, table 1. There, k = 4 misses 0.36 % of 1,000
   // nodes, with 5.6 messages for each.
@@ -92,7 +92,7 @@ export const RUMOR_DEFAULTS: RumorConfig = {
   connectionLimit: Infinity,
   huntLimit: 0,
   expiry: "none",
-  // Our choices: the packets of mail, and bounds on memory.
+  // The packets of mail, and bounds on memory.
   packetBytes: 1200,
   maxHot: 512,
   maxOrigins: 4096,

@@ -63,7 +63,7 @@ type Effects = TenantEffects<RumorMessage>;
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
 /**
  * Peers whose feedback on a rumor counts: those that were sent the rumor last. Other feedback is
- * ignored (`notAsked`). Our choice: many cycles at the default fanout of 1.
+ * ignored (`notAsked`). Many cycles at the default fanout of 1.
  */
 const MAX_RECIPIENTS = 16;
 

@@ -8,9 +8,11 @@ import type { Instant } from "../../kernel/index.ts";
 
 /** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
 export const STALL_MS = 1000;
-/** Our choice: less than half the default time limit of a request. */
+/** Less than half the default time limit of a request. */
 const MAX_WAIT_MS = 4000;
-/** After this time without a false alarm, the wait is `STALL_MS` again. Our choice: some times the longest wait. */
+/**
+ * After this time without a false alarm, the wait is `STALL_MS` again. Some times the longest wait.
+ */
 const CALM_MS = 20_000;
 
 export type SavedFalseAlarms = readonly [latestAt: number, waitMs: number];

@@ -24,8 +24,8 @@ import {
 
 const NO_FRAME = new Uint8Array(0);
 /**
- * Running dials for other members. Our choice: in a partition they hang, and without a limit each
- * node would dial every unreachable member.
+ * Running dials for other members. In a partition they hang, and without a limit each node would
+ * dial every unreachable member.
  */
 const MAX_RELAY_DIALS = 8;
 

@@ -31,8 +31,8 @@ import type { Header } from "./wire.ts";
 
 /**
  * Delayed acknowledgements: one waits so long for data to piggyback on, unless so many bytes have
- * arrived. A `flush` gets one at once. Our choice: a tenth of `STALL_MS`, and an eighth of
- * `WINDOW_BYTES`, so that the sender never waits for it.
+ * arrived. A `flush` gets one at once. A tenth of `STALL_MS`, and an eighth of `WINDOW_BYTES`, so
+ * that the sender never waits for it.
  */
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;

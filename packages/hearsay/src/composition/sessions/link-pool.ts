@@ -19,13 +19,13 @@ import type { Session } from "./session.ts";
 export const SESSIONS = -2;
 
 /**
- * A link that has carried nothing for this time is closed, unless something is expected. Our
- * choice: longer saves dials, and keeps more sockets open.
+ * A link that has carried nothing for this time is closed, unless something is expected. Longer
+ * saves dials, and keeps more sockets open.
  */
 export const IDLE_MS = 60_000;
 /**
- * How long a busy link stays open while others wait. Our choice: enough for a dial and some round
- * trips between continents.
+ * How long a busy link stays open while others wait. Enough for a dial and some round trips between
+ * continents.
  */
 const TIME_SLICE_MS = 1500;
 

@@ -12,7 +12,7 @@ import type { Session, TenantQuota } from "./session.ts";
 
 /**
  * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
- * (`overLimit`). Our choice: two messages of the largest size, 64 MiB.
+ * (`overLimit`). Two messages of the largest size, 64 MiB.
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
 

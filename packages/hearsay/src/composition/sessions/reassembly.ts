@@ -7,8 +7,8 @@ import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
 
 /**
- * Bytes of all incomplete messages. A session that exceeds it is ended (`tooManyParts`). Our
- * choice: 16 messages of the largest size, 64 MiB.
+ * Bytes of all incomplete messages. A session that exceeds it is ended (`tooManyParts`). 16
+ * messages of the largest size, 64 MiB.
  */
 const MAX_PARTIAL_BYTES: number = 1 << 30;
 

@@ -27,27 +27,27 @@ import type { RouteSearch, Session } from "./session.ts";
 import { SESSION_PING } from "./wire.ts";
 
 /**
- * Longest pause between two rounds of a search for a route. Our choice: longer sends less in a
- * partition, but notices its end later.
+ * Longest pause between two rounds of a search for a route. Longer sends less in a partition, but
+ * notices its end later.
  */
 const MAX_ROUND_MS = 4000;
 /**
- * Shortest time between two dials of one peer. Our choice: too short to notice, but a link that
- * always breaks costs at most 50 dials a second.
+ * Shortest time between two dials of one peer. Too short to notice, but a link that always breaks
+ * costs at most 50 dials a second.
  */
 const REDIAL_MS = 20;
 /** Relays that are asked in each round: memberlist's `IndirectChecks`. */
 const RELAYS = 3;
 /**
  * A node with so many links chooses its relays only among linked members. Otherwise a partition
- * would make it dial every member. Our choice: three times `RELAYS`.
+ * would make it dial every member. Three times `RELAYS`.
  */
 const ENOUGH_LINKS = 9;
-/** Rounds for which `ENOUGH_LINKS` applies. Our choice: about the time to detect a death. */
+/** Rounds for which `ENOUGH_LINKS` applies. About the time to detect a death. */
 const LINKED_ROUNDS = 10;
 /**
- * Checks in which only the relay answers, after which the direct link counts as broken. Our choice:
- * a busy peer needs two for a dial.
+ * Checks in which only the relay answers, after which the direct link counts as broken. A busy peer
+ * needs two for a dial.
  */
 const BROKEN_AFTER_CHECKS = 3;
 

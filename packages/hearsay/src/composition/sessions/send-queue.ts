@@ -18,8 +18,8 @@ import type { Piece } from "./wire.ts";
  */
 export const BOOKKEEPING_BYTES = 128;
 /**
- * The send window: unacknowledged bytes at which a sender waits. Our choice: 10 MB a second at a
- * round trip of 100 ms.
+ * The send window: unacknowledged bytes at which a sender waits. 10 MB a second at a round trip of
+ * 100 ms.
  */
 const WINDOW_BYTES: number = 1 << 20;
 /**

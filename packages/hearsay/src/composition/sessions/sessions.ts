@@ -47,7 +47,7 @@ const FRAME_BYTES: number = 64 << 10;
 const LINK_BYTES: number = 128 << 10;
 /**
  * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
- * Our choice: it bounds the memory that non-members can take.
+ * It bounds the memory that non-members can take.
  */
 const MAX_NON_MEMBER_SESSIONS = 1024;
 /**

@@ -35,13 +35,13 @@ export type AliveClaimsConfig = Pick<
 >;
 
 /**
- * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. Our choice: it
- * bounds memory and events.
+ * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. It bounds memory
+ * and events.
  */
 const MAX_CONFLICTS = 256;
 /**
  * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
- * later. Our choice: it limits the packets that stale or forged claims can cause.
+ * later. It limits the packets that stale or forged claims can cause.
  */
 const MAX_NOTICES = 16;
 

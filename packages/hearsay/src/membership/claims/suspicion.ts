@@ -273,11 +273,11 @@ export class Suspicions {
 }
 
 /**
- * Last calls to one suspect. Our choice: with 30 % packet loss, all ten round trips fail once in a
- * thousand times (0.51^10).
+ * Last calls to one suspect. With 30 % packet loss, all ten round trips fail once in a thousand
+ * times (0.51^10).
  */
 const LAST_CALLS = 10;
-// Our choice: all calls for about 50 suspects, and no storm of packets in a partition.
+// All calls for about 50 suspects, and no storm of packets in a partition.
 /**
  * Last calls of a node in one probe interval, to all suspects together. Further ones are not sent
  * (`tooManyLastCalls`), and the suspicion continues.

@@ -22,18 +22,18 @@ import type { ClaimSource } from "./transitions.ts";
 export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
 /**
- * Pings to the old address. Our choice: more make a wrong move rarer, but each delays a restart by
- * a probe timeout.
+ * Pings to the old address. More make a wrong move rarer, but each delays a restart by a probe
+ * timeout.
  */
 const PINGS = 3;
 /**
  * Members with a claimed new address that are checked at the same time. Others wait for the next
- * claim (`takeoverWaits`). Our choice: it limits the pings that forged claims can cause.
+ * claim (`takeoverWaits`). It limits the pings that forged claims can cause.
  */
 const MAX_TAKEOVERS = 64;
 /**
- * Probe intervals between two verifications of one claim. Our choice: gossip repeats a claim for a
- * few intervals.
+ * Probe intervals between two verifications of one claim. Gossip repeats a claim for a few
+ * intervals.
  */
 const QUIET_INTERVALS = 5;
 

@@ -30,16 +30,16 @@ export type HealerConfig = Pick<
   "reconnectIntervalMs" | "reconnectNodes" | "probeIntervalMs" | "gossipIntervalMs"
 >;
 
-// Our choice: enough that a few lost packets do not delay healing.
+// Enough that a few lost packets do not delay healing.
 /**
  * Rounds that all members together begin in one interval, at most. One answer is enough to heal a partition, and members that are
  * gone for good should cost little.
  */
 const CLUSTER_ROUNDS = 8;
-// Our choice: long enough for a refutation to spread on one side.
+// Long enough for a refutation to spread on one side.
 /** Rounds of gossip between the two exchanges with a lost member. */
 const SECOND_EXCHANGE_GOSSIPS = 10;
-// Our choice: each exchange holds a whole state in memory.
+// Each exchange holds a whole state in memory.
 /**
  * Exchanges with lost members at the same time. Others follow in a later round
  * (`tooManyExchanges`).

@@ -64,15 +64,17 @@ export interface PushPullSessionEffects extends Pick<
 
 type Chunk = Pick<Extract<ExchangeInput, { readonly type: "chunk" }>, "bytes" | "part">;
 
-// Our choice: as many as one write has. A longer list is merged in steps, since each new member costs events and lines of log.
+// As many as one write has. A longer list is merged in steps, since each new member costs events
+// and lines of log.
 const WHOLE_MERGE_ROWS = 128;
-// A node is ready with its first members, and the directory takes them for the cluster. So a newcomer merges its list whole.
-// Our choice: twice the largest cluster that default options are for; and a few members may have come by gossip before.
+// A node is ready with its first members, and the directory takes them for the cluster. So a
+// newcomer merges its list whole. Twice the largest cluster that default options are for; and a few
+// members may have come by gossip before.
 const NEWCOMER_MERGE_ROWS = 1024;
 const NEWCOMER_MEMBERS = 16;
 // Open rings read all members after each step with news, so the number of such steps must not grow with the list.
 const STEPS_WITH_NEWS = 256;
-// Our choice: a row without news costs a lookup, so a regular exchange needs few steps.
+// A row without news costs a lookup, so a regular exchange needs few steps.
 const STEP_ROWS = 256;
 
 /** How a refused state is counted, where it is not malformed. */

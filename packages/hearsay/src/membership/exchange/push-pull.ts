@@ -40,10 +40,10 @@ export type PushPullConfig = Pick<
   | "stateRowsPerWrite"
 >;
 
-// Our choice: news in seconds instead of half a minute, for ten times the traffic.
+// News in seconds instead of half a minute, for ten times the traffic.
 /** How much more frequent exchanges are while gossip cannot reach some members. */
 const STREAMS_ONLY_SPEEDUP = 10;
-// Our choice: an earlier exchange would repeat what gossip is about to bring.
+// An earlier exchange would repeat what gossip is about to bring.
 /** Rounds of gossip between a join and the exchange that follows it up: by then the news has spread. */
 const FOLLOW_UP_GOSSIPS = 8;
 

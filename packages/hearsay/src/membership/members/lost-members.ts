@@ -28,10 +28,7 @@ export interface LostMember {
   readonly triedAt: Instant | undefined;
 }
 
-/**
- * So many never expire. Our choice: enough that one probably returns, and few enough to contact for
- * ever.
- */
+/** So many never expire. Enough that one probably returns, and few enough to contact for ever. */
 const KEPT_LOST = 5;
 
 export interface SavedLostMembers {

@@ -37,9 +37,7 @@ export type MemberTableConfig = Pick<
   "maxMembers" | "gossipToTheDeadMs" | "gossipNodes"
 >;
 
-/**
- * Spare slots when the index grows, beyond a quarter more. Our choice: small clusters grow it once.
- */
+/** Spare slots when the index grows, beyond a quarter more. Small clusters grow it once. */
 const FIRST_SLOTS = 8;
 
 type SavedMember = Pick<

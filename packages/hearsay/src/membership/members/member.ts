@@ -108,7 +108,7 @@ type Viewed = Pick<
 
 /**
  * Longer metadata is decoded once and cached: a thousand members with a hundred tags each would
- * block the event loop. Our choice: for shorter metadata, a cache entry costs more than it saves.
+ * block the event loop. For shorter metadata, a cache entry costs more than it saves.
  */
 const SHORT_META_BYTES = 64;
 const readMetas = /* @__PURE__ */ new WeakMap<Uint8Array, readonly [Tags, ChannelSet]>();

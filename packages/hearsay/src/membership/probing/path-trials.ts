@@ -21,23 +21,23 @@ import type { TcpPingResult } from "./tcp-pinger.ts";
 
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
-// Our choice: each trial sends 20 packets at once, and opens a connection.
+// Each trial sends 20 packets at once, and opens a connection.
 /** Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_TRIALS = 64;
-/** Pings of each size. Our choice: enough to distinguish a blocked path from random loss. */
+/** Pings of each size. Enough to distinguish a blocked path from random loss. */
 const PINGS = 10;
-/** Probe timeouts until pings count as lost. Our choice: a trial should report loss, not delay. */
+/** Probe timeouts until pings count as lost. A trial should report loss, not delay. */
 const TIMEOUT_MULT = 2;
 /**
  * Ms until a TCP ping counts as lost. It covers TCP's retransmissions after one and three seconds
  * (RFC 6298).
  */
 const TCP_TIMEOUT_MS = 4000;
-/** Shortest wait for a requested ping. Our choice: time to dial a link first. */
+/** Shortest wait for a requested ping. Time to dial a link first. */
 const MIN_LISTEN_MS = 1000;
 /**
- * Longest wait for a member's own probe. Our choice: it keeps `hearsay doctor` quick, but misses
- * probes in larger clusters.
+ * Longest wait for a member's own probe. It keeps `hearsay doctor` quick, but misses probes in
+ * larger clusters.
  */
 const MAX_LISTEN_MS = 5000;
 

@@ -42,8 +42,8 @@ export interface PingSenderNeeds {
 }
 
 /**
- * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more. Our
- * choice: together 40, a margin so that the ping always fits.
+ * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more.
+ * Together 40, a margin so that the ping always fits.
  */
 const LARGE_PING_MARGIN_BYTES = 14;
 const USUAL_LESS_BYTES = 26;

@@ -16,7 +16,7 @@ import type { Member } from "../members/member.ts";
 
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
-// Our choice: it bounds the burst of packets that a program can cause.
+// It bounds the burst of packets that a program can cause.
 /** Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. */
 export const MAX_PINGS = 256;
 

@@ -22,8 +22,8 @@ export type RelayConfig = Pick<
 >;
 
 /**
- * Share of the requester's timeout after which a nack is sent. Our choice: the rest is time for the
- * nack to arrive.
+ * Share of the requester's timeout after which a nack is sent. The rest is time for the nack to
+ * arrive.
  */
 const NACK_AFTER = 0.8;
 

@@ -67,9 +67,7 @@ export interface SavedTcpPinger {
   }[];
 }
 
-/**
- * Running pings over TCP. More are not sent (`tooManyTcpPings`). Our choice: each takes a socket.
- */
+/** Running pings over TCP. More are not sent (`tooManyTcpPings`). Each takes a socket. */
 const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {

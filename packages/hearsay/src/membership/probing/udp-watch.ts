@@ -33,8 +33,8 @@ export interface UdpRestoredEvent extends NodeEvent {
 }
 
 /**
- * Shortest time between two events `udpBlocked` about one member. Our choice: a reminder that does
- * not flood a log.
+ * Shortest time between two events `udpBlocked` about one member. A reminder that does not flood a
+ * log.
  */
 export const UDP_BLOCKED_EVERY_MS = 600_000;
 

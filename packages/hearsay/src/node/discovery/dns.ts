@@ -64,7 +64,7 @@ async function byServers(resolver: Resolver, name: string): Promise<string[]> {
 }
 
 function resolverOf(servers: readonly string[] | undefined): Resolver {
-  // Our choice: two short tries, because discovery asks again anyway.
+  // Two short tries, because discovery asks again anyway.
   const resolver = new (dns().Resolver)({ timeout: 1000, tries: 2 });
   try {
     if (servers !== undefined) resolver.setServers(servers);

@@ -41,7 +41,7 @@ const KNOWN: Record<keyof KubernetesDiscoveryOptions, true> = {
 };
 
 /**
- * Pods in one answer. Each has up to some ten kilobytes. Our choice: a page stays well below
+ * Pods in one answer. Each has up to some ten kilobytes. A page stays well below
  * `MAX_API_ANSWER_BYTES`.
  */
 const PAGE_PODS = 50;

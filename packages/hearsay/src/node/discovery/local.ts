@@ -13,8 +13,8 @@ import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
 /**
- * Other programs' entries that expired so long ago are deleted. Our choice: a day, so that no
- * paused process loses its entry.
+ * Other programs' entries that expired so long ago are deleted. A day, so that no paused process
+ * loses its entry.
  */
 const STALE_MS = 86_400_000;
 

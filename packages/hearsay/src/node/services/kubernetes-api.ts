@@ -23,14 +23,14 @@ export interface ApiAnswer {
 }
 
 /**
- * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Our choice:
- * above the 1.5 MiB that etcd stores for one object by default.
+ * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Above the 1.5
+ * MiB that etcd stores for one object by default.
  */
 const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
 
 /**
- * Load balancers drop idle connections silently, so hearsay closes them first. Our choice: half of
- * their usual minute.
+ * Load balancers drop idle connections silently, so hearsay closes them first. Half of their usual
+ * minute.
  */
 const IDLE_MS = 30_000;
 

@@ -44,7 +44,7 @@ export function resolveKubernetesOptions(options: KubernetesArbiterOptions): Kub
   const {
     cluster = "",
     serviceAccountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount",
-    // Our choice: a last resort, since callers abort slow calls themselves.
+    // A last resort, since callers abort slow calls themselves.
     timeoutMs = 10_000,
   } = options;
   checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);

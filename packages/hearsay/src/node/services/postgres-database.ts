@@ -17,14 +17,13 @@ export type PostgresRow = Readonly<Record<string, unknown>>;
 
 /**
  * Statements of one arbiter or provider in PostgreSQL that still run although their callers have
- * given up. Further calls fail at once. Our choice: several times the 10 connections of a default
- * pool of `pg`.
+ * given up. Further calls fail at once. Several times the 10 connections of a default pool of `pg`.
  */
 const MAX_ABANDONED_STATEMENTS = 64;
 
 /**
- * How often hearsay runs a statement that fails with a serialization failure. Our choice: each
- * failure means that another node has succeeded.
+ * How often hearsay runs a statement that fails with a serialization failure. Each failure means
+ * that another node has succeeded.
  */
 const MAX_STATEMENT_ATTEMPTS = 20;
 

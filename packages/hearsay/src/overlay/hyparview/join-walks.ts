@@ -29,8 +29,8 @@ interface JoinParts {
 }
 
 /**
- * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. Our
- * choice: one living contact is enough.
+ * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. One
+ * living contact is enough.
  */
 const MAX_CONTACTS = 16;
 

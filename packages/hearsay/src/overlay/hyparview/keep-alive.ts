@@ -6,7 +6,7 @@
 import { later, NEVER } from "../../kernel/index.ts";
 import type { Instant, PeerId } from "../../kernel/index.ts";
 
-/** Beats that a neighbour may miss. Our choice: a short pause does not drop a link. */
+/** Beats that a neighbour may miss. A short pause does not drop a link. */
 const MISSED_BEATS = 3;
 
 export interface SavedKeepAlive {

@@ -16,7 +16,7 @@ import type { HyParViewMessage, Shuffle } from "./wire.ts";
 
 /**
  * Shuffles answered between two of this node's own; one on average. More are not answered
- * (`tooManyShuffles`). Our choice: far above that, and a flood of shuffles cannot replace the view.
+ * (`tooManyShuffles`). Far above that, and a flood of shuffles cannot replace the view.
  */
 const MAX_ANSWERS = 16;
 

@@ -30,10 +30,9 @@ export interface RandomLinksConfig {
 
 /** The defaults of `RandomLinksConfig`. */
 export const RANDOM_LINKS_DEFAULTS: RandomLinksConfig = {
-  // Our choice: few links. Kermarrec et al. 2003 give the chance of a connected graph for each
-  // value.
+  // Few links. Kermarrec et al. 2003 give the chance of a connected graph for each value.
   spareLinks: 1,
-  // Our choices: enough for a million nodes, time for a slow dial, and little churn at rest.
+  // Enough for a million nodes, time for a slow dial, and little churn at rest.
   maxWanted: 16,
   neighbourTimeoutMs: 2000,
   retryMs: 1000,

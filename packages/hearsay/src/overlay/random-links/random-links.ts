@@ -57,11 +57,11 @@ export interface WakeCommand {
 type Effects = TenantEffects<RandomLinksMessage>;
 
 /**
- * A node accepts requests until it has so many times the links that it looks for. Our choice:
- * newcomers find room, and no node becomes a hub.
+ * A node accepts requests until it has so many times the links that it looks for. Newcomers find
+ * room, and no node becomes a hub.
  */
 const ACCEPT_FACTOR = 2;
-/** Members that are asked at a time. Our choice: see `#fill`. */
+/** Members that are asked at a time. See `#fill`. */
 const PARALLEL_REQUESTS = 2;
 /**
  * Random links of a node. Beyond it, another link is closed. `ACCEPT_FACTOR` times the upper bound
@@ -69,8 +69,8 @@ const PARALLEL_REQUESTS = 2;
  */
 const MAX_RANDOM_LINKS = 128;
 /**
- * Members drawn to find one that reads this channel and is no neighbour yet. Our choice: enough
- * unless most members are of another kind.
+ * Members drawn to find one that reads this channel and is no neighbour yet. Enough unless most
+ * members are of another kind.
  */
 const SAMPLE_SIZE = 16;
 

@@ -29,8 +29,8 @@ interface SavedFolding extends SavedOwnAdditions {
 }
 
 /**
- * The first ticket of this class. A ticket is the number by which receivers confirm a write. Our
- * choice: above the tickets of the application, and below those of `LastKeys` and `AwaitedWrites`.
+ * The first ticket of this class. A ticket is the number by which receivers confirm a write. Above
+ * the tickets of the application, and below those of `LastKeys` and `AwaitedWrites`.
  */
 const OWN_TICKETS = 0x20_0000_0000;
 

@@ -9,14 +9,14 @@
  */
 
 /**
- * Nodes of which a counter remembers what they have received. Beyond it, the one silent for longest counts as lost. Our choice: four
- * times a cluster of 1,000.
+ * Nodes of which a counter remembers what they have received. Beyond it, the one silent for longest
+ * counts as lost. Four times a cluster of 1,000.
  */
 const MAX_RECEIVERS = 4096;
 /** Several lost nodes are remembered, because the last one may come back. The number is our choice. */
 const LOST_NODES = 16;
 
-/** Changes that may still be confirmed. Our choice: a later confirmation covers the earlier ones. */
+/** Changes that may still be confirmed. A later confirmation covers the earlier ones. */
 const UNCONFIRMED = 64;
 
 /** The additions up to some moment: how many, and their sum. */

@@ -21,8 +21,8 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 export type AggregatesOptions = Partial<AveragingConfig>;
 
 /**
- * A node's overrides of the protocol's defaults. Our choice: a result every four seconds, with
- * quantiles. By then the spread of the means is about 1/100,000 of that of the values.
+ * A node's overrides of the protocol's defaults. A result every four seconds, with quantiles. By
+ * then the spread of the means is about 1/100,000 of that of the values.
  */
 export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };
 

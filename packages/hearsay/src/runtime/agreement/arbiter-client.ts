@@ -25,8 +25,8 @@ interface ArbiterOutcome {
 }
 
 /**
- * A failing arbiter is reported again after this time. Our choice: often enough to be noticed, and
- * rare enough for a log.
+ * A failing arbiter is reported again after this time. Often enough to be noticed, and rare enough
+ * for a log.
  */
 const REPEAT_MS = 60_000;
 
@@ -67,7 +67,7 @@ export class ArbiterClient {
       }
       done({ record, hasFailed: failure !== undefined });
     };
-    // Our choice: half a lease. A later answer would grant leases that have nearly expired.
+    // Half a lease. A later answer would grant leases that have nearly expired.
     const limitMs = Math.round(leaseMs / 2);
     const cancel = clock.wake(later(clock.now(), limitMs), () => {
       const error = new HearsayError("ERR_TIMEOUT", `no answer within ${limitMs} ms`);

@@ -51,10 +51,7 @@ export interface ClaimHandle {
 
 type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
 
-/**
- * See `headStartMs`. Our choice: more than a claim takes in a LAN, and too short to delay a job
- * noticeably.
- */
+/** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
 const HEAD_START_MS = 200;
 
 const NOT_READY: Halt = {

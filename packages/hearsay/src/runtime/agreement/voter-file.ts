@@ -13,7 +13,7 @@ import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
 const CHECKSUM_BYTES = 4;
-/** Our choice: soon, because the node does not vote meanwhile. */
+/** Soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
 
 export class VoterFile {

@@ -26,13 +26,13 @@ export interface NodeChannelsPorts {
 }
 
 /**
- * Channels of a node. More are refused with `ERR_QUEUE_FULL`. Our choice: a program needs a few, so
- * this catches a leak.
+ * Channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs a few, so this
+ * catches a leak.
  */
 const MAX_OPEN_CHANNELS = 1024;
 /**
- * A broken link is reported once in this time, and only so many links. Our choice: a relay works
- * meanwhile, so it is not urgent.
+ * A broken link is reported once in this time, and only so many links. A relay works meanwhile, so
+ * it is not urgent.
  */
 const REPORT_MS = 600_000;
 const REPORTED_LINKS = 64;

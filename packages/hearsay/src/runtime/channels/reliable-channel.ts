@@ -34,13 +34,13 @@ export interface ChannelPorts extends ListenerPorts {
  */
 const CLOSE_MS = 5000;
 /**
- * Bytes that are buffered without back-pressure until the node is ready. Our choice: small sends at
- * the start need not wait.
+ * Bytes that are buffered without back-pressure until the node is ready. Small sends at the start
+ * need not wait.
  */
 const BUFFERED_BYTES: number = 1 << 20;
 /**
- * Members whose losses the next `flush` reports. The oldest are forgotten. Our choice: a bound on
- * memory, far above normal use.
+ * Members whose losses the next `flush` reports. The oldest are forgotten. A bound on memory, far
+ * above normal use.
  */
 const MAX_LOSSES = 1024;
 

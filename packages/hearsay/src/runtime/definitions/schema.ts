@@ -25,7 +25,7 @@ export interface Schema<T> {
 /** Returns the value as its schema gives it. */
 export type Check<T> = (value: unknown) => T;
 
-/** Issues that an error names. Our choice: a message of one line. */
+/** Issues that an error names. A message of one line. */
 const NAMED_ISSUES = 3;
 
 /**

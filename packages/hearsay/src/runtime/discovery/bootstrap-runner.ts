@@ -32,11 +32,11 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
 }
 
 /**
- * How long a node that ends waits for its provider. An entry that stays expires by itself. Our
- * choice: a shutdown must not wait long for it.
+ * How long a node that ends waits for its provider. An entry that stays expires by itself. A
+ * shutdown must not wait long for it.
  */
 const WITHDRAW_MS = 500;
-/** Addresses that a trouble names. Our choice: a message of one line. */
+/** Addresses that a trouble names. A message of one line. */
 const NAMED_FAILURES = 5;
 
 export class BootstrapRunner implements SeedSource {

@@ -18,8 +18,8 @@ export interface Listing {
 }
 
 /**
- * Entries in one answer of a provider. A longer answer counts as a failure. Our choice: a bound on
- * memory, far above normal use.
+ * Entries in one answer of a provider. A longer answer counts as a failure. A bound on memory, far
+ * above normal use.
  */
 const MAX_LISTED = 16_384;
 const EXPECTED = "an array of texts such as 10.0.0.7:7946";

@@ -33,7 +33,7 @@ type Listener = (event: never) => void;
 
 const NONE: readonly never[] = [];
 
-// Our choice: only an endless cycle gets there.
+// Only an endless cycle gets there.
 /** Events that listeners cause, each by the one before it. Further ones are dropped, and `trouble` reports the circle. */
 const MAX_NESTED_EVENTS = 10_000;
 

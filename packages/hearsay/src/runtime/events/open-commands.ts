@@ -9,7 +9,7 @@ interface OpenCommand<T> {
   reject(error: Error): void;
 }
 
-// Our choice: only a program that never awaits gets there.
+// Only a program that never awaits gets there.
 /** Commands whose outcome is open. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_OPEN = 65_536;
 

@@ -30,11 +30,11 @@ import type { StreamListener, Transport, TransportListener, TransportStream } fr
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
 const LATE_MS = 2;
 
-// Our choice: far more than a usual garbage collection.
+// Far more than a usual garbage collection.
 /** Lateness of a wake-up, in ms, from which on this process counts as paused. */
 const PAUSE_MS = 250;
 
-// Our choice: smaller parts cost more writes, larger ones leave the peer idle.
+// Smaller parts cost more writes, larger ones leave the peer idle.
 /** A burst is sent in parts of so many commands, so that the peer can begin while this node makes the rest. */
 const BURST_COMMANDS = 32;
 

@@ -15,7 +15,7 @@ import type { StreamListener, Transport, TransportStream } from "./transport.ts"
 /** The next power of two above the default packet size. It grows on demand. */
 const FIRST_BUFFER_BYTES = 2048;
 
-// Our choice: a datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
+// A datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
 const UNPACED_RECEIVERS = 8;
 
 type FollowUp = Extract<NodeInput, { readonly stream: StreamId }>;

@@ -17,7 +17,7 @@ import { noop } from "../noop.ts";
 import type { HostIo } from "./host-effects.ts";
 import type { Pacer } from "./pacer.ts";
 
-// Our choice: each holds a whole list in memory.
+// Each holds a whole list in memory.
 /** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_MEMBER_LISTS = 32;
 

@@ -28,7 +28,7 @@ import type { StreamListener, Transport, TransportListener, TransportStream } fr
 
 /** The largest datagram, as of UDP over IPv4. Larger ones are `trouble`. */
 export const MEMORY_DATAGRAM_BYTES = 65_507;
-// Our choices: far more than a working cluster queues, so they only stop a leak.
+// Far more than a working cluster queues, so they only stop a leak.
 /** Deliveries that may wait in one network; datagrams beyond are lost. */
 export const MEMORY_QUEUE_LENGTH = 65_536;
 /** Bytes of one stream that may wait; beyond, the stream fails with `overLimit`. */

@@ -10,13 +10,13 @@
 import { TYPE_BYTE } from "../../codec/index.ts";
 import type { Clock } from "./clock.ts";
 
-// Our choice: a tenth of the 20 ms that a turn may take, since the last step runs over it.
+// A tenth of the 20 ms that a turn may take, since the last step runs over it.
 const SLICE_MS = 2;
-// Our choice: about 16 members with full tags. Compressed, similar members take 16 bytes each.
+// About 16 members with full tags. Compressed, similar members take 16 bytes each.
 const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
-// Our choice: the lists of 16,000 members with full tags.
+// The lists of 16,000 members with full tags.
 /** Bytes that wait for their turn. More are read at once, which slows their senders down. */
 const MAX_WAITING_BYTES = 8 << 20;
 

@@ -18,7 +18,7 @@ import type { Pacer } from "./pacer.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener } from "./transport.ts";
 
-// Our choice: a few round trips between continents.
+// A few round trips between continents.
 /** How long a refused node may take to read the reason. */
 const LINGER_MS = 1000;
 

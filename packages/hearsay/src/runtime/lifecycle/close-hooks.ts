@@ -12,7 +12,7 @@ interface CloseHook {
   readonly end: () => unknown;
 }
 
-// Our choice: only a leak gets there.
+// Only a leak gets there.
 /** Functions given to `node.onClose`. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_CLOSING_PARTS = 65_536;
 

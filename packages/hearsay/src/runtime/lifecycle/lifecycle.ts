@@ -33,7 +33,7 @@ import { Troubles } from "../events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
 import type { ShutdownNode } from "./shutdown.ts";
 
-// Our choice: nodes that start together are up by then, and a person still watches.
+// Nodes that start together are up by then, and a person still watches.
 /** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
 const QUIET_START_MS = 3000;
 

@@ -48,7 +48,7 @@ export interface MadeNode {
   readonly warnings: readonly HearsayError[];
 }
 
-// Our choice: a round number above the usual sum of those.
+// A round number above the usual sum of those.
 /** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
 const PUBLICATION_MARGIN_BYTES = 512;
 

@@ -59,7 +59,7 @@ export interface SeedsOptions {
   readonly rng: Pick<Rng, "unit">;
 }
 
-// Our choice: 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
+// 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
 /** How often the wait between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 

@@ -9,10 +9,10 @@ import type { Clock } from "../host/clock.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import { Work } from "./work.ts";
 
-// Our choice: each poll takes a stack trace.
+// Each poll takes a stack trace.
 /** Ms between two checks for a deadlock: work that the run waits for, and that waits for the run. */
 const POLL_MS = 100;
-// Our choice: a line of log that can still be read.
+// A line of log that can still be read.
 /** Things that the `trouble` of an ending node names in its message. `received` has all. */
 const MAX_NAMED = 20;
 

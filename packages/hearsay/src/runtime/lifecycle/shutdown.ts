@@ -45,7 +45,7 @@ export interface ShutdownNode extends SubsystemHost {
   finish(): void;
 }
 
-// Our choice: all within the 10 s after which `docker stop` kills, and most of it for the program's own work.
+// All within the 10 s after which `docker stop` kills, and most of it for the program's own work.
 /** When each wait of `close` ends, in ms of the default time. Another time stretches all alike. */
 const UNTIL_MS = {
   slowHandlers: 1000,
@@ -62,7 +62,8 @@ const UNTIL_MS = {
   sockets: 8000,
 } as const;
 
-// Our choice, also for the next three: long enough for a healthy cluster, short enough that a stuck step holds up no restart.
+// Our choice, also for the next three: long enough for a healthy cluster, short enough that a stuck
+// step holds up no restart.
 /** How long `stop` waits for the hooks of `onClose`. */
 const HOOKS_MS = { inOrder: 1500, all: 2000 } as const;
 /** How long `leave` lets handlers run after its announcement. */
@@ -71,7 +72,7 @@ const LAST_HANDLERS_MS = 10_000;
 const CONFIRM_MS = 1000;
 /** The same for the last writes. A node that stops without a leave often does so together with the others. */
 const LAST_WRITES_MS = 250;
-// Our choice: a few round trips in one region.
+// A few round trips in one region.
 /** How long `close` waits for a join that is under way: a seed that has just learned of this node should learn of its leave. */
 const JOIN_MS = 250;
 

@@ -22,7 +22,7 @@ export interface WorkSource {
   giveUp(): void;
 }
 
-// Our choice: far deeper than usual chains of `await`.
+// Far deeper than usual chains of `await`.
 /** Functions between `node.close()` and the handler or job that awaits it. Beyond them, the node waits for that one until its limit. */
 const MAX_TRACE_FRAMES = 200;
 

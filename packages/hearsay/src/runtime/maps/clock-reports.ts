@@ -5,7 +5,7 @@
 import { HearsayError, later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
-/** Time between two reports about clocks of other nodes. Our choice: it keeps logs short. */
+/** Time between two reports about clocks of other nodes. It keeps logs short. */
 const QUIET_MS = 60_000;
 
 export class ClockReports {

@@ -21,7 +21,10 @@ export interface ClosingPorts {
 
 /** How long `close` waits for a copy of the latest keys, ms. As long as `leave` waits. */
 const CLOSE_TIMEOUT_MS = 1000;
-/** How long it waits for a holder that is copying the map, ms. Our choice: about as long as `ready` waits for a silent one. */
+/**
+ * How long it waits for a holder that is copying the map, ms. About as long as `ready` waits for a
+ * silent one.
+ */
 const COPY_TIMEOUT_MS = 60_000;
 
 export class ClosingMaps {

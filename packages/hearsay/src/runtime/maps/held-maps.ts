@@ -28,9 +28,9 @@ interface MapTable {
 
 /** Open maps, sets and counters, as many as the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`, and those of others are not opened. */
 export const MAX_MAPS = 1024;
-/** A map that is only held can be evicted when it was idle for so long. Our choice: 60 rounds of comparison. */
+/** A map that is only held can be evicted when it was idle for so long. 60 rounds of comparison. */
 const IDLE_MS = 60_000;
-/** Our choice: one round of comparison. */
+/** One round of comparison. */
 const RETRY_MS = 1000;
 
 export class HeldMaps {

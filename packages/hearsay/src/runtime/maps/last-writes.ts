@@ -22,7 +22,9 @@ type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
  * as `stop` waits for the last writes.
  */
 const SHORT_WAIT_MS = 250;
-/** Shares of a turn: for a look at a map, and for one slice of its keys. Our choice: a turn then takes a few ms. */
+/**
+ * Shares of a turn: for a look at a map, and for one slice of its keys. A turn then takes a few ms.
+ */
 const SHARES = { check: 1 / 64, slice: 1 / 4 } as const;
 const NOT_ASKED: HandedOn = { isComplete: false, unconfirmed: 0 };
 

@@ -17,7 +17,7 @@ export interface LookupPorts {
   readonly snapshots: Snapshots | undefined;
 }
 
-/** Our choice: a lookup ends at most so much too late. */
+/** A lookup ends at most so much too late. */
 const POLL_MS = 50;
 
 export class MapLookups {

@@ -55,7 +55,7 @@ export interface ResolvedMaps {
 const YEAR_MS = 31_536_000_000;
 /** Room for one small row, as `row-weights.ts` counts it. */
 const MIN_BYTES = 1024;
-/** The heap of a platform that does not report its own. Our choice: 2 GiB is common for Node. */
+/** The heap of a platform that does not report its own. 2 GiB is common for Node. */
 const DEFAULT_HEAP_BYTES = 0x8000_0000;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -64,7 +64,8 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
   if (typeof maps !== "object" || maps === null) {
     throw optionError("maps", "an object, or false for none", maps);
   }
-  // Our choices. A crash of all nodes loses 5 s of writes. Clocks with NTP differ by far less than a minute. Most outages end within a day.
+  // A crash of all nodes loses 5 s of writes. Clocks with NTP differ by far less than a minute.
+  // Most outages end within a day.
   const { snapshots, snapshotEveryMs = 5000, holdAll = false, limits = {} } = maps;
   const { maxDriftMs = 60_000, forgetAfterMs = 86_400_000, antiEntropy = {} } = maps;
   if (snapshots !== undefined) checkSnapshots(snapshots);

@@ -13,12 +13,15 @@ import type { MapMutation, MapStore } from "../../replication/index.ts";
 import type { Group } from "../agreement/group.ts";
 import type { UpdatedMap } from "./update-ports.ts";
 
-/** Pauses between two checks of a comparison or a snapshot. They double. Our choice: from a local round trip to more than one round. */
+/**
+ * Pauses between two checks of a comparison or a snapshot. They double. From a local round trip to
+ * more than one round.
+ */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1600;
 /**
- * A snapshot is written early if that takes at least one record out of the voters' files for so many of its keys. Our choice: a large map
- * is not rewritten for a few updates.
+ * A snapshot is written early if that takes at least one record out of the voters' files for so
+ * many of its keys. A large map is not rewritten for a few updates.
  */
 const KEYS_PER_RECORD = 8;
 

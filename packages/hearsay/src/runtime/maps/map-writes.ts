@@ -27,11 +27,11 @@ export type WritingHost = MapHost &
   Pick<NodeMapHost, "replicasOf">;
 
 /**
- * Writes in one turn of the event loop, after which a program waits for the next turn. Our choice: they take about a millisecond, and
- * share packets.
+ * Writes in one turn of the event loop, after which a program waits for the next turn. They take
+ * about a millisecond, and share packets.
  */
 const WRITES_IN_TURN = 100;
-/** After a pause of this length, a write is a lone one. Our choice. */
+/** After a pause of this length, a write is a lone one. */
 const LONE_MS = 50;
 
 /** A write that waits for copies. */

@@ -12,7 +12,10 @@ import type { UpdatingNode } from "./update-ports.ts";
 /** Units of a long key that decide on its owner among members of 9fb040c, as in that commit. */
 const MAX_UNITS = 80;
 
-/** How long a lookup waits for their maps: three rounds of comparison the first time, later a change on its way. Our choice. */
+/**
+ * How long a lookup waits for their maps: three rounds of comparison the first time, later a change
+ * on its way.
+ */
 export const UNLISTED_MAPS_WAIT = { firstMs: 3000, laterMs: 500 } as const;
 
 /** The key of a request. Among members of 9fb040c, it decides on the owner. */

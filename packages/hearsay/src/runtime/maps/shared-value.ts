@@ -78,7 +78,7 @@ export interface SharedPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Deletions of `clear` that are under way at a time. Our choice: far below `MAX_AWAITED`. */
+/** Deletions of `clear` that are under way at a time. Far below `MAX_AWAITED`. */
 const CLEARED_AT_ONCE = 1000;
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;

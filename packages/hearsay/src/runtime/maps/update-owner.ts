@@ -33,7 +33,10 @@ interface Draft {
   readonly values: readonly Uint8Array[];
 }
 
-/** Under `all`, the time between two publications of rows: each goes to all replicas. Our choice: ten commits a second at most. */
+/**
+ * Under `all`, the time between two publications of rows: each goes to all replicas. Ten commits a
+ * second at most.
+ */
 const RECORD_MS = 100;
 /** One publication takes no further rows beyond this size. A quarter of what the ledger holds. */
 const BATCH_BYTES: number = 4 << 20;

@@ -37,7 +37,7 @@ export interface SetOptions extends WriteOptions {
 }
 
 const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
-/** Time to live of an entry, in ms: a year. A longer one is refused. Our choice. */
+/** Time to live of an entry, in ms: a year. A longer one is refused. */
 const MAX_TTL_MS = 31_536_000_000;
 
 /** Options of a write, checked. */
@@ -47,7 +47,7 @@ export interface CheckedWriteOptions extends AbortOptions {
   readonly ttlMs: number | undefined;
 }
 
-/** Our choice: 10 s outlast the detection of a dead peer in a small cluster. */
+/** 10 s outlast the detection of a dead peer in a small cluster. */
 const DEFAULTS: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
 
 /** @throws HearsayError `ERR_OPTION` */

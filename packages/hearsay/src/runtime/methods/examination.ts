@@ -17,18 +17,18 @@ import type { Clock } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { paced, nextTurn } from "./pacing.ts";
 
-// Our choice: enough to show a pattern, and done in seconds.
+// Enough to show a pattern, and done in seconds.
 /** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
 export const MAX_TRIED = 64;
 // RFC 6298, section 2: a first timeout of 1 s, which doubles.
 /** TCP itself tries again after one second and after three. */
 const CONNECT_TIMEOUT_MS = 4000;
-// Our choice: few sizes, because each failed trial takes seconds.
+// Few sizes, because each failed trial takes seconds.
 /** What tunnels usually leave of a packet, largest first. */
 const PACKET_SIZES = [1350, 1200, 1000, 800, SAFE_PACKET_BYTES];
 /** Pings have no checksum, so they are this much smaller than other packets. */
 const CHECKSUM_BYTES = 5;
-// Our choice: a person waits for the doctor.
+// A person waits for the doctor.
 /** After this time, no further size is tried. */
 const MEASURE_MS = 15_000;
 

@@ -82,7 +82,7 @@ export interface NodeStatePorts {
 }
 
 const SET_OPTIONS: Readonly<Record<keyof StateSetOptions, true>> = { ttlMs: true };
-// Our choice: 2^40, about 35 years, so that sums with times stay exact.
+// 2^40, about 35 years, so that sums with times stay exact.
 /** Time to live of a key of state, in ms. A longer one is refused. */
 const MAX_TTL_MS = 0x100_0000_0000;
 

@@ -14,7 +14,10 @@ const MAX_AT_ONCE = 16;
 /** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
 const STAGGER_MS = 100;
 
-/** Our choice, as for the merge of lists: a step that reads all members takes about 5 ms in a thousand. */
+/**
+ * Our choice, as for the merge of lists: a step that reads all members takes about 5 ms in a
+ * thousand.
+ */
 const MANY_MEMBERS = 128;
 
 /** Whether steps that read all members need a turn of the event loop each. */

@@ -103,7 +103,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly closeOnSignals: boolean;
 }
 
-// Our choice: room for the events of a thousand members that join at once.
+// Room for the events of a thousand members that join at once.
 /** The default of the option `eventBuffer`. */
 export const DEFAULT_EVENT_BUFFER: EventBuffer = { maxEvents: 1024, maxBytes: 16 << 20 };
 
@@ -161,10 +161,10 @@ export function checkNodeOptions<Metadata = unknown>(
     admitMerge: checkHook("admitMerge", options.admitMerge),
     eventBuffer: checkEventBuffer({ ...DEFAULT_EVENT_BUFFER, ...options.eventBuffer }),
     recording: options.recording === undefined ? undefined : checkRecording(options.recording),
-    // Our choice: seeds that start at the same time answer within seconds.
+    // Seeds that start at the same time answer within seconds.
     seedRetryMs: checkSeedRetry(options.seedRetryMs ?? 1000),
     zoneTag: checkZoneTag(options.zoneTag),
-    // Our choice: a shorter wait risks a split brain, and a longer one delays the first node.
+    // A shorter wait risks a split brain, and a longer one delays the first node.
     aloneAfterMs: checkAloneAfter(options.aloneAfterMs ?? 30_000),
     closeTimeoutMs,
     closeOnSignals,

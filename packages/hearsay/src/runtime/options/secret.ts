@@ -5,13 +5,13 @@
 import { HearsayError } from "../../kernel/index.ts";
 
 /**
- * The shortest secret, in characters. An attacker who records one packet can guess it offline. Our
- * choice: 144 bits in random base64.
+ * The shortest secret, in characters. An attacker who records one packet can guess it offline. 144
+ * bits in random base64.
  */
 const MIN_SECRET_LENGTH = 24;
 /**
- * Secrets in the option `secret`, separated by commas. Our choice: a rotation needs two, and each
- * further one slows decryption.
+ * Secrets in the option `secret`, separated by commas. A rotation needs two, and each further one
+ * slows decryption.
  */
 const MAX_SECRETS = 4;
 

@@ -7,7 +7,7 @@ import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
-/** Our choice: often enough to be noticed, and rare enough for a log. */
+/** Often enough to be noticed, and rare enough for a log. */
 const REPEAT_MS = 60_000;
 
 export class HaltWatch {

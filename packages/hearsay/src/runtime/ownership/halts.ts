@@ -24,19 +24,19 @@ export interface HaltsPorts {
 type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => Promise<unknown>;
 
 const HALT_REQUESTS = "hearsay.halts";
-/** Our choice: far above a round trip, and short for a person who waits. */
+/** Far above a round trip, and short for a person who waits. */
 const ANSWER_MS = 2000;
 /**
  * Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last
- * time. Our choice: the cost must not grow with the cluster.
+ * time. The cost must not grow with the cluster.
  */
 const MAX_ASKED_FOR_HALTS = 16;
 /**
  * Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out.
- * Our choice: more than a person reads.
+ * More than a person reads.
  */
 const MAX_LISTED_HALTS = 64;
-/** Characters of a text in an answer. Our choice: far above any message that a node writes. */
+/** Characters of a text in an answer. Far above any message that a node writes. */
 const TEXT_LIMIT = 8192;
 
 export class Halts implements Subsystem {

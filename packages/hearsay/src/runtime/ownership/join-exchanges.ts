@@ -26,8 +26,7 @@ export interface JoinExchangePorts {
  */
 const MAX_JOIN_EXCHANGES = 9;
 /**
- * How long after its join a node also contacts members that it learns of. Our choice: many rounds
- * of gossip.
+ * How long after its join a node also contacts members that it learns of. Many rounds of gossip.
  */
 const NEW_MS = 5000;
 

@@ -8,8 +8,8 @@ import { hasTags } from "../../ownership/index.ts";
 import type { OwnerRules } from "../../ownership/index.ts";
 
 /**
- * How long a new owner waits until the previous one has learned of it. Our choice: three times as
- * long as members gossip a piece of news.
+ * How long a new owner waits until the previous one has learned of it. Three times as long as
+ * members gossip a piece of news.
  */
 export function handoverGapMs({ retransmitMult, gossipIntervalMs }: MembershipConfig): number {
   return 3 * retransmitMult * gossipIntervalMs;

@@ -27,7 +27,7 @@ export interface ReadinessPorts {
   readonly changed: () => void;
 }
 
-// Our choice: enough for a seed that answers, and a short delay if none does.
+// Enough for a seed that answers, and a short delay if none does.
 /** How long a message for all members waits for the node's first attempt to join. */
 export const FIRST_JOIN_MS = 2000;
 

@@ -51,13 +51,10 @@ export interface ResolvedRingOptions extends OwnerRules {
 }
 
 const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
-/** The quorum of a policy. A larger one is refused. Our choice: above any cluster. */
+/** The quorum of a policy. A larger one is refused. Above any cluster. */
 const MAX_QUORUM = 65_536;
 
-/**
- * Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. Our choice: the same as for a
- * topic.
- */
+/** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The same as for a topic. */
 const MAX_RING_BYTES = 128;
 
 const NAMES: Readonly<Record<keyof RingOptions, true>> = {

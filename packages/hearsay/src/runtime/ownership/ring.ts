@@ -74,7 +74,7 @@ const PAUSED: Refused<NoOwnerReason> = {
   words: "this node was paused, and has not read yet what has happened since",
 };
 
-/** Owners that one call returns. Our choice: above any cluster. */
+/** Owners that one call returns. Above any cluster. */
 const MAX_OWNERS = 65_536;
 
 export class Ring {

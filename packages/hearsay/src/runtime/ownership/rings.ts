@@ -38,8 +38,8 @@ export interface RingsPorts extends Omit<OpenRingPorts, "visibleMembers" | "came
 }
 
 /**
- * Open rings. More are refused with `ERR_QUEUE_FULL`. Our choice: a program needs a few, so this
- * catches a leak.
+ * Open rings. More are refused with `ERR_QUEUE_FULL`. A program needs a few, so this catches a
+ * leak.
  */
 const MAX_RINGS = 1024;
 

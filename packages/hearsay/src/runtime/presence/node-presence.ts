@@ -30,12 +30,12 @@ type Watcher = (changes: readonly PresenceChange[]) => void;
 
 /**
  * Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`.
- * Our choice: room for about 80,000 small entries.
+ * Room for about 80,000 small entries.
  */
 const MAX_TRACKED_BYTES: number = 32 << 20;
 /**
- * A message takes no further rows beyond this memory of their entries. Our choice: parsing one
- * message must not block the event loop.
+ * A message takes no further rows beyond this memory of their entries. Parsing one message must not
+ * block the event loop.
  */
 const MESSAGE_BYTES: number = 256 << 10;
 

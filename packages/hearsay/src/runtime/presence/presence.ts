@@ -38,14 +38,9 @@ export interface Tracked<Meta = unknown> {
   untrack(): void;
 }
 
-/**
- * Bytes of the name of a room, and of a key of presence. Our choice: the same as for a map's key.
- */
+/** Bytes of the name of a room, and of a key of presence. The same as for a map's key. */
 const MAX_PRESENCE_KEY_BYTES = 1024;
-/**
- * Characters of the meta of an entry of presence, as JSON. Our choice: every member stores every
- * entry.
- */
+/** Characters of the meta of an entry of presence, as JSON. Every member stores every entry. */
 const MAX_META_LENGTH = 16_384;
 
 export class Presence<Meta = unknown> {

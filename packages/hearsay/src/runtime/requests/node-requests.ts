@@ -83,7 +83,7 @@ const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
   "handover",
 ]);
 
-// Our choice: a quarter of the 20 ms that a turn may take.
+// A quarter of the 20 ms that a turn may take.
 /** If `ownerOf` takes longer in a large cluster, as when it founds a ring, the request is sent in a later turn. */
 const SLOW_OWNER_MS = 5;
 

@@ -5,7 +5,7 @@
 import type { KeyLine } from "../../requests/index.ts";
 import type { Ring } from "../ownership/ring.ts";
 
-// Our choice: one of the first few nearly always has the handler, and eight reads reach the limit.
+// One of the first few nearly always has the handler, and eight reads reach the limit.
 const FIRST_COUNT = 4;
 const GROWTH = 4;
 /** Owners of a key that a request considers; the limit of `ring.owners`. */

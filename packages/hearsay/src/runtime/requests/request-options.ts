@@ -49,9 +49,9 @@ export interface ResolvedRequestOptions {
   readonly retry: boolean;
 }
 
-// Our choice: time for a new owner to take over after a crash.
+// Time for a new owner to take over after a crash.
 const DEFAULT_TIMEOUT_MS = 10_000;
-// Our choice: a day. A longer one is most likely a wrong unit.
+// A day. A longer one is most likely a wrong unit.
 const LONGEST_TIMEOUT_MS = 86_400_000;
 
 const NAMES: Readonly<Record<keyof RequestOptions, true>> = {

@@ -54,7 +54,7 @@ const NAMES = {
   reapLeftMs: true,
 };
 
-// Our choice: below it, the fixed fields leave no room for a name.
+// Below it, the fixed fields leave no room for a name.
 const MIN_BYTES = 64;
 
 /** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to; Serf's `UserEventSizeLimit`. */

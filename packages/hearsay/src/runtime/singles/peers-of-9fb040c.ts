@@ -37,9 +37,9 @@ export interface OldRival {
 
 const WITHOUT_HANDLER = ["ERR_NO_HANDLER", "ERR_PEER_INCAPABLE"];
 const TYPES: ReadonlySet<unknown> = new Set(["claim", "watch", "runs"]);
-/** Our choice: far above a round trip, and short, because the job waits meanwhile. */
+/** Far above a round trip, and short, because the job waits meanwhile. */
 const ANSWER_MS = 2000;
-// Our choice: the job starts at most a second late.
+// The job starts at most a second late.
 export const OLD_PEER_POLL_MS = 1000;
 
 interface OldPeersPorts {

@@ -54,12 +54,12 @@ interface Attempt {
 }
 
 /**
- * A function that throws runs again after this time, which doubles each time. Our choices: quick
- * after a passing error, and rare after a lasting one.
+ * A function that throws runs again after this time, which doubles each time. Quick after a passing
+ * error, and rare after a lasting one.
  */
 const FIRST_RETRY_MS = 1000;
 const RETRY_CAP_MS = 60_000;
-/** A job without a runner is reported after this time. Our choice: longer than a failover takes. */
+/** A job without a runner is reported after this time. Longer than a failover takes. */
 const IDLE_MS = 30_000;
 
 const NO_TAGS = {

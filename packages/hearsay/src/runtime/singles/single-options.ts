@@ -52,7 +52,7 @@ const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
   stopWithinMs: true,
   rebalance: true,
 };
-// Our choice: time to finish a usual query, at the cost of a slower failover.
+// Time to finish a usual query, at the cost of a slower failover.
 /** How long a job or the holder of a lock may go on after its signal was aborted. */
 export const STOP_WITHIN_MS = 10_000;
 const HOUR_MS = 3_600_000;

@@ -40,8 +40,8 @@ export interface SinglesPorts {
 }
 
 /**
- * Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. Our choice: a node
- * sends all its claims to each new coordinator.
+ * Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. A node sends all
+ * its claims to each new coordinator.
  */
 const MAX_SINGLES = 1024;
 

@@ -18,7 +18,7 @@ interface TickPorts {
   trouble(error: Error): void;
 }
 
-/** Our choice: far longer than the clocks of members differ. */
+/** Far longer than the clocks of members differ. */
 const DEFAULT_TTL_MS = 300_000;
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */

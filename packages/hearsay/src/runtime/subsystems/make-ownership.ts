@@ -48,7 +48,7 @@ export function makeOwnership(
     groups,
     requests,
     halted,
-    // Our choice: longer than the election of a new coordinator.
+    // Longer than the election of a new coordinator.
     haltMs: 2 * leaseMs,
     isRunning: () => host.running !== undefined,
     members: () => host.need().membership.members(),

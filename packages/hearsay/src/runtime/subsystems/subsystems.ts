@@ -26,13 +26,13 @@ import type { Readiness } from "../ownership/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 
 /**
- * A value that breaks a schema in the same way is reported once in this time. Our choice: often
- * enough to be noticed, and rare enough for a log.
+ * A value that breaks a schema in the same way is reported once in this time. Often enough to be
+ * noticed, and rare enough for a log.
  */
 const REPEAT_MS = 60_000;
 /**
  * Ways of breaking a schema that are reported in a minute; values that break it in further ways are
- * only counted. Our choice: a bound on the log.
+ * only counted. A bound on the log.
  */
 const MAX_KINDS = 16;
 

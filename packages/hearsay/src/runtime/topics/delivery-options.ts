@@ -76,8 +76,8 @@ export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
 };
 
 /**
- * Without swaps, a cluster can stay split into two overlays with full views. Our choice: once a
- * minute costs little.
+ * Without swaps, a cluster can stay split into two overlays with full views. Once a minute costs
+ * little.
  */
 export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
 
@@ -87,8 +87,8 @@ export type DeliveryConfigs = Required<Omit<TopicsOptions, "order">> & {
 };
 
 /**
- * Messages in the log of streams. Our choice: four seconds at 4,000 a second. Beside nodes of
- * 9fb040c it has the 4,096 of their logs.
+ * Messages in the log of streams. Four seconds at 4,000 a second. Beside nodes of 9fb040c it has
+ * the 4,096 of their logs.
  */
 const LOGGED_MESSAGES = 16_384;
 

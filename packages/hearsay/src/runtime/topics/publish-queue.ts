@@ -41,23 +41,20 @@ interface Waiting {
 
 /**
  * How long the first publications wait for a link. Then they go without: neighbours get them as
- * links come up. Our choice: enough to open a link, and a short delay if none opens.
+ * links come up. Enough to open a link, and a short delay if none opens.
  */
 const LINK_WAIT_MS = 2000;
 /**
- * How often congested links are checked. Our choice: only a fallback, because most links report
- * when they drain.
+ * How often congested links are checked. Only a fallback, because most links report when they
+ * drain.
  */
 const POLL_MS = 200;
 /**
- * Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Our choice: only a
- * program that does not await `publish` gets there.
+ * Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Only a program that
+ * does not await `publish` gets there.
  */
 const MAX_WAITING_PUBLICATIONS = 65_536;
-/**
- * Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Our
- * choice: a bound on memory.
- */
+/** Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_WAITING_BYTES: number = 64 << 20;
 
 /** Copies of publications: nodes keep the latest for each other. */

@@ -10,8 +10,8 @@ import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../../pubsub/index.ts
 import type { PublishRun } from "../../pubsub/index.ts";
 
 /**
- * A longer burst leaves in parts, so that subscribers can begin while this node makes the rest. Our
- * choice: half of what a socket reads at once.
+ * A longer burst leaves in parts, so that subscribers can begin while this node makes the rest.
+ * Half of what a socket reads at once.
  */
 const RUN_BYTES: number = 32 << 10;
 

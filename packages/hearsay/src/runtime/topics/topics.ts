@@ -33,13 +33,13 @@ export interface TopicsPorts extends PublicationsPorts {
 }
 
 /**
- * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Our choice: room for a topic for
- * each user of a large server.
+ * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Room for a topic for each user of
+ * a large server.
  */
 const MAX_TOPICS = 131_072;
 /**
- * Topics of others that `node.topics()` lists. Further ones are left out. Our choice: other nodes
- * must not fill the memory of this one.
+ * Topics of others that `node.topics()` lists. Further ones are left out. Other nodes must not fill
+ * the memory of this one.
  */
 const MAX_LISTED_TOPICS = 1024;
 

@@ -34,7 +34,7 @@ export interface SeedReport extends StoryReport {
   readonly shrunk?: string;
 }
 
-/** One seed in so many encodes its packets as bytes. Our choice: that is about twice as slow. */
+/** One seed in so many encodes its packets as bytes. That is about twice as slow. */
 const BYTES_EVERY = 8;
 
 /** A plan, and how its packets travel. */

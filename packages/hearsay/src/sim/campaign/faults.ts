@@ -9,7 +9,7 @@ import { SECRET_FAULTS } from "./secret-faults.ts";
 
 /** The oldest version of memberlist's protocol. Older ones cannot answer half of the messages. */
 const OLDEST_PROTOCOL = 2;
-/** Our choice: far above the usual plans, so that a storm of joins cannot grow without end. */
+/** Far above the usual plans, so that a storm of joins cannot grow without end. */
 const MAX_RUNNING = 300;
 
 const crash: Fault = {

@@ -53,11 +53,11 @@ export interface Plan {
 const MAX_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
 /**
- * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Our
- * choice: most seeds stay fast, and 64 seeds have each of them.
+ * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Most
+ * seeds stay fast, and 64 seeds have each of them.
  */
 const ONE_IN = 8;
-/** With keys, at least one fault of so many is about them. Our choice: there are many other classes. */
+/** With keys, at least one fault of so many is about them. There are many other classes. */
 const SECRETS_ONE_IN = 3;
 /**
  * Each part draws from a random stream of its own, so that a seed has the same faults with the part
@@ -77,7 +77,7 @@ const STREAMS = {
  * nothing more.
  */
 const RESETS_NUMBERS = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
-/** Our choice: few keys, so that several nodes write the same ones. */
+/** Few keys, so that several nodes write the same ones. */
 const MAP_KEYS = 5;
 /** Jumps of a wall clock. Such a node writes with times so far in the future that others refuse them. */
 const SETS_CLOCK = /^(?:clock) /;
@@ -86,7 +86,7 @@ const SETS_CLOCK = /^(?:clock) /;
  * can stall this long: ten retransmissions from 200 ms on, each twice as late, take about 200 s.
  */
 const CATCH_UP_MS = 200_000;
-/** Our choice: waits from less than a probe to longer than a suspicion. */
+/** Waits from less than a probe to longer than a suspicion. */
 const PACE: Pace = {
   minFaults: 4,
   maxFaults: 17,

@@ -12,13 +12,10 @@ type Condition = "live" | "paused" | "dead" | "left" | "stranger";
 /** The first key and the label of all nodes. */
 export const FIRST_KEY = "k1";
 export const LABEL = "dc1";
-/**
- * Time between the two halves of a cluster in a step of a key rotation. Our choice: a few rounds of
- * gossip.
- */
+/** Time between the two halves of a cluster in a step of a key rotation. A few rounds of gossip. */
 const HALF_STEP = "run 300ms";
 
-/** This many of the first nodes are seeds of all nodes. Our choice: two of them can fail. */
+/** This many of the first nodes are seeds of all nodes. Two of them can fail. */
 const SEEDS = 3;
 
 export class PlannedNodes {

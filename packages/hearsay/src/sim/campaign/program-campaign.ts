@@ -72,7 +72,7 @@ export async function runCampaign(
   make: (seed: number) => Trial,
   options: ProgramCampaignOptions = {},
 ): Promise<ProgramCampaignReport> {
-  // Our choice: more seeds find rarer faults, and more tries a smaller scenario, but each is a whole run.
+  // More seeds find rarer faults, and more tries a smaller scenario, but each is a whole run.
   const { seeds = 100, firstSeed = 1, maxTries = 100 } = options;
   checkInteger("seeds", seeds, 1, 0xffff_ffff);
   checkInteger("firstSeed", firstSeed, 0, 0xffff_ffff - seeds);

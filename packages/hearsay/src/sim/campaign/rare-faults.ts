@@ -12,7 +12,7 @@ import type { Rng } from "../../kernel/index.ts";
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-/** Our choices: enough for mixtures, and plans stay short. */
+/** Enough for mixtures, and plans stay short. */
 const MAX_SWIZZLED = 6;
 const MAX_NAMESAKES = 2;
 /**

@@ -5,7 +5,7 @@
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-/** Our choice: enough that strangers meet each other. */
+/** Enough that strangers meet each other. */
 const MAX_STRANGERS = 3;
 
 const rotation: Fault = {

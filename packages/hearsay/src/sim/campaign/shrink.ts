@@ -26,7 +26,7 @@ export interface ShrinkOptions {
 export function shrinkScenario(
   text: string,
   stillFails: StillFails,
-  // Our choice: more tries may find a smaller scenario, but each is a whole run.
+  // More tries may find a smaller scenario, but each is a whole run.
   { maxTries = 300 }: ShrinkOptions = {},
 ): string {
   return runSync(shrink(text, maxTries, (tried) => awaited(stillFails(tried))));
@@ -102,7 +102,7 @@ class Shrinker {
   *shortenWaits(): Steps {
     for (const [i, line] of this.#lines.slice(0, this.#end).entries()) {
       const [, ms] = /^run (\d+)ms$/.exec(line) ?? [];
-      // Our choice: halving a wait below 100 ms costs a try, and gains little.
+      // Halving a wait below 100 ms costs a try, and gains little.
       if (ms === undefined || Number(ms) < 100) continue;
       yield* this.#try(this.#lines.with(i, `run ${Number(ms) >> 1}ms`));
     }

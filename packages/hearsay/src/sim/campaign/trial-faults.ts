@@ -90,7 +90,7 @@ function ofDisks(name: string, state: string): Fault {
   };
 }
 
-/** Our choice: whole nodes are slow. */
+/** Whole nodes are slow. */
 const MAX_RUNNING = 16;
 
 /** Faults of a trial that names none. */

@@ -8,7 +8,7 @@ import type { ScenarioCommand } from "../scenario/scenario-command.ts";
 import { ScenarioError } from "../scenario/scenario-text.ts";
 import type { DiskCommand, DiskState } from "./trial-command.ts";
 
-/** Delay of a virtual disk on a busy machine, ms. Our choice: other faults then strike during a write. */
+/** Delay of a virtual disk on a busy machine, ms. Other faults then strike during a write. */
 const SLOW_DISK_MS = 2000;
 /** As in `VirtualCluster.form`. */
 const SEEDS = 3;

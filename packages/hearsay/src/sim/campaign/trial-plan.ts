@@ -26,9 +26,9 @@ export interface TrialPlanOptions {
   readonly faults?: readonly string[];
 }
 
-/** Our choice: whole nodes are slow, and a campaign has hundreds of trials. */
+/** Whole nodes are slow, and a campaign has hundreds of trials. */
 const MAX_NODES = 64;
-/** Our choice: waits from less than a probe to longer than a suspicion. */
+/** Waits from less than a probe to longer than a suspicion. */
 const PACE: Pace = {
   minFaults: 3,
   maxFaults: 14,

@@ -57,11 +57,11 @@ export interface TrialReport {
 /** `program` includes that the nodes cannot find each other. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
 
-/** Our choice: the gossip interval of `local`. */
+/** The gossip interval of `local`. */
 const ALWAYS_MS = 100;
-/** Our choice: enough for a stream that has lost packets, and for several reconnects. */
+/** Enough for a stream that has lost packets, and for several reconnects. */
 const REUNION = "10m";
-/** Virtual time for the whole trial. Our choice: it only ends a trial that hangs. */
+/** Virtual time for the whole trial. It only ends a trial that hangs. */
 const WITHIN = "24h";
 
 /**

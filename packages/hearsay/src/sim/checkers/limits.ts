@@ -10,7 +10,7 @@ import type { Checker } from "./checker.ts";
 const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveCompositionConfig();
 /**
  * Streams that a node opens at the same time: joins, state exchanges, healing, and pings over TCP.
- * Our choice: generous, because this only looks for a leak.
+ * Generous, because this only looks for a leak.
  */
 const MAX_DIALED = 512;
 const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MAX_DIALED;

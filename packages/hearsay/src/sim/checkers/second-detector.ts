@@ -13,10 +13,7 @@ import type { DetectorName, Judgement } from "../../detection/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { PartChecker } from "./checker.ts";
 
-/**
- * How often, and how far apart, a wrong judgement must be seen before it counts. Our choice: half a
- * minute.
- */
+/** How often, and how far apart, a wrong judgement must be seen before it counts. Half a minute. */
 const RECHECKS = 6;
 const RECHECK_MS = 5000;
 

@@ -20,7 +20,7 @@ interface LastEvent {
 
 /**
  * A member is compared at once after an event about it. The whole table is compared at most this
- * often. Our choice: that costs one step for each member.
+ * often. That costs one step for each member.
  */
 const WHOLE_TABLE_MS = 200;
 

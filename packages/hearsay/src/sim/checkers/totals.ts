@@ -9,9 +9,9 @@
 import type { Aggregated, AggregateResult } from "../../aggregation/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 
-/** Allowed error of a mean, relative to the range of values. Our choice: a correct epoch stays below it. */
+/** Allowed error of a mean, relative to the range of values. A correct epoch stays below it. */
 const MEAN_ERROR = 0.01;
-/** Allowed relative error of a count. Our choice: a count converges more slowly than a mean. */
+/** Allowed relative error of a count. A count converges more slowly than a mean. */
 const COUNT_ERROR = 0.05;
 
 /** Where the checker finds values and results of aggregates. */

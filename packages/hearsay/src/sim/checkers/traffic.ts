@@ -24,7 +24,7 @@ const { packetBytes: MAX_PACKET_BYTES } = resolveCompositionConfig();
 const MS_PER_SECOND = 1000;
 /** Clocks can be fast by up to `MAX_DRIFT`. */
 const FASTEST = 1.5;
-/** Ms of its rate that a node can save. Our choice: two probe intervals of `lan`. */
+/** Ms of its rate that a node can save. Two probe intervals of `lan`. */
 const MAX_SAVED_MS = 2000;
 /**
  * Datagrams that one datagram can cause: an ack and answers to accusations, or a forwarded ping and

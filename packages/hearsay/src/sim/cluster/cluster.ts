@@ -60,11 +60,11 @@ interface StoredData {
 
 type Joined = Extract<MembershipOutcome, { readonly type: "joined" }>;
 
-/** Ms between two checks whether all agree. Our choice: a tenth of the gossip interval of `local`. */
+/** Ms between two checks whether all agree. A tenth of the gossip interval of `local`. */
 const AGREEMENT_STEP_MS = 10;
-/** Ms after which a node that has not joined tries again, as applications do. Our choice: a few round trips. */
+/** Ms after which a node that has not joined tries again, as applications do. A few round trips. */
 const JOIN_AGAIN_MS = 250;
-/** Number of addresses that an application stores. Our choice: enough that one of them lives. */
+/** Number of addresses that an application stores. Enough that one of them lives. */
 const REMEMBERED_ADDRESSES = 8;
 
 export class Cluster {

@@ -9,7 +9,7 @@ import type { Command } from "../../kernel/index.ts";
 import type { PathTried } from "../../membership/index.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** Our choice: longer than a test of a path takes with any preset. */
+/** Longer than a test of a path takes with any preset. */
 const TRIALS_MS = 15_000;
 /** First id of these commands, far from those of the cluster itself. */
 const FIRST_TRIAL = 1_000_000_000;

@@ -65,8 +65,8 @@ export interface CrowdOptions extends CrowdNetworkOptions {
 
 const TIMEOUT: TenantInput = { type: "timeout" };
 /**
- * Inputs that one turn may cause. With more, tenants answer each other without end. Our choice:
- * four for each node of the largest crowd.
+ * Inputs that one turn may cause. With more, tenants answer each other without end. Four for each
+ * node of the largest crowd.
  */
 const MAX_CAUSED_INPUTS = 1 << 26;
 /**

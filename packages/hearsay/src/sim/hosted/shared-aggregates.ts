@@ -18,7 +18,7 @@ import type { World } from "../world/world.ts";
 
 const AGGREGATE = "x";
 
-/** Our choice: an epoch of four seconds, so that scenarios stay short. */
+/** An epoch of four seconds, so that scenarios stay short. */
 const STORY_AVERAGING: Partial<AveragingConfig> = {
   intervalMs: 200,
   cycles: 20,

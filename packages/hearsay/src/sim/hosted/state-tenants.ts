@@ -10,7 +10,7 @@ import type { StateConfig } from "../../state/index.ts";
 import type { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
-/** Our choice: faster than on sockets, so that deletions are forgotten within a scenario. */
+/** Faster than on sockets, so that deletions are forgotten within a scenario. */
 const CONFIG: Partial<StateConfig> = { intervalMs: 500, eagerMs: 100, graceMs: 20_000 };
 
 /** The same machine, watched by a checker. */

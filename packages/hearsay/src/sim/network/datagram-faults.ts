@@ -25,17 +25,14 @@ export interface OldDatagram {
 
 export type DatagramFault = "duplicate" | "replay" | "corrupt";
 
-/**
- * Number of stored datagrams. A new one replaces a random one. Our choice: some seconds of a small
- * cluster.
- */
+/** Number of stored datagrams. A new one replaces a random one. Some seconds of a small cluster. */
 const REPLAY_DATAGRAMS = 256;
 /**
- * When the memory is full, one datagram of so many is stored, so that some old ones remain. Our
- * choice: it mixes old and new ones.
+ * When the memory is full, one datagram of so many is stored, so that some old ones remain. It
+ * mixes old and new ones.
  */
 const REMEMBERED_OF = 4;
-/** Most bytes that are changed in a damaged datagram. Our choice: most of it stays readable. */
+/** Most bytes that are changed in a damaged datagram. Most of it stays readable. */
 const MAX_FLIPS = 4;
 
 /** The random decisions about one datagram. */

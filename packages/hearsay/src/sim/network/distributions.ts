@@ -30,9 +30,9 @@ export type Latency =
       readonly sigma?: number | undefined;
     };
 
-/** Our choice: the 99th percentile is then 3.2 times the median. */
+/** The 99th percentile is then 3.2 times the median. */
 const DEFAULT_SIGMA = 0.5;
-/** Our choice: the 99th percentile is then a thousand times the median. */
+/** The 99th percentile is then a thousand times the median. */
 const MAX_SIGMA = 3;
 const EXPECTED =
   "ms >= 0, a range of two with the lesser first, or an exponential or lognormal distribution";

@@ -14,7 +14,7 @@ import type { Way } from "./ways.ts";
 
 /** Bytes of headers below a payload: IPv4 and UDP. */
 const HEADER_BYTES = 28;
-/** Bytes that can wait for a link. More are dropped. Our choice: a small buffer of a router. */
+/** Bytes that can wait for a link. More are dropped. A small buffer of a router. */
 const LINK_QUEUE_BYTES = 65_536;
 
 export class LinkQueues {

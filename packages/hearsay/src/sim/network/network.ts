@@ -37,7 +37,7 @@ export const EVERY_WAY: readonly Way[] = [[ANY_HOST, ANY_HOST]];
 const RETRANSMIT_MS = 200;
 /** The first one for a SYN (RFC 6298, section 2.1). */
 const HANDSHAKE_RETRANSMIT_MS = 1000;
-/** After so many losses, a part gets through all the same. Our choice: that is over three minutes. */
+/** After so many losses, a part gets through all the same. That is over three minutes. */
 const MAX_RETRANSMITS = 10;
 /** Random numbers for streams, separate from those for datagrams. */
 const OF_STREAMS = 1;

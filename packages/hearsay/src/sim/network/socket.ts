@@ -7,7 +7,7 @@ import type { Address, StreamId, StreamPart } from "../../kernel/index.ts";
 
 /**
  * Written bytes that the other process has not read yet. Further ones wait in the writing process.
- * Our choice: about Linux' default buffer of a socket.
+ * About Linux' default buffer of a socket.
  */
 const WINDOW_BYTES: number = 256 << 10;
 

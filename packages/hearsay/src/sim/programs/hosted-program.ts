@@ -18,11 +18,11 @@ import { VirtualTransport } from "./virtual-transport.ts";
 
 /** The first dynamic port (RFC 6335, section 6). */
 const FIRST_FREE_PORT = 49_152;
-/** Least age of a process when it creates its node. Our choice: about the start of Node.js. */
+/** Least age of a process when it creates its node. About the start of Node.js. */
 const STARTUP_MS = 100;
 /**
- * Our choice: some processes have run for up to a day (200 ms × 2¹⁹), so that a protocol which
- * counts time from 0 fails here as on sockets.
+ * Some processes have run for up to a day (200 ms × 2¹⁹), so that a protocol which counts time from
+ * 0 fails here as on sockets.
  */
 const MAX_DOUBLINGS = 20;
 

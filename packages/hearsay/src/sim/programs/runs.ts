@@ -14,7 +14,7 @@ import { HostTurns } from "./host-turns.ts";
 /**
  * With more callbacks at one instant, a loop waits for 0 ms. Each event that was already scheduled
  * may cause some more, because the end of a partition delivers all that hundreds of nodes have
- * sent. Our choice: far above correct runs, and reached in seconds.
+ * sent. Far above correct runs, and reached in seconds.
  */
 const MAX_AT_ONCE = 100_000;
 const CAUSED_BY_EACH = 10;

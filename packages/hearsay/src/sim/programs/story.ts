@@ -14,7 +14,7 @@ import { sentence } from "../cluster/transcript.ts";
 
 /** Events about members. Others are for the application. */
 const LOGGED_EVENTS = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
-/** Lines that are kept. Older ones are removed. Our choice: under a megabyte. */
+/** Lines that are kept. Older ones are removed. Under a megabyte. */
 const MAX_LINES = 10_000;
 const TIME_WIDTH = 7;
 const NAME_WIDTH = 6;

@@ -77,12 +77,12 @@ interface Launch {
   readonly program: Program | undefined;
 }
 
-/** Our choice: longer than any timeout of a node, and over soon if a test hangs. */
+/** Longer than any timeout of a node, and over soon if a test hangs. */
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
-/** Virtual time between two checks of a condition. Our choice: finer than any interval of a node. */
+/** Virtual time between two checks of a condition. Finer than any interval of a node. */
 const POLL_MS = 10;
-/** Nodes of a formed cluster that the others join through. Our choice: two of them can fail. */
+/** Nodes of a formed cluster that the others join through. Two of them can fail. */
 const SEEDS = 3;
 
 export class VirtualCluster {

@@ -33,10 +33,10 @@ import { Words } from "./scenario-words.ts";
 import { TOPIC_OVERLAYS } from "../hosted/topic-tenants.ts";
 import type { TopicOverlay } from "../hosted/topic-tenants.ts";
 
-/** Our choice: one region, with enough spread that datagrams overtake each other. */
+/** One region, with enough spread that datagrams overtake each other. */
 const DEFAULT_LATENCY = "1..10ms";
 
-/** The longest time for an input. Our choice: a slower process is a paused one. */
+/** The longest time for an input. A slower process is a paused one. */
 const MAX_WORK_MS = 60_000;
 
 const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([

@@ -66,8 +66,7 @@ export interface ScenarioWatch {
 /** Name of the key for scenarios that have none of their own. */
 const FIRST_KEY = "k1";
 /**
- * Longest time in which the nodes of `cluster` must find each other. Our choice: two state
- * exchanges of `lan`.
+ * Longest time in which the nodes of `cluster` must find each other. Two state exchanges of `lan`.
  */
 const FORMATION_MS = 60_000;
 /** Width of the times at the beginning of lines. */

@@ -16,7 +16,7 @@ import type { Place } from "../network/place.ts";
 import { ScenarioError } from "./scenario-text.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 
-/** Our choice: a larger range is probably a typing error, and belongs in a crowd. */
+/** A larger range is probably a typing error, and belongs in a crowd. */
 const MAX_NAMES = 1024;
 /** Words with a meaning between names. No node can have such a name. */
 const RESERVED: ReadonlySet<string> = new Set([

@@ -38,7 +38,7 @@ export type Report = (datagram: Uint8Array, isOpened: boolean) => void;
 
 /** As for AES-256. */
 const KEY_BYTES = 32;
-// Our choice: each packet keeps room for the longest label.
+// Each packet keeps room for the longest label.
 export const MAX_VIRTUAL_LABEL_BYTES = 16;
 /** The first version of memberlist's protocol that reads checksums. */
 const READS_CHECKSUMS = 5;

@@ -14,8 +14,7 @@
 import { EventHeap, widened } from "./event-heap.ts";
 
 /**
- * Milliseconds on the wheel: a power of two. Our choice: most latencies and timers are shorter than
- * a second.
+ * Milliseconds on the wheel: a power of two. Most latencies and timers are shorter than a second.
  */
 const SPOKES = 1024;
 /** Our choice; it doubles when it is full. */

@@ -20,7 +20,7 @@ export interface Passage {
 /** Receives how virtual time passes. */
 export type PassageListener = (passage: Passage) => void;
 
-/** One report for 1,024 events. Our choice: often enough for a progress line, and it costs nothing. */
+/** One report for 1,024 events. Often enough for a progress line, and it costs nothing. */
 const EVENTS_MASK = 1023;
 
 let listener: PassageListener | undefined;

@@ -17,7 +17,7 @@ export interface TimedMachine {
   timeout(): void;
 }
 
-/** Our choice: far more than a correct machine needs at one instant, and reached at once by a stuck one. */
+/** Far more than a correct machine needs at one instant, and reached at once by a stuck one. */
 const MAX_TIMEOUTS_AT_ONCE = 1000;
 
 export class DeadlineTimer implements Due {

@@ -35,7 +35,7 @@ export interface FleetOptions {
   readonly unknownName?: (name: string) => HearsayError;
 }
 
-/** Our choice: a round time in November 2023, so that stamps have their usual length. */
+/** A round time in November 2023, so that stamps have their usual length. */
 const ORIGIN_MS = 1_700_000_000_000;
 
 export class Fleet implements HostSurroundings {

@@ -10,7 +10,7 @@
 import { NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 
-/** How fast or slow the clock of a host can be. Our choice: far more than any real clock. */
+/** How fast or slow the clock of a host can be. Far more than any real clock. */
 export const MAX_DRIFT = 0.5;
 
 export class HostClock {

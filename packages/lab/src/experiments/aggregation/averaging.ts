@@ -61,7 +61,7 @@ const THEORY = {
 
 /**
  * Rounds over which the random pairs of a cycle are spread. Must be less than the bits of an
- * integer. Our choice: a node rarely has more pairs.
+ * integer. A node rarely has more pairs.
  */
 const PAIR_ROUNDS = 16;
 

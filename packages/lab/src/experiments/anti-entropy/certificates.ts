@@ -39,10 +39,7 @@ const OPTIONS = {
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const KEY = "k";
-/**
- * Cycles until all nodes have the value. Our choice: about twice what push-pull needs for 1,000
- * nodes.
- */
+/** Cycles until all nodes have the value. About twice what push-pull needs for 1,000 nodes. */
 const FIRST_CYCLES = 20;
 const AWAY = 0 as PeerId;
 

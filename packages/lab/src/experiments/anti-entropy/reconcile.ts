@@ -35,7 +35,7 @@ const OPTIONS = {
 type Parameters = ParametersOf<typeof OPTIONS>;
 
 const HOUR = 3_600_000;
-/** Ms between two writes, so that writes of an hour ago are not recent. Our choice: the most keys take 40 s. */
+/** Ms between two writes, so that writes of an hour ago are not recent. The most keys take 40 s. */
 const WRITE_EVERY_MS = 0.01;
 
 class TwoReplicas {

@@ -117,7 +117,7 @@ export function broadcastExperiment<const T extends OptionTable>(
   return made as unknown as Experiment<ParametersOf<T> & BroadcastParameters>;
 }
 
-/** Nodes of a small crowd that checks the parameters. Our choice: it is made at once. */
+/** Nodes of a small crowd that checks the parameters. It is made at once. */
 const FEW = 100;
 
 /** The present broadcast. */

@@ -48,7 +48,7 @@ export const PLACE_MEASURES = {
   busiestLink: "messages over the busiest link in a cycle",
 } as const;
 
-/** Each node has a weight for each other. Our choice: four million weights. */
+/** Each node has a weight for each other. Four million weights. */
 const MAX_WEIGHED = 2000;
 
 /** @returns nothing if every node is as near as any other */

@@ -30,11 +30,11 @@ const VERDICT_TYPES: Readonly<Record<JudgementEvent["state"], DetectorVerdict["t
   failed: "fail",
   alive: "alive",
 };
-/** Our choice: only a bound, so that a broken run ends. */
+/** Only a bound, so that a broken run ends. */
 const MAX_FORMING_MS = 300_000;
-/** Ms for a detector to learn the usual intervals. Our choice: many heartbeats. */
+/** Ms for a detector to learn the usual intervals. Many heartbeats. */
 const SETTLING_MS = 30_000;
-/** How often the forming cluster is checked. Our choice: no measure depends on it closely. */
+/** How often the forming cluster is checked. No measure depends on it closely. */
 const STEP_MS = 100;
 
 export class DetectorCluster implements WatchedCluster {

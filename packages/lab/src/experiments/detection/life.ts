@@ -38,10 +38,7 @@ const LIFE_OPTIONS = {
   ...DETECTION_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
-/**
- * Longest wait for a detection, because φ is slow. Our choice: only a bound, so that a broken run
- * ends.
- */
+/** Longest wait for a detection, because φ is slow. Only a bound, so that a broken run ends. */
 const MAX_MS = 120_000;
 
 function life(parameters: ParametersOf<typeof LIFE_OPTIONS>, seed: number): Sample {

@@ -61,7 +61,7 @@ const ARRIVAL_OPTIONS = {
 type ArrivalParameters = ParametersOf<typeof ARRIVAL_OPTIONS>;
 
 const NAME = "x";
-/** Longest search for the end of a silence. Our choice: above any useful timeout. */
+/** Longest search for the end of a silence. Above any useful timeout. */
 const MAX_SEARCH_MS = 1e9;
 
 /** Leaves out options of the experiment, because the detector would refuse them. */

@@ -42,8 +42,8 @@ interface Notice {
 }
 
 /**
- * Longest wait until all members know the restarted nodes again. Our choice: only a bound, so that
- * a broken run ends.
+ * Longest wait until all members know the restarted nodes again. Only a bound, so that a broken run
+ * ends.
  */
 const MAX_RETURN_MS = 60_000;
 /** Rounds until all members probe in step. */

@@ -17,10 +17,7 @@ export interface HealthParameters extends ClusterParameters {
   readonly cutSeconds: number;
 }
 
-/**
- * Longest wait until its local health is 0 again. Our choice: only a bound, so that a broken run
- * ends.
- */
+/** Longest wait until its local health is 0 again. Only a bound, so that a broken run ends. */
 const MAX_RECOVERY_MS = 600_000;
 
 export const HEALTH: Experiment<HealthParameters> = {

@@ -26,7 +26,7 @@ export interface LifeParameters extends ClusterParameters {
   readonly together: number;
 }
 
-/** Longest wait for an event. Our choice: only a bound, so that a broken run ends. */
+/** Longest wait for an event. Only a bound, so that a broken run ends. */
 const MAX_MS = 30_000;
 
 export const LIFE: Experiment<LifeParameters> = {

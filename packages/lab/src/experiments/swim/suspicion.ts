@@ -27,9 +27,7 @@ export interface SuspicionParameters {
   readonly membership: MembershipOptions;
 }
 
-/**
- * Longest wait for the end of the suspicion. Our choice: only a bound, so that a broken run ends.
- */
+/** Longest wait for the end of the suspicion. Only a bound, so that a broken run ends. */
 const MAX_MS = 3_600_000;
 
 const SUSPECT = "m1";

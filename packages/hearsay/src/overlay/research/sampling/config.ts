@@ -72,7 +72,7 @@ export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
   readonly preset?: SamplingPreset;
 };
 
-/** An hour. Our choice: it only catches a wrong unit. */
+/** An hour. */
 const LONGEST_INTERVAL_MS = 3_600_000;
 
 /** Configurations that are checked already. The nodes of an experiment share one. */

@@ -59,18 +59,18 @@ type Effects = TenantEffects<PeerSamplingMessage>;
 /** Name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
 /**
- * Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. Our
- * choice: one living contact is enough.
+ * Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. One
+ * living contact is enough.
  */
 const MAX_CONTACTS = 16;
 /**
  * Requests answered between two exchanges of this node; one on average. More are not answered
- * (`tooManyRequests`). Our choice: a contact can serve many joins at once.
+ * (`tooManyRequests`). A contact can serve many joins at once.
  */
 const MAX_REQUESTS = 256;
 /**
  * Bytes of the entries in a message, so that it fits into a packet. The last entries are left out.
- * Our choice: memberlist's 1400 bytes, less room for headers and encryption.
+ * Memberlist's 1400 bytes, less room for headers and encryption.
  */
 const MAX_ENTRIES_BYTES = 1280;
 const NUMBERS = 4_294_967_296;

@@ -91,7 +91,7 @@ export function smallWorld(n: number, reach: number, rewiring: number, rng: Rng)
   return links.graph;
 }
 
-/** Attempts at a random pairing. Our choice: hardly any fails. */
+/** Attempts at a random pairing. Hardly any fails. */
 const PAIRINGS = 100;
 
 function ringLinks(n: number, reach: number): Links {
