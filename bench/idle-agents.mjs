@@ -1,5 +1,5 @@
 /**
- * An idle agent beside that of commit 9fb040c and `serf agent`: a cluster of three of each, all at the same time, with their defaults.
+ * An idle agent beside that of commit 0.2 and `serf agent`: a cluster of three of each, all at the same time, with their defaults.
  *
  *     npm run build && node bench/idle-agents.mjs [seconds=120]
  *
@@ -20,7 +20,7 @@ const seconds = Number(process.argv[2] ?? 120);
 const SETTLE_MS = 45_000;
 
 const work = mkdtempSync(join(tmpdir(), "hearsay-idle-"));
-const old = commandOf(await installOld(join(baselinesFolder, "9fb040c"), join(work, "old")));
+const old = commandOf(await installOld(join(baselinesFolder, "0.2"), join(work, "old")));
 const today = join(import.meta.dirname, "../packages/agent/bin/hearsay.js");
 
 const hearsay = (program) => (name, bind, api, seed) => {
@@ -29,7 +29,7 @@ const hearsay = (program) => (name, bind, api, seed) => {
 };
 const KINDS = {
   today: hearsay(today),
-  "9fb040c": hearsay(old),
+  "0.2": hearsay(old),
   Serf: (name, bind, api, seed) => {
     const place = [`-node=${name}`, `-bind=${bind}`, `-rpc-addr=${api}`];
     return ["serf", "agent", ...place, `-retry-join=${seed}`, "-retry-interval=1s"];

@@ -12,6 +12,7 @@ import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts
 import { writeCertificate } from "./test/certificate.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { blockOfManual } from "./test/manual.ts";
+import { recordsOf, runToday, versionsWith } from "./test/stored-records.ts";
 import { until } from "./test/until.ts";
 
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/shop/leases";
@@ -53,6 +54,36 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     },
   });
   test.each(cases)("$name", ({ run }) => run());
+
+  test.each(versionsWith("leases.json"))("continues from the Leases of %s", async (version) => {
+    const emptyNamespace = async (): Promise<{
+      leases: string;
+      server: { kubernetes: object };
+    }> => {
+      const namespace = `baseline-${++clusters}`;
+      await kubernetes.createNamespace(namespace);
+      await kubernetes.apply(namespace, blockOfManual("yaml"));
+      const serviceAccountDirectory = await kubernetes.mountAccount(namespace, "my-app");
+      const server = { kubernetes: { server: kubernetes.url, serviceAccountDirectory } };
+      return { leases: LEASES.replace("shop", namespace), server };
+    };
+    const { token, dump } = await recordsOf(version, "leases.json", async () => {
+      const { leases, server } = await emptyNamespace();
+      const read = async (): Promise<string[]> => {
+        const { items } = JSON.parse(await kubernetes.call("GET", leases)) as {
+          items: { metadata: Record<string, unknown> }[];
+        };
+        // The server assigns the other metadata.
+        return items.map(({ metadata: { name, labels, annotations }, ...rest }) => {
+          return JSON.stringify({ ...rest, metadata: { name, labels, annotations } });
+        });
+      };
+      return { server, dump: read };
+    });
+    const { leases, server } = await emptyNamespace();
+    for (const lease of dump) await kubernetes.call("POST", leases, lease);
+    expect((await runToday(server)).token).toBeGreaterThan(token);
+  });
 
   test.each(["127.0.0.1", "::1"])("a pod finds the server at %s, and can end", async (host) => {
     const flags = ["--input-type=module", "--eval", IN_A_POD, account];

@@ -1,4 +1,5 @@
 /** `postgresArbiter` on a real PostgreSQL. */
+import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { postgresArbiter } from "hearsay/arbiters";
@@ -9,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { blockOfManual } from "./test/manual.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
+import { ADDRESSES, recordsOf, runToday, versionsWith } from "./test/stored-records.ts";
 
 const failure = (words: string): object => ({
   code: "ERR_ARBITER",
@@ -42,6 +44,30 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
       },
     });
     test.each(cases)("$name", ({ run }) => run());
+  });
+
+  test.each(versionsWith("postgres.json"))("continues from the tables of %s", async (version) => {
+    const emptyDatabase = async (): Promise<typeof postgres.connection> => {
+      const database = `baseline_${++tables}`;
+      await admin.query(`CREATE DATABASE ${database}`);
+      return { ...postgres.connection, database };
+    };
+    const { token, dump } = await recordsOf(version, "postgres.json", async () => {
+      const source = await emptyDatabase();
+      const url = `postgres://${source.user}@${source.host}:${source.port}/${source.database}`;
+      const read = async (): Promise<string[]> => {
+        const sql = execFileSync("pg_dump", ["--column-inserts", "--no-owner", url]).toString();
+        return sql.match(/^(?:CREATE|INSERT|ALTER) .*?;$/gmsu) ?? [];
+      };
+      return { server: { postgres: source }, dump: read };
+    });
+    const connection = await emptyDatabase();
+    const pool = postgres.pool(connection);
+    for (const statement of dump) await pool.query(statement);
+    await pool.query("UPDATE hearsay_nodes SET expires = now() + interval '1 hour'");
+    const today = await runToday({ postgres: connection });
+    expect(today.token).toBeGreaterThan(token);
+    expect(today.addresses).toEqual(ADDRESSES);
   });
 
   test("ten connections that miss the table at once all go on, and one creates the record", async () => {

@@ -1,5 +1,5 @@
 /**
- * Promise: today's adapters name an instance of 9fb040c, with which they exchange no messages. Both sides go on working.
+ * Promise: today's adapters name an instance of 0.2, with which they exchange no messages. Both sides go on working.
  * @module
  */
 import { offers } from "./baseline.mjs";

@@ -1,5 +1,5 @@
 /**
- * A baseline is what one commit offered its users, kept as data in `baselines/<commit>/`.
+ * A baseline is what one version offered its users, kept as data in `baselines/<version>/`.
  * @module
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
@@ -15,17 +15,28 @@ import { root } from "../sources.mjs";
  * @typedef {import("../packages.mjs").Manifest} Manifest
  * @typedef {{ folder: string, manifests: readonly Manifest[] }} Project A folder with packages installed in it.
  * @typedef {{ name: string, folder: string, old: Project, today: Project, work: string, later: Map<string, Project> }} Comparison
- *   `name` is the baseline's commit and `folder` has its data; `old` has its packages installed, `today` those of the working
+ *   `name` is the baseline's version and `folder` has its data; `old` has its packages installed, `today` those of the working
  *   tree; `work` is an empty folder in `today` for the part that runs, whose programs import today's packages; `later` has
  *   the baselines after this one, by name.
  */
 
 export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
 
-/** The commits that today's packages are held to, the oldest first. */
-export const BASELINES = ["c5a98ea", "9fb040c"];
+/** The versions that today's packages are held to, the oldest first. README.md has their commits. */
+export const BASELINES = ["0.1", "0.2", "0.3"];
 
-const FRAMEWORKS = ["moleculer", "node-cron", "socket.io", "socket.io-adapter"];
+/** The only version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
+export const PREVIOUS = "0.3";
+
+const FRAMEWORKS = [
+  "express-session",
+  "moleculer",
+  "node-cron",
+  "socket.io",
+  "socket.io-adapter",
+  "y-protocols",
+  "yjs",
+];
 
 /**
  * Installs the packages that a baseline keeps.

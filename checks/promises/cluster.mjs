@@ -78,7 +78,7 @@ async function shareEverything({ old, today }, options, expect) {
     await Promise.all([
       shareTopic(agents, expect).then(() => shareState(agents, expect)),
       expect("an aggregate counts all", agents, async ({ ask }) => {
-        // Since 9fb040c only POST sets an aggregate going.
+        // Since 0.2 only POST sets an aggregate going.
         const route = "/v1/aggregates/load";
         const { count } = await ask(route, undefined, "POST").catch(() => ask(route));
         return Math.round(count) === agents.length;

@@ -13,7 +13,7 @@ import { pathToFileURL } from "node:url";
  * @property {Record<string, string[]>} words Of each type that is a choice of words, such as `ErrorCode`, or of objects with a
  *   `type`, such as `HearsayEvent["type"]`, all words that it allows.
  * @property {Record<string, string>} [members] Of each type, the names of its methods and fields, with spaces between them.
- *   Groups of options are listed too, as `NodeOptions.requests`. The baseline c5a98ea has none.
+ *   Groups of options are listed too, as `NodeOptions.requests`. The baseline 0.1 has none.
  */
 
 /** A file of our packages, and not of a package below them. */

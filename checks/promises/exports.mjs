@@ -14,6 +14,12 @@ import { readJson } from "./baseline.mjs";
 const BOUND_MS = 300_000;
 
 /**
+ * The saved state of a machine is opaque: only `restore` of the same build reads it. The names of these types are a promise, and
+ * their fields are not.
+ */
+const OPAQUE = /^Saved[A-Z]/u;
+
+/**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
@@ -120,7 +126,8 @@ function typesProgram(specifier, { types, words, members = {} }) {
   const spoken = Object.entries(words).map(([type, allowed], index) => {
     return `export const words${index}: readonly entry.${type}[] = ${JSON.stringify(allowed)};\n`;
   });
-  const named = Object.entries(members).map(([path, names], index) => {
+  const promised = Object.entries(members).filter(([path]) => !OPAQUE.test(path));
+  const named = promised.map(([path, names], index) => {
     const [type, ...groups] = path.split(".");
     const holder = groups.reduce((outer, group) => `At<${outer}, "${group}">`, `Use${type}`);
     const all = names.split(" ").map((member) => `"${member}"`);

@@ -1,5 +1,5 @@
 /**
- * Promise: today's nodes leave a job and a cron task to a node of 9fb040c, say why, and take them over when it has gone.
+ * Promise: today's nodes leave a job and a cron task to a node of 0.2, say why, and take them over when it has gone.
  * `old-jobs.slow.test.ts` has policies and crashes, in virtual time.
  * @module
  */

@@ -1,17 +1,17 @@
 /**
- * Writes what a commit offers its users into a baseline, with which later commits are compared.
+ * Writes what a version offers its users into a baseline, with which later versions are compared.
  * README.md in this folder explains how to run it.
  * @module
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
-import { rmSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { runnableBlocks } from "../examples.mjs";
 import { publishedFolders } from "../packages.mjs";
 import { describe, run } from "../programs.mjs";
-import { baselinesFolder, commandOf, installOld } from "./baseline.mjs";
+import { baselinesFolder, commandOf, copyPrograms, installOld, runProgram } from "./baseline.mjs";
 import { readCommandLine } from "./commands.mjs";
 import { exportsOf } from "./exported.mjs";
 import { readHttp } from "./http.mjs";
@@ -20,7 +20,7 @@ import { writeStored } from "./write-stored.mjs";
 
 /**
  * @typedef {{ checkout: string, folder: string, work: string }} Making
- *   `checkout` is the built commit, `folder` the baseline that is made, `work` a folder for what is not kept.
+ *   `checkout` is the built version, `folder` the baseline that is made, `work` a folder for what is not kept.
  */
 
 /** What a baseline consists of; each part can be made again by its name. */
@@ -32,6 +32,7 @@ const parts = {
   http: listHttp,
   stored,
   serf,
+  votes,
 };
 
 /**
@@ -48,7 +49,9 @@ async function packages({ checkout, folder, work }) {
     for (const path of readdirSync(unpacked, { recursive: true, encoding: "utf8" })) {
       if (path.endsWith(".map")) rmSync(join(unpacked, path));
     }
-    await must("npm", [...pack, folder], unpacked);
+    const packed = await must("npm", [...pack, folder], unpacked);
+    // The folder names the version. The manifests of 0.2 and 0.3 still say 0.1.0.
+    renameSync(join(folder, packed), join(folder, packed.replace(/-\d+\.\d+\..*$/u, ".tgz")));
   }
 }
 
@@ -58,7 +61,10 @@ async function packages({ checkout, folder, work }) {
  */
 async function examples({ checkout, folder }) {
   const destination = join(folder, "examples");
-  cpSync(join(checkout, "examples"), destination, { recursive: true });
+  // A folder is an application with its own dependencies, which `programs.mjs` does not run.
+  for (const file of readdirSync(join(checkout, "examples"), { withFileTypes: true })) {
+    if (file.isFile()) cpSync(join(checkout, "examples", file.name), join(destination, file.name));
+  }
   const readme = readFileSync(join(checkout, "README.md"), "utf8");
   for (const [index, { code }] of runnableBlocks(readme).entries()) {
     writeFileSync(join(destination, `readme-${index + 1}.mjs`), code);
@@ -102,6 +108,19 @@ async function serf({ folder, work }) {
   await writeSerfFiles(project, join(folder, "stored", "serf"));
 }
 
+/** @param {Making} making */
+async function votes({ folder, work }) {
+  const project = await installOld(folder, join(work, "votes"));
+  const directory = join(folder, "stored", "votes");
+  rmSync(directory, { recursive: true, force: true });
+  copyPrograms(project.folder);
+  write(directory, "content.json", await runProgram(project.folder, "use-votes.mjs", [directory]));
+  for (const path of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
+    // The voters have crashed, and left the locks of their directories.
+    if (path.includes(".lock-")) rmSync(join(directory, path), { recursive: true, force: true });
+  }
+}
+
 /**
  * @param {string} folder
  * @param {string} file
@@ -126,7 +145,7 @@ async function must(command, args, cwd) {
 
 const [checkout, name, ...chosen] = process.argv.slice(2);
 if (checkout === undefined || name === undefined) {
-  throw new Error("usage: node make-baseline.mjs CHECKOUT NAME [PART...]");
+  throw new Error("usage: node make-baseline.mjs CHECKOUT VERSION [PART...]");
 }
 const work = mkdtempSync(join(tmpdir(), "hearsay-baseline-"));
 const folder = join(baselinesFolder, name);

@@ -1,5 +1,5 @@
 /**
- * Promise: nodes of 9fb040c and today's agree on the owners of updates, while the old ones come and go. All run in today's simulator.
+ * Promise: nodes of 0.2 and today's agree on the owners of updates, while the old ones come and go. All run in today's simulator.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +16,7 @@ const folder = mkdtempSync(join(tmpdir(), "hearsay-owners-"));
 let makeNode: MakeNode;
 
 beforeAll(async () => {
-  await installOld(join(baselinesFolder, "9fb040c"), folder);
+  await installOld(join(baselinesFolder, "0.2"), folder);
   const file = join(folder, "node_modules", "hearsay", "dist", "runtime.js");
   const { HearsayNode: OldNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
   makeNode = (options, ports) => {

@@ -1,6 +1,6 @@
 /**
  * Promise: programs with the baseline's library and with today's are members of one cluster, with and without encryption. They share
- * topics, maps and state; from 9fb040c on also requests and owners.
+ * topics, maps and state; from 0.2 on also requests and owners.
  * @module
  */
 import { createHash } from "node:crypto";

@@ -1,5 +1,5 @@
 /**
- * Rings, jobs and cron tasks beside nodes of 9fb040c, whose real code runs in today's simulator. They need not work across the two
+ * Rings, jobs and cron tasks beside nodes of 0.2, whose real code runs in today's simulator. They need not work across the two
  * versions, but must fail safe, and work again when the last old node is gone.
  */
 import { once } from "node:events";
@@ -19,7 +19,7 @@ let makeOld: MakeNode;
 let oldCoordinator: (node: HearsayNode) => { shouldRun(slot: string): Promise<boolean> };
 
 beforeAll(async () => {
-  await installOld(join(baselinesFolder, "9fb040c"), folder);
+  await installOld(join(baselinesFolder, "0.2"), folder);
   const load = (path: string) => import(pathToFileURL(join(folder, "node_modules", path)).href);
   // It loads all protocols at once, which a node would do outside of virtual time.
   await load("hearsay/dist/sim.js");

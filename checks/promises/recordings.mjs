@@ -1,6 +1,6 @@
 /**
- * Promise: recordings of every version since 8 are shown whole. `recordings/<version>-<commit>/` has a node's and a world's,
- * written by the last commit that had the version.
+ * Promise: recordings of every version since 8 are shown whole. `recordings/<version>/` has a node's and a world's,
+ * written by the last commit that had that version of the format.
  * @module
  */
 import { cpSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
@@ -15,7 +15,7 @@ import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
 export const recordingsFolder = fileURLToPath(new URL("recordings", import.meta.url));
 export const RECORDINGS = ["node.recording", "world.recording"];
 
-/** The version that the baseline c5a98ea has, whose own recordings are among its files. */
+/** The version that the baseline 0.1 has, whose own recordings are among its files. */
 const BASELINE_VERSION = 8;
 
 /** @type {Promise<{ version: number }> | undefined} */
@@ -41,7 +41,7 @@ export async function checkRecordings(today, work, assertions) {
   const samples = readdirSync(recordingsFolder);
   for (let old = BASELINE_VERSION + 1; old < version; old++) {
     assertions.that(
-      samples.some((name) => name.startsWith(`${old}-`)),
+      samples.includes(`${old}`),
       `there are recordings of version ${old}`,
       "README.md beside this check tells how to write them",
     );

@@ -38,13 +38,13 @@ async function replaceAll(story, { old, today }) {
   const retire = async (/** @type {Member} */ member) => {
     await flow(story);
     results.push(await member.call("endTraffic"));
-    // A node of 9fb040c gives its callers one second to let it go. In the gate it stays until their earlier calls have ended.
+    // A node of 0.2 gives its callers one second to let it go. In the gate it stays until their earlier calls have ended.
     await story.leave(member, isNightly ? undefined : () => flow(story));
   };
   const open = (/** @type {Member} */ { call }) =>
     Promise.all([call("open", "sums"), call("open", "written")]);
   /**
-   * Beside members of 9fb040c, a newcomer takes a map for empty if they are silent for 3 s, as in that commit (docs/maps.md). A busy
+   * Beside members of 0.2, a newcomer takes a map for empty if they are silent for 3 s, as in that commit (docs/maps.md). A busy
    * machine can make them so, and the newcomer would count from 1. So in the gate only additions wait until it has the sums.
    * `map-owners.slow.test.ts` adds through a join, in virtual time.
    * @param {() => Promise<Member>} start

@@ -1,6 +1,6 @@
 /**
  * Proves that the checkers of `hearsay sim trials` find the faults that shared maps, counters and
- * state had in commit c5a98ea. Its nodes run in today's simulator.
+ * state had in commit 0.1. Its nodes run in today's simulator.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), "hearsay-earlier-"));
 let makeNode: MakeNode;
 
 beforeAll(async () => {
-  await installOld(join(baselinesFolder, "c5a98ea"), folder);
+  await installOld(join(baselinesFolder, "0.1"), folder);
   const file = join(folder, "node_modules", "hearsay", "dist", "runtime", "index.js");
   const { HearsayNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
   makeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);

@@ -1,6 +1,6 @@
 /**
  * Promise: files that the baseline has written open today, with the same content: snapshots of maps, sets and counters, keyrings,
- * files of options and of tags, Serf's snapshots, recordings and scenarios.
+ * files of options and of tags, Serf's snapshots, votes, recordings and scenarios.
  * @module
  */
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
@@ -38,14 +38,32 @@ export async function checkStored(comparison, assertions) {
   for (const file of ["node.recording", "world.recording"]) {
     await checkRecording(name, commandOf(today), work, file, assertions);
   }
-  // The agent of c5a98ea has no such files.
+  // The agent of 0.1 has no such files.
   if (existsSync(join(work, "serf")))
     await checkSerfFiles(name, today, join(work, "serf"), assertions);
+  // Versions before 0.3 have no agreement.
+  if (existsSync(join(work, "votes"))) await checkVotes(name, work, assertions);
   for (const file of readdirSync(join(work, "scenarios"))) {
     if (isRepeated(comparison, [join("stored", "scenarios", file)], [], claimsOf))
       rmSync(join(work, "scenarios", file));
   }
   await checkScenarios(name, work, assertions);
+}
+
+/**
+ * Voters continue from their files: they remember a tick, and their tokens grow although the wall clock is behind.
+ * @param {string} name
+ * @param {string} work
+ * @param {Assertions} assertions
+ */
+async function checkVotes(name, work, assertions) {
+  const last = Math.max(...readJson(join(work, "votes"), "content.json").tokens);
+  const today = await runProgram(work, "use-votes.mjs", ["votes", "2020-01-01"]);
+  assertions.that(
+    today.runs === 0 && Math.min(...today.tokens) > last && !today.lostMemory,
+    `voters continue from the votes that ${name} wrote`,
+    `expected no run of the tick, and tokens above ${last}; got ${JSON.stringify(today)}`,
+  );
 }
 
 /**

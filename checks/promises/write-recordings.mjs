@@ -3,7 +3,8 @@
  * beside this file tells when and how.
  * @module
  */
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { describe, run } from "../programs.mjs";
 import { commandOf, copyPrograms, runProgram } from "./baseline.mjs";
@@ -12,14 +13,15 @@ import { record } from "./write-stored.mjs";
 
 const STORY = "cluster a b c preset=local seed=3\nrun 1s\nkill b\nrun 10s\n";
 
-const [checkout, commit] = process.argv.slice(2);
-if (checkout === undefined || commit === undefined) {
-  throw new Error("usage: node write-recordings.mjs CHECKOUT COMMIT");
+const [checkout] = process.argv.slice(2);
+if (checkout === undefined) {
+  throw new Error("usage: node write-recordings.mjs CHECKOUT");
 }
 /** A checkout has its packages among its modules, as a project that installed them. */
 const project = { folder: resolve(checkout), manifests: [] };
-const work = mkdtempSync(join(project.folder, "recordings-"));
+const work = mkdtempSync(join(tmpdir(), "hearsay-recordings-"));
 try {
+  symlinkSync(join(project.folder, "node_modules"), join(work, "node_modules"), "junction");
   await record(project, work);
   writeFileSync(join(work, "story.scenario"), STORY);
   const args = ["sim", "run", "story.scenario", "--trace", "world.recording"];
@@ -30,7 +32,7 @@ try {
   if (traced.code !== 0) throw new Error(describe(traced));
   copyPrograms(work);
   const { version } = await runProgram(work, "recording-version.mjs", []);
-  const folder = join(recordingsFolder, `${version}-${commit}`);
+  const folder = join(recordingsFolder, `${version}`);
   mkdirSync(folder, { recursive: true });
   for (const file of RECORDINGS) cpSync(join(work, file), join(folder, file));
   process.stdout.write(`${folder}: written\n`);

@@ -6,7 +6,7 @@
  *     dist/cjs/NAME.js       for `require`
  *     dist/{,cjs/}shared/    what the subpaths are made of, so that each class exists once
  *     dist/types/            declarations (declarations.mjs)
- *     dist/NAME/index.js     the place of NAME.js in c5a98ea, for web pages that load it by its path
+ *     dist/NAME/index.js     the place of NAME.js in 0.1, for web pages that load it by its path
  *
  * An `import` of several hundred modules takes ten times as long as one of a few files, and a third of the rest goes with
  * spaces and long local names. A stack trace must be readable without a source map, so classes, functions and methods keep

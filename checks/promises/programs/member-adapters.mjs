@@ -1,7 +1,7 @@
 // What a member does with the adapters whose instances talk to each other.
 
 /**
- * Only when they are needed: c5a98ea has no adapters, and frameworks take time to load.
+ * Only when they are needed: 0.1 has no adapters, and frameworks take time to load.
  * @param {string} name
  * @returns {Promise<any>}
  */

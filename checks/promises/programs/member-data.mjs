@@ -9,7 +9,7 @@ export function dataActions(node) {
   const actions = {
     async subscribe() {
       node.topic("news").subscribe(({ value }) => void heard.push(value));
-      // The topics of c5a98ea have no `ready`.
+      // The topics of 0.1 have no `ready`.
       await node.topic("news").ready?.();
     },
     publish: (value) => node.topic("news").publish(value),

@@ -1,7 +1,7 @@
 // A job and a cron task of a member.
 import { once } from "node:events";
 
-/** A name that is not resolved before it is needed: c5a98ea has no adapters. @type {string} */
+/** A name that is not resolved before it is needed: 0.1 has no adapters. @type {string} */
 const NODE_CRON = "@hearsay/adapters/node-cron";
 
 /** @param {import("hearsay").HearsayNode} node */

@@ -22,7 +22,7 @@ const actions = {
   },
   stop: () => node.stop(),
   ...dataActions(node),
-  // The nodes of c5a98ea have no requests.
+  // The nodes of 0.1 have no requests.
   ...(typeof node.handle === "function" ? requestActions(node) : {}),
   ...trafficActions(node),
   ...adapterActions(node),

@@ -1,0 +1,93 @@
+/**
+ * Records that earlier versions wrote into PostgreSQL and Kubernetes, from `checks/promises/baselines/<version>/stored/`.
+ * The README in `checks/promises` explains how to write those of a new baseline.
+ */
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+const baselines = join(root, "checks", "promises", "baselines");
+
+/** As `VERSION=CHECKOUT`: the tests first let this built checkout write the records of its baseline. */
+const [newVersion, checkout] = process.env["HEARSAY_NEW_BASELINE"]?.split("=") ?? [];
+
+/** Takes a lock under an arbiter, and registers in the table of nodes. It runs unchanged with every version. */
+const PROGRAM = `
+import { createNode } from "hearsay";
+import { kubernetesArbiter, postgresArbiter } from "hearsay/arbiters";
+import { postgresDiscovery } from "hearsay/discovery";
+import pg from "pg";
+
+const { postgres, kubernetes, name, address, wallClock } = JSON.parse(process.argv[1]);
+if (wallClock !== undefined) Date.now = () => Date.parse(wallClock);
+const cluster = "naïve 鍵";
+const pool = postgres && new pg.Pool(postgres);
+const arbiter = pool
+  ? postgresArbiter(pool, { cluster })
+  : kubernetesArbiter({ ...kubernetes, cluster, timeoutMs: 120000 });
+const query = { name, address, cluster, ttlMs: 3600000, signal: new AbortController().signal };
+const addresses = pool ? (await postgresDiscovery(pool).find(query)).sort() : [];
+const node = createNode({ name, bind: "127.0.0.1:0" });
+node.on("trouble", () => {});
+await node.start();
+const token = await node.lock("invoice", ({ token }) => token, { policy: { arbiter }, timeoutMs: 240000 });
+await node.close();
+await pool?.end();
+console.log(JSON.stringify({ token, addresses }));
+`;
+
+type Server = { readonly postgres: object } | { readonly kubernetes: object };
+
+interface Outcome {
+  readonly token: number;
+  readonly addresses: readonly string[];
+}
+
+interface Records {
+  /** The last fencing token that the earlier version gave. */
+  readonly token: number;
+  /** Statements of `pg_dump`, or Leases as JSON. */
+  readonly dump: readonly string[];
+}
+
+/** The address that the earlier version has registered, and the one that today's registers. */
+export const ADDRESSES: readonly string[] = ["127.0.0.1:1", "127.0.0.1:2"];
+
+async function runIn(cwd: string, settings: object): Promise<Outcome> {
+  const flags = ["--input-type=module", "--eval", PROGRAM, JSON.stringify(settings)];
+  const { stdout } = await promisify(execFile)(process.execPath, flags, { cwd });
+  return JSON.parse(stdout) as Outcome;
+}
+
+/** Runs today's version with a wall clock in the past, so that only the records can give it a greater token. */
+export function runToday(server: Server): Promise<Outcome> {
+  return runIn(root, { ...server, name: "new", address: ADDRESSES[1], wallClock: "2020-01-01" });
+}
+
+/** The versions whose baseline has this file. */
+export function versionsWith(file: string): string[] {
+  return readdirSync(baselines).filter((version) => {
+    return version === newVersion || existsSync(join(baselines, version, "stored", file));
+  });
+}
+
+/**
+ * The records of a version.
+ * @param source Is called only for a new baseline: an empty store, and the way to read all that it holds.
+ */
+export async function recordsOf(
+  version: string,
+  file: string,
+  source: () => Promise<{ server: Server; dump: () => Promise<string[]> }>,
+): Promise<Records> {
+  const path = join(baselines, version, "stored", file);
+  if (version === newVersion && checkout !== undefined) {
+    const { server, dump } = await source();
+    const { token } = await runIn(checkout, { ...server, name: "old", address: ADDRESSES[0] });
+    writeFileSync(path, `${JSON.stringify({ token, dump: await dump() }, null, 1)}\n`);
+  }
+  return JSON.parse(readFileSync(path, "utf8")) as Records;
+}
