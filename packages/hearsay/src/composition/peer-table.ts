@@ -11,6 +11,7 @@
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
+import { wiring } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 
 // 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
@@ -83,6 +84,11 @@ export class PeerTable implements Peers {
   /** The head of each name's linked list of rows. */
   readonly #byName = new Map<string, Row>();
   readonly #byAddress = new Map<Address, Row>();
+
+  constructor() {
+    // The table may be shared, so it is saved separately from the protocols that refer to it.
+    wiring(this);
+  }
 
   /** Peers in the table. */
   get size(): number {
