@@ -14,6 +14,7 @@ import { closeOnSignals } from "./signals.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
+import { warnOfUnusedSecret } from "./unused-secret.ts";
 
 /** Everything that a node takes from this machine. */
 export function nodePorts(): Ports {
@@ -36,6 +37,7 @@ export function nodePorts(): Ports {
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
+    onUnencrypted: warnOfUnusedSecret,
     onSignal: closeOnSignals,
     crc32: nativeCrc32,
     heapBytes,

@@ -52,6 +52,14 @@ export interface Logger {
 /** A logger that writes nothing. */
 export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop };
 
+/** A node that has started, and sends its traffic without encryption. @internal */
+export interface UnencryptedNode {
+  readonly name: string;
+  readonly bound: Address;
+  /** Whether the program has given the option `transport`. */
+  readonly hasOwnTransport: boolean;
+}
+
 /** All that a node needs from its platform. */
 export interface Ports {
   readonly clock: Clock;
@@ -83,6 +91,8 @@ export interface Ports {
   readonly nonces?: NonceSource;
   /** 32 bytes for a secret. Without it, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
+  /** Lets the host warn if its environment asks for encryption. @internal */
+  readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
   readonly choice?: { readonly reason: string; readonly doubt?: HearsayError | undefined };
 }

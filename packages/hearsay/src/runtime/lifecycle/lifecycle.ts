@@ -216,10 +216,13 @@ export class Lifecycle implements ShutdownNode {
 
   #begin(engine: Engine, running: RunningNode, bound: Address): void {
     const { driver, machine, handler, seeds, warnings } = running;
-    const { advertise, discovery, logger } = this.#options;
+    const { advertise, discovery, logger, transport, wire } = this.#options;
     driver.start(machine, handler);
     const { name, address } = machine;
     logger.info({ name, bound, address }, "node started");
+    if (wire.encryption?.verifyOutgoing !== true) {
+      this.#ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
+    }
     const isChosen = advertise === undefined && address !== bound;
     if (isChosen) engine.logChosenAddress(logger, this.#ports, bound, address);
     if (discovery !== undefined) logger.info({}, this.describe());
