@@ -23,6 +23,14 @@ async function changeSlowly(session) {
   session.changed = true;
 }
 
+/** The id by which the store finds the session. Fastify's plugin encodes it with the generation since 11.2. */
+function idIn(jar) {
+  const value = decodeURIComponent(jar.split("=")[1]);
+  const [, pair] = /^@fastify\/session:v1\.([^.]+)/u.exec(value) ?? [];
+  if (pair !== undefined) return JSON.parse(Buffer.from(pair, "base64url").toString())[0];
+  return value.replace(/^s:/u, "").split(".")[0];
+}
+
 const FRAMEWORKS = {
   async express(node) {
     const store = createExpressSessionStore(node, { name: "express", timeoutMs });
@@ -32,6 +40,9 @@ const FRAMEWORKS = {
     app.get("/me", (request, response) => response.send(request.session.user ?? "nobody"));
     app.get("/slow", (request, response) => {
       void changeSlowly(request.session).then(() => response.send("changed"));
+    });
+    app.get("/regenerate", (request, response) => {
+      request.session.regenerate(() => response.send((request.session.user = "bob")));
     });
     app.get("/logout", (request, response) => request.session.destroy(() => response.send("bye")));
     const server = app.listen(0, "127.0.0.1");
@@ -46,6 +57,9 @@ const FRAMEWORKS = {
     app.get("/login", (request, reply) => void reply.send((request.session.user = "ann")));
     app.get("/me", (request, reply) => void reply.send(request.session.user ?? "nobody"));
     app.get("/slow", (request) => changeSlowly(request.session).then(() => "changed"));
+    app.get("/regenerate", (request, reply) => {
+      request.session.regenerate(() => reply.send((request.session.user = "bob")));
+    });
     app.get("/logout", (request, reply) => void request.session.destroy(() => reply.send("bye")));
     await app.listen({ port: 0, host: "127.0.0.1" });
     return { store, server: app.server };
@@ -66,7 +80,8 @@ for (const [name, serve] of Object.entries(FRAMEWORKS)) {
   const get = async (index, path) => {
     const url = `http://127.0.0.1:${instances[index].server.address().port}${path}`;
     const response = await fetch(url, { headers: { cookie: jar } });
-    if (path === "/login") jar = response.headers.get("set-cookie").split(";")[0];
+    const isLogin = path === "/login" || path === "/regenerate";
+    if (isLogin) jar = response.headers.get("set-cookie").split(";")[0];
     return response.text();
   };
   await get(0, "/login");
@@ -80,18 +95,27 @@ for (const [name, serve] of Object.entries(FRAMEWORKS)) {
   for (let i = 0; i < 12; i++) assert.equal(await get(i % 3, "/me"), "ann", name);
   assert.equal(before.length, 1, name);
   assert.deepEqual(await stored(), before, `${name}: requests write nothing`);
-  const id = decodeURIComponent(jar.split("=")[1]).replace(/^s:/u, "").split(".")[0];
+  const id = idIn(jar);
   assert.ok(id.length > 20 && !JSON.stringify([...map]).includes(id), `${name}: the id is hidden`);
 
-  let release;
-  slow.held = new Promise((resolve) => (release = resolve));
-  const begun = new Promise((resolve) => (slow.begun = resolve));
-  const changed = get(2, "/slow");
-  await begun;
-  assert.equal(await get(1, "/logout"), "bye", name);
-  assert.equal(await get(0, "/me"), "nobody", name);
-  release();
-  await changed;
+  const duringSlowRequest = async (action) => {
+    let release;
+    slow.held = new Promise((resolve) => (release = resolve));
+    const begun = new Promise((resolve) => (slow.begun = resolve));
+    const changed = get(2, "/slow");
+    await begun;
+    await action();
+    release();
+    assert.equal(await changed, "changed", name);
+  };
+  await duringSlowRequest(async () => assert.equal(await get(1, "/regenerate"), "bob", name));
+  assert.equal(await get(0, "/me"), "bob", `${name}: a slow request does not undo the new login`);
+  assert.ok(!JSON.stringify([...map]).includes(idIn(jar)), `${name}: the id stays hidden`);
+
+  await duringSlowRequest(async () => {
+    assert.equal(await get(1, "/logout"), "bye", name);
+    assert.equal(await get(0, "/me"), "nobody", name);
+  });
   assert.equal(await get(0, "/me"), "nobody", `${name}: a slow request does not undo the logout`);
 
   for (const { server, store } of instances) {

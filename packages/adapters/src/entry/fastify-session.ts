@@ -25,6 +25,16 @@ export interface FastifySessionStore {
   get(id: string, callback: (error: unknown, session?: any) => void): void;
   /** Calls back when every instance can read the session. */
   set(id: string, session: object, callback: (error?: unknown) => void): void;
+  /**
+   * Replaces a session atomically, if it exists and has the expected generation. Otherwise the callback gets an error with the
+   * code `ENOENT`. `@fastify/session` 11.2 and later use it for every session that was saved before.
+   */
+  compareAndSet(
+    id: string,
+    expectedGeneration: string,
+    session: object,
+    callback: (error?: unknown) => void,
+  ): void;
   /** Calls back when no instance accepts the session any more. */
   destroy(id: string, callback: (error?: unknown) => void): void;
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
@@ -47,6 +57,9 @@ export function createFastifySessionStore(
   return {
     get: (id, callback) => callBack(sessions.get(id), callback),
     set: (id, session, callback) => callBack(sessions.set(id, session), callback),
+    compareAndSet: (id, expectedGeneration, session, callback) => {
+      callBack(sessions.compareAndSet(id, expectedGeneration, session), callback);
+    },
     destroy: (id, callback) => callBack(sessions.destroy(id), callback),
     ready: () => sessions.ready(),
     close: () => sessions.close(),

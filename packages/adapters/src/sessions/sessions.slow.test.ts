@@ -57,6 +57,52 @@ test("a request that began before a logout does not log in again", () =>
     expect(await b.get("id")).toEqual({ user: "written by the program" });
   }));
 
+const GONE = { code: "ENOENT" };
+
+function generation(name: string, fields: object = {}): object {
+  return { ...fields, __fastifySessionMetadata: { generation: name } };
+}
+
+test("compareAndSet needs a live session of the expected generation", () =>
+  withThreeStores(async ([a, b, c], cluster) => {
+    await expect(a.compareAndSet("id", "id", {})).rejects.toMatchObject(GONE);
+    await a.set("id", generation("id", { user: "ann" }));
+    expect(await b.get("id")).toEqual({ user: "ann" });
+    await b.compareAndSet("id", "id", generation("second", { user: "bob" }));
+    // Neither an old request, nor one whose cookie has expired, affects the new generation.
+    for (const stale of [generation("id"), new Session(cluster, "ann", -1)]) {
+      await expect(c.compareAndSet("id", "id", stale)).rejects.toMatchObject(GONE);
+    }
+    await cluster.sleep("10s");
+    const current = generation("second", { user: "bob" });
+    expect(await c.get("id")).toEqual(current);
+    await expect(c.compareAndSet("id", "id", current)).rejects.toMatchObject(GONE);
+    await c.compareAndSet("id", "second", current);
+    await a.destroy("id");
+    await expect(c.compareAndSet("id", "second", current)).rejects.toMatchObject(GONE);
+    await a.set("short", new Session(cluster, "ann", 1000));
+    await cluster.sleep("1s");
+    await expect(b.compareAndSet("short", "short", {})).rejects.toMatchObject(GONE);
+  }));
+
+test("of concurrent regenerations one wins, and none undoes a concurrent logout", () =>
+  withThreeStores(async (stores) => {
+    for (const [i, store] of stores.entries()) {
+      const regenerate = (id: string) => {
+        return stores.map((one, n) => one.compareAndSet(id, id, generation(`new ${n}`)));
+      };
+      for (const id of [`raced ${i}`, `ended ${i}`]) await store.set(id, {});
+      const results = await Promise.allSettled(regenerate(`raced ${i}`));
+      const winners = results.flatMap(({ status }, n) => (status === "fulfilled" ? n : []));
+      expect([await store.get(`raced ${i}`)]).toEqual(winners.map((n) => generation(`new ${n}`)));
+      await Promise.all([
+        store.destroy(`ended ${i}`),
+        Promise.allSettled(regenerate(`ended ${i}`)),
+      ]);
+      expect(await store.get(`ended ${i}`)).toBeNull();
+    }
+  }));
+
 test.each([0, 1, 2])("instance %i says so when it is cut off, and is right after a pause", (i) =>
   withThreeStores(async (stores, cluster) => {
     const names = ["a", "b", "c"];

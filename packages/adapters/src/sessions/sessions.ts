@@ -10,7 +10,7 @@ import type { ReplicatedMap, RequestError, RingPolicy } from "hearsay";
 import { checkInteger, checkNames, optionError } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { endsAlike, isAlike, keyOf, sessionOf, storedOf } from "./stored-session.ts";
+import { endsAlike, generationOf, isAlike, keyOf, sessionOf, storedOf } from "./stored-session.ts";
 import type { SessionJson, StoredSession } from "./stored-session.ts";
 
 /** Options of a store for sessions. */
@@ -87,11 +87,9 @@ export class Sessions {
 
   async set(id: string, session: object): Promise<void> {
     const key = keyOf(id);
-    const next = storedOf(session, this.#nowMs, this.#ttlMs);
+    const next = storedOf(id, session, this.#nowMs, this.#ttlMs);
     if (next.until <= this.#nowMs) return this.#end(key);
-    // The copy here may be behind, so it only decides whether asking the owner may save a write.
-    const isNeedless = (stored?: StoredSession): boolean => isAlike(stored, next, this.#nowMs);
-    if (isNeedless(this.#map.get(key)) && isNeedless(await this.#latest(key))) return;
+    if (await this.#isStored(key, (stored) => isAlike(stored, next, this.#nowMs))) return;
     // A framework saves objects of its own class, also at the end of a request that began before a logout.
     const isDeliberate = Object.getPrototypeOf(session) === Object.prototype;
     await this.#update(key, next.until, (stored) => {
@@ -99,10 +97,32 @@ export class Sessions {
     });
   }
 
+  /**
+   * Replaces a session atomically, if it exists and has the expected generation.
+   * @throws Error with the code `ENOENT` otherwise
+   */
+  async compareAndSet(id: string, expected: string, session: object): Promise<void> {
+    const key = keyOf(id);
+    const next = storedOf(id, session, this.#nowMs, this.#ttlMs);
+    const accepted = new Set([expected]);
+    const matches = (stored?: StoredSession): boolean => {
+      const current = sessionOf(stored, this.#nowMs);
+      return current !== null && accepted.has(generationOf(id, current));
+    };
+    if (await this.#isStored(key, (old) => matches(old) && isAlike(old, next, this.#nowMs))) return;
+    const written = next.until > this.#nowMs ? next : { until: this.#nowMs + LOGOUT_MS };
+    await this.#update(key, written.until, (stored) => {
+      if (!matches(stored)) throw new SessionGoneError();
+      // If the owner is lost after it has committed this write, the retry finds the new generation.
+      accepted.add(generationOf(id, next.session));
+      return written;
+    });
+  }
+
   /** Moves the end of a session that exists. */
   async touch(id: string, { cookie }: { readonly cookie?: unknown }): Promise<void> {
     const key = keyOf(id);
-    const next = storedOf({ cookie }, this.#nowMs, this.#ttlMs);
+    const next = storedOf(id, { cookie }, this.#nowMs, this.#ttlMs);
     if (next.until <= this.#nowMs) return this.#end(key);
     if (endsAlike(this.#map.get(key), next, this.#nowMs)) return;
     await this.#update(key, next.until, (stored) => {
@@ -133,6 +153,11 @@ export class Sessions {
     return this.#program.platform.wallMs();
   }
 
+  /** The local replica may be behind, so it only decides whether asking the owner may save a write. */
+  async #isStored(key: string, test: (stored?: StoredSession) => boolean): Promise<boolean> {
+    return test(this.#map.get(key)) && test(await this.#latest(key));
+  }
+
   #end(key: string): Promise<void> {
     const until = this.#nowMs + LOGOUT_MS;
     return this.#update(key, until, (stored) => stored && { until });
@@ -161,12 +186,20 @@ export class Sessions {
   }
 }
 
+class SessionGoneError extends Error {
+  readonly code = "ENOENT";
+
+  constructor() {
+    super("the session has expired, or was destroyed or regenerated");
+  }
+}
+
 function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
   return mayHaveRun && code !== "ERR_TIMEOUT" && code !== "ERR_HANDLER";
 }
 
 function unconfirmed(cause: HearsayError): never {
-  if (cause.code === "ERR_HANDLER") throw cause;
+  if (cause.code === "ERR_HANDLER" || cause instanceof SessionGoneError) throw cause;
   const message = `this instance cannot confirm the session: ${cause.message}`;
   throw new HearsayError(cause.code, message, { cause });
 }

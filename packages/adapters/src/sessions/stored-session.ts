@@ -7,6 +7,8 @@ import { createHash } from "node:crypto";
 /** A session as JSON. Both frameworks keep its end in its cookie. */
 export interface SessionJson {
   readonly cookie?: Readonly<Record<string, unknown>>;
+  /** Since `@fastify/session` 11.2, `regenerate` keeps the id in the store and changes the generation. */
+  readonly __fastifySessionMetadata?: { readonly generation?: string };
 }
 
 export interface StoredSession {
@@ -22,6 +24,8 @@ export interface StoredSession {
  */
 const SLACK = 0.1;
 
+const METADATA = "__fastifySessionMetadata";
+
 /** Fields of a cookie that change with each request. */
 const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
 
@@ -30,9 +34,21 @@ export function keyOf(id: string): string {
   return createHash("sha256").update(id).digest("base64url");
 }
 
+/** The generation as `@fastify/session` defines it: the id, unless the session names another. */
+export function generationOf(id: string, session: SessionJson): string {
+  return session[METADATA]?.generation ?? id;
+}
+
 /** @param ttlMs for a cookie without an end */
-export function storedOf(given: object, nowMs: number, ttlMs: number): Required<StoredSession> {
+export function storedOf(
+  id: string,
+  given: object,
+  nowMs: number,
+  ttlMs: number,
+): Required<StoredSession> {
   const session = JSON.parse(JSON.stringify(given)) as SessionJson;
+  // The first generation is the id, which must not be stored. Missing metadata means the same.
+  if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
   const expires = session.cookie?.["expires"];
   const until = typeof expires === "string" ? Date.parse(expires) : Number.NaN;
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
