@@ -7,7 +7,6 @@
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
 import { checkNames, optionError } from "hearsay/kernel";
-import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -97,10 +96,8 @@ export class Channels {
       down: (instance) => this.#changes.onDown(instance),
       message: ([channel, message]) => user.receive(channel, message),
     });
-    const stopReporting = reportOldInstances(program, adapter);
     this.close = endWithNode(program, adapter, () => {
       this.#isClosing = true;
-      stopReporting();
       user.closed();
       return this.#channel.close();
     });

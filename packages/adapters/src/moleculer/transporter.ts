@@ -10,7 +10,6 @@
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
 import type { ServiceBroker, Transit } from "moleculer";
-import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
@@ -120,7 +119,6 @@ export class HearsayTransporter extends BaseTransporter {
       },
       message: (bytes, member) => this.#receive(bytes, member),
     });
-    const stopReporting = reportOldInstances(program, name);
     let isEnded = false;
     const close = endWithNode(program, name, async () => {
       // A broker may outlive its node, and must not wait for answers of the others then.
@@ -128,7 +126,6 @@ export class HearsayTransporter extends BaseTransporter {
       const wasConnected = this.connected;
       this.connected = false;
       isEnded = true;
-      stopReporting();
       await channel.close();
       this.#acks.loseAll();
       if (wasConnected) for (const member of others) this.#lose(member, false);

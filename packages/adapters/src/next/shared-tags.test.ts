@@ -139,14 +139,12 @@ test("what Next.js has revalidated before it had the handler reaches the others,
   });
 });
 
-test("an instance of 9fb040c gets the answer that it waits for, and finds its entries in the map", async () => {
+test("the entries of the map have the format that instances of 0.3 read", async () => {
   await inVirtualTime(async (cluster) => {
     const one = await open(cluster, "one");
     const old = await cluster.launch({ name: "old", seeds: ["one"] });
     const map = old.map("next tags");
     await map.ready();
-    await old.requestTo("one", "next tags", { id: "1", tags: ["tea"], durations: { expire: 0 } });
-    expect(one.page("tea")).toBe("expired");
     await one.shared.update(["price"], MAX);
     const key = createHash("sha256").update("stale price").digest("base64url");
     expect([...map]).toEqual([[key, { id: expect.any(String), tag: "price", durations: MAX }]]);

@@ -14,7 +14,6 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import type { CacheHandler, TagDurations } from "./cache-handler.ts";
-import { handleOldRevalidations } from "./instances-of-9fb040c.ts";
 
 /** Tags that were revalidated together. Without `durations` they have expired; with them they are stale. */
 export interface Revalidation {
@@ -24,7 +23,7 @@ export interface Revalidation {
 
 /** One revalidated tag, as the map stores it. */
 interface RevalidatedTag {
-  /** Instances of 9fb040c tell revalidations apart by it. */
+  /** Makes each revalidation of a tag a distinct value. */
   readonly id: string;
   readonly tag: string;
   readonly durations?: TagDurations;
@@ -57,9 +56,6 @@ export class SharedTags {
     const name = `${key} tags`;
     this.#own = own;
     this.#map = program.node.map<RevalidatedTag>(name);
-    const unhandle = handleOldRevalidations(program, name, (tag, durations) => {
-      if (this.#isReady) this.#apply(tag, durations);
-    });
     this.#map.watch(({ value, isLocal }) => {
       if (this.#isReady && !isLocal && value !== undefined) this.#apply(value.tag, value.durations);
     });
@@ -68,7 +64,6 @@ export class SharedTags {
     this.#ready.catch(() => {});
     this.close = endWithNode(program, name, async () => {
       await Promise.allSettled(this.#updates);
-      unhandle();
       await this.#map.close();
     });
   }

@@ -11,7 +11,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { ErrorCode } from "hearsay";
-import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LONGEST_MS } from "./hit-window.ts";
@@ -69,9 +68,7 @@ export class SharedHits {
       return this.#countHere(request);
     });
     this.#copies = new WindowCopies(program, adapter, this.#table);
-    const stopReporting = reportOldInstances(program, adapter);
     this.close = endWithNode(program, adapter, async () => {
-      stopReporting();
       await Promise.allSettled(this.#inFlight);
       await this.#copies.close();
       unhandle();

@@ -8,7 +8,6 @@
  * @module
  */
 import type { BroadcastFlags } from "socket.io-adapter";
-import { reportOldInstances } from "../node/instances-of-9fb040c.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
@@ -87,9 +86,7 @@ export class Cluster {
       down: (server) => this.#requests.lose(server),
       message: (bytes, server) => this.#receive(bytes, server),
     });
-    const stopReporting = reportOldInstances(program, key);
     this.close = endWithNode(program, name, async () => {
-      stopReporting();
       this.#channel.stopWithholding();
       if (this.#channel.mayOweMessages) await this.#pingAll();
       await this.#channel.close();

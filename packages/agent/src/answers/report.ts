@@ -56,7 +56,7 @@ export const isReport = object<ReportJson>({
     }),
   ),
   pauses: list(object({ ms: number, agoMs: number })),
-  // Agents of c5a98ea send none of these, and those of 9fb040c only `snapshots`.
+  // Agents of 0.1 send none of these, and those of 0.2 only `snapshots`.
   seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),
   clockOffMs: optional(number),
   examinedMs: optional(number),

@@ -39,7 +39,7 @@ import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
 import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
-import { ignoresConditions, upgradeMessage } from "./agents-of-9fb040c.ts";
+import { ignoresConditions, upgradeMessage } from "./agents-0.2.ts";
 import { readPages } from "./key-pages.ts";
 import type { AgentAnswer } from "./request.ts";
 

@@ -4,7 +4,7 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import type { PageQuery } from "../http/key-pages.ts";
-import { isSelected } from "./agents-of-9fb040c.ts";
+import { isSelected } from "./agents-0.2.ts";
 
 export interface Page<T> {
   readonly items: T[];

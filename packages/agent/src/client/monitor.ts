@@ -17,7 +17,7 @@ import type { AgentClient } from "./agent-client.ts";
 import { readEvents, REOPEN_MS } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
-/** The refusals of an agent of 9fb040c, and of one in a cluster of another application. */
+/** The refusals of an agent of 0.2, and of one in a cluster of another application. */
 const WITHOUT_SERF: ReadonlySet<unknown> = new Set(["ERR_NOT_FOUND", "ERR_STATE"]);
 
 /**

@@ -30,7 +30,7 @@ export async function scriptFor(
   return SCRIPTS[shell as keyof typeof SCRIPTS](placesOf({ ...tree, commands }));
 }
 
-/** The package is optional, and that of c5a98ea has no trees: then its commands are completed without options. */
+/** The package is optional, and that of 0.1 has no trees: then its commands are completed without options. */
 async function labTrees(terminal: Terminal): Promise<readonly CommandTree[]> {
   const lab = await import("@hearsay/lab").catch(() => undefined);
   return lab !== undefined && "commandTrees" in lab ? lab.commandTrees(terminal) : [];

@@ -79,7 +79,7 @@ export const eventSchema = z.discriminatedUnion("type", [
     silentMs: z.number(),
     reason: z.enum(["silent", "consensus", "told", "heard"]),
   }),
-  /** The same as the `judgement` before it, for clients of c5a98ea. */
+  /** The same as the `judgement` before it, for clients of 0.1. */
   z.object({
     type: z.enum(["suspected", "failed", "restored"]),
     at,

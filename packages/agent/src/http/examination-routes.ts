@@ -23,7 +23,7 @@ export const reportSchema = z.object({
       name: z.string(),
       address: z.string(),
       state: z.enum(["alive", "suspect", "dead", "left"]),
-      /** Time in this state. Agents of c5a98ea do not report it. */
+      /** Time in this state. Agents of 0.1 do not report it. */
       agoMs: z.number().optional(),
       tags: z.record(z.string(), z.string()).optional(),
       /** What became of a TCP connection to a member that has been dead too long for a trial. */

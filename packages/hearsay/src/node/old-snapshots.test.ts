@@ -1,4 +1,4 @@
-/** Snapshots that a node of release c5a98ea has written. */
+/** Snapshots that a node of 0.1 has written. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ const FILES = {
     "65652200000013216daacc02939192aa3169376f6f696a7670389200030090",
 };
 
-test("snapshots of c5a98ea open, of each kind", async () => {
+test("snapshots of 0.1 open, of each kind", async () => {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-"));
   for (const [file, hex] of Object.entries(FILES)) {
     writeFileSync(join(directory, file), Buffer.from(hex, "hex"));

@@ -18,7 +18,7 @@ import type { SnapshotStore } from "../replication/index.ts";
 import { noop } from "../runtime/index.ts";
 import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
-import { escapeCapitals } from "./files-of-9fb040c.ts";
+import { escapeCapitals } from "./snapshot-names-0.2.ts";
 import { PipeLock } from "./pipe-lock.ts";
 import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 

@@ -1,5 +1,5 @@
 /**
- * What commands do for agents of 9fb040c and c5a98ea, which ignore conditional headers and the parameters of pages.
+ * What commands do for agents of 0.1 and 0.2, which ignore conditional headers and the parameters of pages.
  * @module
  */
 import type { PageQuery } from "../http/key-pages.ts";
@@ -21,7 +21,7 @@ export async function ignoresConditions(
 /** The error message for such an agent. */
 export function upgradeMessage(at: string): string {
   const lack = "has no conditional writes, and cannot ask a map's owner";
-  return `the agent at ${at} runs 9fb040c or c5a98ea, which ${lack}; upgrade it`;
+  return `the agent at ${at} runs hearsay 0.1 or 0.2, which ${lack}; upgrade it`;
 }
 
 /** Such an agent answers with all keys, so the command selects them again. */

@@ -1,5 +1,5 @@
 /**
- * Snapshots of 9fb040c, whose file names have unescaped capitals on every system.
+ * Snapshots of 0.2, whose file names have unescaped capitals on every system.
  * @module
  */
 import { join } from "node:path";
