@@ -9,7 +9,7 @@
  * Some encoders open with a clear code, some do not.
  * @module
  */
-import { DecodeError, invariant } from "../kernel/index.ts";
+import { DecodeError, invariant, stateClass } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 
 /** The codes and widths of Go's `compress/lzw` for literals of 8 bits, which memberlist uses. */
@@ -21,76 +21,38 @@ const MAX_WIDTH = 12;
 const TABLE_SIZE = 1 << MAX_WIDTH;
 const NONE = -1;
 
-export interface SavedLzwDecoder {
-  readonly prefix: readonly number[];
-  readonly suffix: Uint8Array;
-  /** Output that has not been read yet. */
-  readonly expansion: Uint8Array;
-  readonly bits: number;
-  readonly bitCount: number;
-  readonly width: number;
-  readonly next: number;
-  readonly last: number;
-  readonly ended: boolean;
-}
-
 /** Decodes in steps, so that a large body neither blocks the loop nor exists twice. */
 export class LzwDecoder {
+  static {
+    stateClass("LzwDecoder", this);
+  }
+
   /** Whether the end code has been read and all of the output handed out. */
   get finished(): boolean {
-    return this.#ended && this.#expansionAt === TABLE_SIZE;
+    return this.ended && this.expansionAt === TABLE_SIZE;
   }
-  readonly #prefix = new Uint16Array(TABLE_SIZE);
-  readonly #suffix = new Uint8Array(TABLE_SIZE);
+  private readonly prefix = new Uint16Array(TABLE_SIZE);
+  private readonly suffix = new Uint8Array(TABLE_SIZE);
   /** The text of the last code, filled from the end; the rest of it still has to be delivered. */
-  readonly #expansion = new Uint8Array(TABLE_SIZE);
-  #expansionAt = TABLE_SIZE;
-  #input = NO_BYTES;
-  #inputAt = 0;
-  #inputEnd = 0;
-  #bits = 0;
-  #bitCount = 0;
-  #width = FIRST_WIDTH;
+  private readonly expansion = new Uint8Array(TABLE_SIZE);
+  private expansionAt = TABLE_SIZE;
+  private input = NO_BYTES;
+  private inputAt = 0;
+  private inputEnd = 0;
+  private bits = 0;
+  private bitCount = 0;
+  private width = FIRST_WIDTH;
   /** The entry that the next code completes. */
-  #next = END;
-  #last = NONE;
-  #ended = false;
-
-  /** Call it only when all input has been read. */
-  save(): SavedLzwDecoder {
-    const [known, at] = [this.#next + 1, this.#expansionAt];
-    return {
-      prefix: Array.from(this.#prefix.subarray(0, known)),
-      suffix: this.#suffix.slice(0, known),
-      expansion: this.#expansion.slice(at),
-      bits: this.#bits,
-      bitCount: this.#bitCount,
-      width: this.#width,
-      next: this.#next,
-      last: this.#last,
-      ended: this.#ended,
-    };
-  }
-
-  restore(saved: SavedLzwDecoder): void {
-    this.#prefix.set(saved.prefix);
-    this.#suffix.set(saved.suffix);
-    this.#expansionAt = TABLE_SIZE - saved.expansion.length;
-    this.#expansion.set(saved.expansion, this.#expansionAt);
-    this.#bits = saved.bits;
-    this.#bitCount = saved.bitCount;
-    this.#width = saved.width;
-    this.#next = saved.next;
-    this.#last = saved.last;
-    this.#ended = saved.ended;
-  }
+  private next = END;
+  private last = NONE;
+  private ended = false;
 
   /** Sets the next input. It must not change until `read` has used it up. */
   feed(input: Uint8Array, start = 0, end: number = input.length): void {
-    invariant(this.#inputAt === this.#inputEnd, "LZW input fed before the last was read");
-    this.#input = input;
-    this.#inputAt = start;
-    this.#inputEnd = end;
+    invariant(this.inputAt === this.inputEnd, "LZW input fed before the last was read");
+    this.input = input;
+    this.inputAt = start;
+    this.inputEnd = end;
   }
 
   /**
@@ -99,86 +61,86 @@ export class LzwDecoder {
    * @throws DecodeError `badCompression` for a code that stands for nothing yet
    */
   read(target: Uint8Array, start: number, end: number): number {
-    let at = this.#drain(target, start, end);
-    while (at < end && !this.#ended) {
-      const code = this.#nextCode();
+    let at = this.drain(target, start, end);
+    while (at < end && !this.ended) {
+      const code = this.nextCode();
       if (code === NONE) break;
       if (code < CLEAR) {
-        this.#learn(code);
+        this.learn(code);
         target[at++] = code;
-        this.#advance(code);
+        this.advance(code);
       } else if (code === CLEAR) {
-        this.#width = FIRST_WIDTH;
-        this.#next = END;
-        this.#last = NONE;
+        this.width = FIRST_WIDTH;
+        this.next = END;
+        this.last = NONE;
       } else if (code === END) {
-        this.#ended = true;
+        this.ended = true;
       } else {
-        this.#expand(code);
-        this.#advance(code);
-        at = this.#drain(target, at, end);
+        this.expand(code);
+        this.advance(code);
+        at = this.drain(target, at, end);
       }
     }
     return at;
   }
 
-  #nextCode(): number {
-    while (this.#bitCount < this.#width) {
-      if (this.#inputAt === this.#inputEnd) return NONE;
-      this.#bits |= (this.#input[this.#inputAt++] as number) << this.#bitCount;
-      this.#bitCount += 8;
+  private nextCode(): number {
+    while (this.bitCount < this.width) {
+      if (this.inputAt === this.inputEnd) return NONE;
+      this.bits |= (this.input[this.inputAt++] as number) << this.bitCount;
+      this.bitCount += 8;
     }
-    const code = this.#bits & ((1 << this.#width) - 1);
-    this.#bits >>>= this.#width;
-    this.#bitCount -= this.#width;
+    const code = this.bits & ((1 << this.width) - 1);
+    this.bits >>>= this.width;
+    this.bitCount -= this.width;
     return code;
   }
 
   /** Follows the entry back to its first byte. */
-  #expand(code: number): void {
-    if (code > this.#next)
+  private expand(code: number): void {
+    if (code > this.next)
       throw new DecodeError("badCompression", `LZW code ${code} means nothing yet`);
     let at = TABLE_SIZE;
     let entry = code;
     // The entry that is being made: the last one, and its own first byte again.
-    const selfMade = code === this.#next && this.#last !== NONE;
+    const selfMade = code === this.next && this.last !== NONE;
     if (selfMade) {
-      entry = this.#last;
+      entry = this.last;
       at--;
     }
     while (entry >= CLEAR) {
-      this.#expansion[--at] = this.#suffix[entry] as number;
-      entry = this.#prefix[entry] as number;
+      this.expansion[--at] = this.suffix[entry] as number;
+      entry = this.prefix[entry] as number;
     }
-    this.#expansion[--at] = entry;
-    if (selfMade) this.#expansion[TABLE_SIZE - 1] = entry;
-    this.#expansionAt = at;
-    this.#learn(entry);
+    this.expansion[--at] = entry;
+    if (selfMade) this.expansion[TABLE_SIZE - 1] = entry;
+    this.expansionAt = at;
+    this.learn(entry);
   }
 
   /** Completes the pending entry with the first byte of what followed. */
-  #learn(byte: number): void {
-    if (this.#last === NONE) return;
-    this.#prefix[this.#next] = this.#last;
-    this.#suffix[this.#next] = byte;
+  private learn(byte: number): void {
+    if (this.last === NONE) return;
+    this.prefix[this.next] = this.last;
+    this.suffix[this.next] = byte;
   }
 
-  #advance(code: number): void {
-    this.#last = code;
-    this.#next++;
-    if (this.#next < 1 << this.#width) return;
-    if (this.#width < MAX_WIDTH) this.#width++;
+  private advance(code: number): void {
+    this.last = code;
+    this.next++;
+    if (this.next < 1 << this.width) return;
+    if (this.width < MAX_WIDTH) this.width++;
     else {
       // The table is full: from here on nothing is learnt.
-      this.#last = NONE;
-      this.#next--;
+      this.last = NONE;
+      this.next--;
     }
   }
 
-  #drain(target: Uint8Array, start: number, end: number): number {
+  private drain(target: Uint8Array, start: number, end: number): number {
     let at = start;
-    while (at < end && this.#expansionAt < TABLE_SIZE) {
-      target[at++] = this.#expansion[this.#expansionAt++] as number;
+    while (at < end && this.expansionAt < TABLE_SIZE) {
+      target[at++] = this.expansion[this.expansionAt++] as number;
     }
     return at;
   }

@@ -7,10 +7,10 @@
  * each chunk becomes plaintext at once.
  * @module
  */
-import { DecodeError } from "../kernel/index.ts";
+import { DecodeError, restoreState, saveState, stateClass } from "../kernel/index.ts";
+import type { Saved } from "../kernel/index.ts";
 import { checkAlgorithm } from "./compress.ts";
 import { LzwDecoder } from "./lzw.ts";
-import type { SavedLzwDecoder } from "./lzw.ts";
 import {
   isArray,
   readArrayHeader,
@@ -48,37 +48,34 @@ const FIELDS: readonly string[] = [ALGORITHM_FIELD, BODY_FIELD];
 type Phase = "header" | "field" | "body" | "done";
 
 /** @internal */
-export interface SavedStreamInflater {
-  readonly waiting: Uint8Array;
-  readonly decoder: SavedLzwDecoder;
-  readonly phase: Phase;
-  readonly fieldsLeft: number;
-  readonly positional: boolean;
-  readonly position: number;
-  readonly bodyLeft: number;
-  readonly inflated: number;
-}
+export type SavedStreamInflater = Saved;
 
 export class StreamInflater {
-  readonly #waiting = new StreamReader(MAX_COMPRESSED_STREAM_BYTES + MAX_WRAPPER_FIELD_BYTES);
-  readonly #decoder = new LzwDecoder();
-  readonly #slice = new Uint8Array(SLICE_BYTES);
-  readonly #maxInflatedBytes: number;
-  #phase: Phase = "header";
-  #fieldsLeft = 0;
+  static {
+    stateClass("StreamInflater", this);
+  }
+
+  private readonly waiting = new StreamReader(
+    MAX_COMPRESSED_STREAM_BYTES + MAX_WRAPPER_FIELD_BYTES,
+  );
+  private readonly decoder = new LzwDecoder();
+  private readonly slice = new Uint8Array(SLICE_BYTES);
+  private readonly maxInflatedBytes: number;
+  private phase: Phase = "header";
+  private fieldsLeft = 0;
   /** Whether fields come without names, as an array. */
-  #positional = false;
-  #position = 0;
-  #bodyLeft = 0;
-  #inflated = 0;
+  private positional = false;
+  private position = 0;
+  private bodyLeft = 0;
+  private inflated = 0;
 
   constructor(maxInflatedBytes: number = MAX_INFLATED_STREAM_BYTES) {
-    this.#maxInflatedBytes = maxInflatedBytes;
+    this.maxInflatedBytes = maxInflatedBytes;
   }
 
   /** Whether the wrapper has been read to its end; what follows it is ignored. */
   get done(): boolean {
-    return this.#phase === "done";
+    return this.phase === "done";
   }
 
   /**
@@ -88,17 +85,17 @@ export class StreamInflater {
    */
   push(chunk: Uint8Array, sink: (plain: Uint8Array) => void): void {
     if (this.done) return;
-    this.#waiting.push(chunk);
+    this.waiting.push(chunk);
     for (let more = true; more;) {
-      switch (this.#phase) {
+      switch (this.phase) {
         case "header":
-          more = this.#readHeader();
+          more = this.readHeader();
           break;
         case "field":
-          more = this.#readField();
+          more = this.readField();
           break;
         case "body":
-          more = this.#readBody(sink);
+          more = this.readBody(sink);
           break;
         case "done":
           return;
@@ -107,91 +104,73 @@ export class StreamInflater {
   }
 
   /** The state as plain data. */
-  save(): SavedStreamInflater {
-    return {
-      waiting: this.#waiting.save(),
-      decoder: this.#decoder.save(),
-      phase: this.#phase,
-      fieldsLeft: this.#fieldsLeft,
-      positional: this.#positional,
-      position: this.#position,
-      bodyLeft: this.#bodyLeft,
-      inflated: this.#inflated,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   /** Restores a saved state into a new object with the same options. */
-  restore(saved: SavedStreamInflater): void {
-    this.#waiting.push(saved.waiting);
-    this.#decoder.restore(saved.decoder);
-    this.#phase = saved.phase;
-    this.#fieldsLeft = saved.fieldsLeft;
-    this.#positional = saved.positional;
-    this.#position = saved.position;
-    this.#bodyLeft = saved.bodyLeft;
-    this.#inflated = saved.inflated;
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
-  #readHeader(): boolean {
-    const header = this.#waiting.tryRead(readWrapperHeader, MAX_WRAPPER_FIELD_BYTES);
+  private readHeader(): boolean {
+    const header = this.waiting.tryRead(readWrapperHeader, MAX_WRAPPER_FIELD_BYTES);
     if (header === undefined) return false;
-    this.#fieldsLeft = header.fields;
-    this.#positional = header.positional;
-    this.#nextField();
+    this.fieldsLeft = header.fields;
+    this.positional = header.positional;
+    this.nextField();
     return true;
   }
 
   /** Reads a field, or the header of the body. */
-  #readField(): boolean {
-    const field = this.#waiting.tryRead(this.#fieldReader, MAX_WRAPPER_FIELD_BYTES);
+  private readField(): boolean {
+    const position = this.positional ? this.position : undefined;
+    const read = (reader: Reader): WrapperField => readWrapperField(reader, position);
+    const field = this.waiting.tryRead(read, MAX_WRAPPER_FIELD_BYTES);
     if (field === undefined) return false;
-    this.#fieldsLeft--;
-    this.#position++;
-    if (field.bodyBytes === undefined) this.#nextField();
+    this.fieldsLeft--;
+    this.position++;
+    if (field.bodyBytes === undefined) this.nextField();
     else {
-      if (this.#decoder.finished) throw new DecodeError("malformed", "two bodies in one wrapper");
-      this.#bodyLeft = field.bodyBytes;
-      this.#phase = "body";
+      if (this.decoder.finished) throw new DecodeError("malformed", "two bodies in one wrapper");
+      this.bodyLeft = field.bodyBytes;
+      this.phase = "body";
     }
     return true;
   }
 
-  readonly #fieldReader = (reader: Reader): WrapperField => {
-    return readWrapperField(reader, this.#positional ? this.#position : undefined);
-  };
-
   /** Decompresses the available data; `false` if more has to come. */
-  #readBody(sink: (plain: Uint8Array) => void): boolean {
-    const part = this.#waiting.takeUpTo(this.#bodyLeft);
-    this.#bodyLeft -= part.length;
+  private readBody(sink: (plain: Uint8Array) => void): boolean {
+    const part = this.waiting.takeUpTo(this.bodyLeft);
+    this.bodyLeft -= part.length;
     // Data after the end code within the body has no use.
-    if (!this.#decoder.finished) this.#inflate(part, sink);
-    if (this.#bodyLeft > 0) return false;
-    if (!this.#decoder.finished)
+    if (!this.decoder.finished) this.inflate(part, sink);
+    if (this.bodyLeft > 0) return false;
+    if (!this.decoder.finished)
       throw new DecodeError("badCompression", "LZW data without their end");
-    this.#nextField();
+    this.nextField();
     return true;
   }
 
-  #inflate(part: Uint8Array, sink: (plain: Uint8Array) => void): void {
-    this.#decoder.feed(part);
+  private inflate(part: Uint8Array, sink: (plain: Uint8Array) => void): void {
+    this.decoder.feed(part);
     for (;;) {
       // One byte beyond the limit is enough to know that there is more.
-      const room = Math.min(SLICE_BYTES, this.#maxInflatedBytes + 1 - this.#inflated);
-      const length = this.#decoder.read(this.#slice, 0, room);
-      this.#inflated += length;
-      if (this.#inflated > this.#maxInflatedBytes) {
-        throw new DecodeError("tooLarge", `more than ${this.#maxInflatedBytes} bytes decompressed`);
+      const room = Math.min(SLICE_BYTES, this.maxInflatedBytes + 1 - this.inflated);
+      const length = this.decoder.read(this.slice, 0, room);
+      this.inflated += length;
+      if (this.inflated > this.maxInflatedBytes) {
+        throw new DecodeError("tooLarge", `more than ${this.maxInflatedBytes} bytes decompressed`);
       }
-      if (length > 0) sink(this.#slice.slice(0, length));
+      if (length > 0) sink(this.slice.slice(0, length));
       if (length < room) return;
     }
   }
 
-  #nextField(): void {
-    this.#phase = this.#fieldsLeft > 0 ? "field" : "done";
+  private nextField(): void {
+    this.phase = this.fieldsLeft > 0 ? "field" : "done";
     // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
-    if (this.done && this.#inflated === 0) throw new DecodeError("empty", "compression of nothing");
+    if (this.done && this.inflated === 0) throw new DecodeError("empty", "compression of nothing");
   }
 }
 

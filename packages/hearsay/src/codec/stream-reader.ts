@@ -9,7 +9,7 @@
  * That costs at most `maxItemBytes` for each chunk.
  * @module
  */
-import { DecodeError } from "../kernel/index.ts";
+import { DecodeError, stateClass } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import { Reader } from "./reader.ts";
 
@@ -21,28 +21,34 @@ const FIRST_BUFFER_BYTES = 64;
 
 type ReadItem = (reader: Reader) => unknown;
 
+/** The last read that lacked bytes. It is a cache of functions, so it is not part of the state. */
+const asked = new WeakMap<StreamReader, ReadItem>();
+
 export class StreamReader {
-  readonly #maxBytes: number;
-  #buffer = NO_BYTES;
-  #start = 0;
-  #end = 0;
-  /** The last read that lacked bytes, and how many it needs. */
-  #asked: ReadItem | undefined;
-  #wanted = 0;
+  static {
+    stateClass("StreamReader", this);
+  }
+
+  private readonly maxBytes: number;
+  private buffer = NO_BYTES;
+  private start = 0;
+  private end = 0;
+  /** The bytes that the read in `asked` needs. */
+  private wanted = 0;
 
   /** `maxBytes` limits the buffered bytes. */
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
   }
 
   /** Bytes that wait to be read. */
   get available(): number {
-    return this.#end - this.#start;
+    return this.end - this.start;
   }
 
   /** The next byte, not taken; `undefined` if none is there. */
   get first(): number | undefined {
-    return this.available === 0 ? undefined : this.#buffer[this.#start];
+    return this.available === 0 ? undefined : this.buffer[this.start];
   }
 
   /**
@@ -51,15 +57,15 @@ export class StreamReader {
    */
   push(chunk: Uint8Array): void {
     const total = this.available + chunk.length;
-    if (total > this.#maxBytes) {
+    if (total > this.maxBytes) {
       throw new DecodeError(
         "tooLarge",
-        `${total} bytes of a stream wait, the limit is ${this.#maxBytes}`,
+        `${total} bytes of a stream wait, the limit is ${this.maxBytes}`,
       );
     }
-    this.#makeRoom(chunk.length);
-    this.#buffer.set(chunk, this.#end);
-    this.#end += chunk.length;
+    this.makeRoom(chunk.length);
+    this.buffer.set(chunk, this.end);
+    this.end += chunk.length;
   }
 
   /**
@@ -68,11 +74,11 @@ export class StreamReader {
    * @throws DecodeError what `read` throws, and `tooLarge` for an item of more than `maxItemBytes`
    */
   tryRead<T>(read: (reader: Reader) => T, maxItemBytes: number): T | undefined {
-    if (this.available === 0 || (this.#asked === read && this.available < this.#wanted)) {
+    if (this.available === 0 || (this.available < this.wanted && asked.get(this) === read)) {
       return undefined;
     }
-    const start = this.#start;
-    const reader = new Reader(this.#buffer, start, Math.min(this.#end, start + maxItemBytes));
+    const start = this.start;
+    const reader = new Reader(this.buffer, start, Math.min(this.end, start + maxItemBytes));
     let item: T;
     try {
       item = read(reader);
@@ -81,19 +87,19 @@ export class StreamReader {
       const early =
         error instanceof DecodeError && error.reason === "truncated" && reader.wantedEnd > 0;
       if (!early) throw error;
-      this.#asked = read;
-      this.#wanted = reader.wantedEnd - start;
-      if (this.#wanted <= maxItemBytes) return undefined;
+      asked.set(this, read);
+      this.wanted = reader.wantedEnd - start;
+      if (this.wanted <= maxItemBytes) return undefined;
       throw new DecodeError("tooLarge", `an item of a stream exceeds ${maxItemBytes} bytes`);
     }
-    this.#consume(reader.at - start);
+    this.consume(reader.at - start);
     return item;
   }
 
   /** What `read` finds at the start, not taken; `undefined` while it is not whole, or if it cannot be read. */
   peek<T>(read: (reader: Reader) => T): T | undefined {
     try {
-      return read(new Reader(this.#buffer, this.#start, this.#end));
+      return read(new Reader(this.buffer, this.start, this.end));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return undefined;
@@ -108,38 +114,38 @@ export class StreamReader {
   /** The available bytes, up to `count`, which the caller may keep. */
   takeUpTo(count: number): Uint8Array {
     if (count === 0 || this.available === 0) return NO_BYTES;
-    const taken = this.#buffer.slice(this.#start, this.#start + Math.min(count, this.available));
-    this.#consume(taken.length);
+    const taken = this.buffer.slice(this.start, this.start + Math.min(count, this.available));
+    this.consume(taken.length);
     return taken;
   }
 
   /** The buffered bytes. To restore, push them into a new reader. */
   save(): Uint8Array {
-    return this.#buffer.slice(this.#start, this.#end);
+    return this.buffer.slice(this.start, this.end);
   }
 
-  #consume(count: number): void {
-    this.#start += count;
-    this.#asked = undefined;
-    if (this.#start < this.#end) return;
-    this.#start = this.#end = 0;
-    if (this.#buffer.length > KEPT_BUFFER_BYTES) this.#buffer = NO_BYTES;
+  private consume(count: number): void {
+    this.start += count;
+    this.wanted = 0;
+    if (this.start < this.end) return;
+    this.start = this.end = 0;
+    if (this.buffer.length > KEPT_BUFFER_BYTES) this.buffer = NO_BYTES;
   }
 
-  #makeRoom(count: number): void {
-    if (this.#end + count <= this.#buffer.length) return;
+  private makeRoom(count: number): void {
+    if (this.end + count <= this.buffer.length) return;
     const { available } = this;
-    const fits = available + count <= this.#buffer.length;
+    const fits = available + count <= this.buffer.length;
     // Compacts only if at least as many bytes were consumed as must be moved, so the cost is
     // amortised.
-    if (fits && this.#start >= available) this.#buffer.copyWithin(0, this.#start, this.#end);
+    if (fits && this.start >= available) this.buffer.copyWithin(0, this.start, this.end);
     else {
       const size = Math.max(FIRST_BUFFER_BYTES, 2 * (available + count));
       const larger = new Uint8Array(size);
-      larger.set(this.#buffer.subarray(this.#start, this.#end));
-      this.#buffer = larger;
+      larger.set(this.buffer.subarray(this.start, this.end));
+      this.buffer = larger;
     }
-    this.#start = 0;
-    this.#end = available;
+    this.start = 0;
+    this.end = available;
   }
 }
