@@ -1,5 +1,6 @@
 /**
- * The end of CI's log, which is all that many readers see: how each step went, the names of what failed, and the sum.
+ * The end of CI's log, which is all that many readers see: how each step went, the figures, the names of what failed, and the
+ * sum. In the sum, `passed` counts tests only, and `failed` counts every failure: of a test, a scan or a tool.
  * @module
  */
 import { MAX_NAMED_FAILURES } from "../scripts/summary-reporter.mjs";
@@ -11,9 +12,10 @@ import { MAX_NAMED_FAILURES } from "../scripts/summary-reporter.mjs";
  *   counts: boolean,
  *   needsPassed?: boolean,
  * }} Step
- *   `counts` when its output ends in a line `N passed, N failed`; otherwise it is one claim.
+ *   `counts` when its output ends in a line `N passed, N failed` or `N files scanned, N failed`; otherwise only its
+ *   exit status is known.
  *   `needsPassed` when `0 passed` is a failure: a test run that found no tests.
- * @typedef {{ passed: number, failed: number }} Tally
+ * @typedef {{ passed: number, failed: number, scanned?: number }} Tally
  * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number }} Result
  */
 
@@ -22,13 +24,13 @@ const LAST_LINES = 5;
 const MAX_WIDTH = 300;
 
 /**
- * How many claims of a step hold. A step that should count and does not, that ends badly without a failure to show, or that ran not
+ * How many tests of a step have passed, and how many failures it has. A step that should count and does not, that ends badly without a failure to show, or that ran not
  * one test, has failed: silence must never look like success.
  * @param {Pick<Result, "step" | "code" | "output">} result
  * @returns {Tally}
  */
 export function tally({ step: { counts, needsPassed = false }, code, output }) {
-  if (!counts) return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
+  if (!counts) return { passed: 0, failed: code === 0 ? 0 : 1 };
   const counted = lastCounts(output);
   if (counted === null) return { passed: 0, failed: 1 };
   const silent = counted.failed === 0 && (code !== 0 || (needsPassed && counted.passed === 0));
@@ -40,10 +42,13 @@ export function tally({ step: { counts, needsPassed = false }, code, output }) {
  * @returns {Tally | null}
  */
 function lastCounts(output) {
-  const line = /^(?:[a-z ]+: )?(?<passed>\d+) passed, (?<failed>\d+) failed(?:, \d+ skipped)?$/gmu;
+  const line =
+    /^(?:[a-z ]+: )?(?:(?<passed>\d+) passed|(?<scanned>\d+) files scanned), (?<failed>\d+) failed(?:, \d+ skipped)?$/gmu;
   const counts = [...plain(output).matchAll(line)].at(-1)?.groups;
   if (counts === undefined) return null;
-  return { passed: Number(counts["passed"]), failed: Number(counts["failed"]) };
+  const { passed = 0, failed, scanned } = counts;
+  const tests = { passed: Number(passed), failed: Number(failed) };
+  return scanned === undefined ? tests : { ...tests, scanned: Number(scanned) };
 }
 
 /**
@@ -78,14 +83,19 @@ const column = (/** @type {number} */ seconds) => `${Math.round(seconds)} s`.pad
 export function conclusion(results) {
   const tallies = results.map(tally);
   const steps = results.map(({ step, seconds, cpuSeconds }, index) => {
-    const { passed = 0, failed = 0 } = tallies[index] ?? {};
+    const { passed = 0, failed = 0, scanned } = tallies[index] ?? {};
     const verdict = failed === 0 ? "ok    " : "FAILED";
     const time = `${column(seconds)}, CPU ${column(cpuSeconds)}`;
-    return `${verdict} ${time}  ${step.name}: ${passed} passed, ${failed} failed`;
+    const count = scanned === undefined ? `${passed} passed` : `${scanned} files scanned`;
+    return `${verdict} ${time}  ${step.name}${step.counts ? `: ${count}, ${failed} failed` : ""}`;
   });
+  const figures = results.flatMap(
+    ({ output }) => plain(output).match(/(?<=^FIGURE  ).+$/gmu) ?? [],
+  );
+  const report = [...steps, ...figures];
   const { passed, failed } = sum(tallies);
   const last = `${passed} passed, ${failed} failed`;
-  return failed === 0 ? [...steps, last] : [...steps, "", ...named(results, tallies), last];
+  return failed === 0 ? [...report, last] : [...report, "", ...named(results, tallies), last];
 }
 
 /**

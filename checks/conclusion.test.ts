@@ -23,8 +23,8 @@ test("the last count is the one that counts, in colour too", () => {
   expect(tally({ step: tests, code: 1, output })).toEqual({ passed: 2, failed: 1 });
 });
 
-test("a step that does not count is one claim", () => {
-  expect(tally({ step: single, code: 0, output: "" })).toEqual({ passed: 1, failed: 0 });
+test("a step that does not count adds no test, and can fail", () => {
+  expect(tally({ step: single, code: 0, output: "" })).toEqual({ passed: 0, failed: 0 });
   expect(tally({ step: single, code: 2, output: "5 passed, 0 failed" })).toEqual({
     passed: 0,
     failed: 1,
@@ -87,7 +87,7 @@ test("the log ends with the names of what failed, and the sum", () => {
   ).toEqual([
     "FAILED  61 s, CPU   9 s  tests: 8 passed, 1 failed",
     "ok      61 s, CPU   9 s  docs: 3 passed, 0 failed",
-    "FAILED  61 s, CPU   9 s  types: 0 passed, 1 failed",
+    "FAILED  61 s, CPU   9 s  types",
     "",
     "tests: a.test.ts > sends",
     "types: a.ts(1,2): error",
@@ -97,9 +97,32 @@ test("the log ends with the names of what failed, and the sum", () => {
 
 test("a log without a failure names none", () => {
   expect(conclusion([result(single, "FAILED  to be clever\n", 0)])).toEqual([
-    "ok      61 s, CPU   9 s  lint: 1 passed, 0 failed",
-    "1 passed, 0 failed",
+    "ok      61 s, CPU   9 s  lint",
+    "0 passed, 0 failed",
   ]);
+});
+
+test("scanned files are not tests, findings are failures, and figures are repeated", () => {
+  const scan = { ...counting, name: "names" };
+  expect(
+    conclusion([
+      result(tests, "FIGURE  the pack: 9 kB\n8 passed, 0 failed\n", 0),
+      result(counting, "docs: 900 files scanned, 0 failed\n", 0),
+      result(scan, "FAILED  a.ts:1\nnames: 700 files scanned, 1 failed\n"),
+    ]),
+  ).toEqual([
+    "ok      61 s, CPU   9 s  tests: 8 passed, 0 failed",
+    "ok      61 s, CPU   9 s  docs: 900 files scanned, 0 failed",
+    "FAILED  61 s, CPU   9 s  names: 700 files scanned, 1 failed",
+    "the pack: 9 kB",
+    "",
+    "names: a.ts:1",
+    "8 passed, 1 failed",
+  ]);
+});
+
+test("a scan that exits with an error has failed, also without a finding", () => {
+  expect(tally({ step: counting, code: 1, output: "7 files scanned, 0 failed" }).failed).toBe(1);
 });
 
 test("at most 20 failures are named, of each step some, and the others are counted", () => {

@@ -1,5 +1,6 @@
 /**
  * What every check prints: a line `FAILED  …` for each claim that does not hold, then `name: N passed, N failed`.
+ * A scan of files ends with `name: N files scanned, N failed` instead.
  * @module
  */
 import { realpathSync } from "node:fs";
@@ -17,7 +18,7 @@ export function runsAs(url) {
 }
 
 /**
- * Ends a check over files: each file without a finding has passed, each finding is a failure.
+ * Ends a scan of files. Each finding is a failure. A file without a finding is not a test that has passed.
  * @param {string} name
  * @param {number} files
  * @param {readonly Finding[]} findings
@@ -28,8 +29,16 @@ export function reportFindings(name, files, findings, folder) {
     const place = `${folder ? `${folder}/` : ""}${file}:${line}`;
     process.stdout.write(`FAILED  ${place}  ${rule}  ${message}\n`);
   }
-  const spoiled = new Set(findings.map(({ file }) => file)).size;
-  conclude(name, files - spoiled, findings.length);
+  conclude(name, `${files} files scanned`, findings.length);
+}
+
+/**
+ * Prints a measurement that has no limit. The gate repeats it near the end of its log.
+ * @param {string} what
+ * @param {string} value
+ */
+export function reportFigure(what, value) {
+  process.stdout.write(`FIGURE  ${what}: ${value}\n`);
 }
 
 /**
@@ -55,7 +64,7 @@ export class Assertions {
 
   /** @param {string} name */
   conclude(name) {
-    conclude(name, this.#passed, this.#failed);
+    conclude(name, `${this.#passed} passed`, this.#failed);
   }
 }
 
@@ -69,10 +78,10 @@ function indent(text) {
 
 /**
  * @param {string} name
- * @param {number} passed
+ * @param {string} count
  * @param {number} failed
  */
-function conclude(name, passed, failed) {
-  process.stdout.write(`${name}: ${passed} passed, ${failed} failed\n`);
+function conclude(name, count, failed) {
+  process.stdout.write(`${name}: ${count}, ${failed} failed\n`);
   if (failed > 0) process.exitCode = 1;
 }

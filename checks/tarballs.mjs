@@ -16,13 +16,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
 import { pack } from "./packages.mjs";
 import { describe, run } from "./programs.mjs";
-import { Assertions, runsAs } from "./report.mjs";
+import { Assertions, reportFigure, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
 /**
@@ -33,7 +33,6 @@ import { root } from "./sources.mjs";
 const folders = ["packages/hearsay", "packages/lab", "packages/agent", "packages/adapters"];
 const minutes = 60_000;
 const MAX_PAGE_KB = 150;
-const MAX_PACKED_BYTES = 1_000_000;
 
 /** @param {Assertions} assertions */
 async function checkTarballs(assertions) {
@@ -55,8 +54,11 @@ async function checkTarballs(assertions) {
     const [library, lab, agent, adapters] = packages;
     if (library === undefined || lab === undefined) return;
     if (agent === undefined || adapters === undefined) return;
-    const { size } = statSync(library.tarball);
-    assertions.that(size < MAX_PACKED_BYTES, "the library packs below 1 MB", `${size} bytes`);
+    for (const { manifest, tarball } of packages) {
+      reportFigure(`the pack of ${manifest.name}`, inKb(statSync(tarball).size));
+    }
+    const imported = [...importedFiles().values()].join("");
+    reportFigure('the code that `import "hearsay"` reads', inKb(imported.length));
     const versions = [
       lab.manifest.version,
       lab.manifest.dependencies?.["hearsay"],
@@ -74,6 +76,23 @@ async function checkTarballs(assertions) {
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+}
+
+const inKb = (/** @type {number} */ bytes) => `${Math.round(bytes / 1000)} kB`;
+
+/** The files that `import "hearsay"` reads before a node starts: their code, by path. */
+export function importedFiles() {
+  const files = new Map([[join(root, "packages/hearsay/dist/index.js"), ""]]);
+  // A map grows while it is walked.
+  for (const file of files.keys()) {
+    const code = readFileSync(file, "utf8");
+    files.set(file, code);
+    for (const [, path = ""] of code.matchAll(/(?:from|import)"(\.[^"]+)"/gu)) {
+      const other = join(dirname(file), path);
+      if (!files.has(other)) files.set(other, "");
+    }
+  }
+  return files;
 }
 
 /**

@@ -106,7 +106,7 @@ export class DeclarationTree {
 
   /**
    * What a program can meet in an editor: these exports and what their public members refer to. Of other classes, only base classes
-   * count. What a machine saves is opaque to programs.
+   * count.
    * @param {Iterable<Declaration>} exported
    * @returns {Set<Declaration>}
    */
@@ -116,8 +116,7 @@ export class DeclarationTree {
     for (const { file, statements } of shown) {
       for (const { text, words } of statements) {
         for (const { at, name, isInternal } of words) {
-          const isHidden = isInternal || /^Saved[A-Z]/u.test(name);
-          const other = isHidden ? undefined : this.#find(file, name);
+          const other = isInternal ? undefined : this.#find(file, name);
           const isClass = other?.statements.some((one) => CLASS.test(one.text));
           if (other && (!isClass || text.endsWith("extends ", at))) shown.add(other);
         }

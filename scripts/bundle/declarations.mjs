@@ -13,7 +13,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { asDeprecated, withHiddenMembers } from "./declaration-hiding.mjs";
-import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
+import { DeclarationTree } from "./declaration-tree.mjs";
 
 /**
  * @param {string} from The folder of the compiler's declarations.
@@ -32,15 +32,10 @@ export function writeDeclarations(from, dist, names) {
     all.filter(({ tier }) => tier !== "internal").map(({ declaration }) => declaration),
   );
   const internal = new Set(declarations.filter((declaration) => !offered.has(declaration)));
-  const shown = tree.shownWith(offered);
   const whole = tree.print(named, (text, declaration) => {
-    const kept = shown.has(declaration) ? text : text.replaceAll(COMMENTS, "");
-    return internal.has(declaration) ? asDeprecated(kept) : kept;
+    return internal.has(declaration) ? asDeprecated(text) : text;
   });
-  const unindented = withHiddenMembers(whole)
-    .replaceAll(/^ +/gmu, "")
-    .replaceAll(COMMENTS, unwrapped);
-  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${unindented}`);
+  write(join(dist, "types/hearsay.d.ts"), `${LIBRARIES}${withHiddenMembers(whole)}`);
   for (const { name, exported } of subpaths) {
     /** @type {{ values: string[], types: string[] }} */
     const lists = { values: [], types: [] };
@@ -86,13 +81,4 @@ const LIBRARIES = ["es2020", "esnext.disposable"]
 function write(file, text) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
-}
-
-/**
- * A comment of one paragraph, on one line. Editors wrap it themselves.
- * @param {string} comment
- */
-function unwrapped(comment) {
-  const hasLayout = /\n\*(?:\s*\n| {2}| [-|\d])|```/u.test(comment);
-  return hasLayout ? comment : comment.replaceAll(/\n\*(?!\/)/gu, "").replace("\n*/", " */");
 }

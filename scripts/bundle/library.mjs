@@ -103,7 +103,8 @@ function open(input, leftOut = []) {
 }
 
 /**
- * A shared file of CommonJS exports each name by a getter. Only a variable that changes needs one.
+ * A shared file of CommonJS exports each name by a getter. A getter costs a call at every use, and only a variable
+ * that changes needs one.
  * @param {string} code
  */
 function withoutGetters(code) {

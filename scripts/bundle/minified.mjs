@@ -1,6 +1,6 @@
 /**
  * Minifies code, but keeps stack traces readable: classes, functions and methods keep their names,
- * and lines stay short, because Node prints the whole line of an uncaught error.
+ * and each statement has a line of its own, because Node prints the whole line of an uncaught error.
  * @module
  */
 import { minify, parseSync } from "rolldown/utils";
@@ -28,30 +28,8 @@ export async function minified(file, code, module) {
   });
   if (result.errors.length > 0) throw new Error(`${file}: ${result.errors[0]?.message}`);
   const small = inAscii(result.code.replaceAll(METHOD, "#"));
-  const lines = inLines(small, parse(file, small));
-  const print = (/** @type {string} */ text) => {
-    return minify(file, text, { module, compress: false, mangle: false });
-  };
-  const [before, after] = await Promise.all([print(small), print(lines)]);
-  if (before.code !== after.code) throw new Error(`${file}: line breaks have changed the code`);
-  return lines;
-}
-
-/**
- * A line for each statement. Before a word, the line break takes the place of the semicolon.
- * @param {string} code
- * @param {object} program
- */
-function inLines(code, program) {
-  const empty = nodesOf(program).filter((node) => "type" in node && node.type === "EmptyStatement");
-  const needed = new Set(empty.map((node) => ("end" in node ? node.end : undefined)));
-  const cuts = [0, ...statements(program)];
-  const lines = cuts.map((start, i) => {
-    const end = cuts[i + 1] ?? code.length;
-    const isSpare = /^;[\w#]/u.test(code.slice(end - 1, end + 1)) && !needed.has(end);
-    return code.slice(start, isSpare ? end - 1 : end);
-  });
-  return lines.join("\n");
+  const cuts = [0, ...statements(parse(file, small))];
+  return cuts.map((start, i) => small.slice(start, cuts[i + 1])).join("\n");
 }
 
 /**
@@ -89,14 +67,14 @@ function privateMethods(program) {
 }
 
 /**
- * Where statements, methods and fields begin, except the first of each block.
+ * Where statements, methods and fields begin.
  * @param {object} program
  * @returns {number[]}
  */
 function statements(program) {
   const starts = nodesOf(program).flatMap((node) => {
     if (!("body" in node && Array.isArray(node.body))) return [];
-    return node.body.slice(1).map((/** @type {{ start: number }} */ { start }) => start);
+    return node.body.map((/** @type {{ start: number }} */ { start }) => start);
   });
   return starts.sort((a, b) => a - b);
 }

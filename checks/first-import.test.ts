@@ -1,0 +1,14 @@
+/**
+ * `import "hearsay"` leaves the protocols to the first `start()` (decision 0020). `checks/tarballs.mjs` reports the size of the
+ * import, and `bench/import.mjs` measures its time.
+ */
+import { basename } from "node:path";
+import { expect, test } from "vitest";
+import { importedFiles } from "./tarballs.mjs";
+
+test("an import of the library reads three files, in ASCII, and not the file of the protocols", () => {
+  const files = importedFiles();
+  const names = Array.from(files.keys(), (file) => basename(file));
+  expect(names.toSorted()).toEqual(["index.js", "main-node.js", "main.js"]);
+  expect([...files.values()].join("").match(/\P{ASCII}/gu)).toBeNull();
+});
