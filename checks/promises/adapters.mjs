@@ -1,9 +1,8 @@
 /**
- * Promise: today's adapters name an instance of 0.2, with which they exchange no messages. Both sides go on working.
+ * Promise: the adapters of the previous version and today's work together, in both directions.
  * @module
  */
-import { offers } from "./baseline.mjs";
-import { Story, eventually, same } from "./member.mjs";
+import { Story, eventually } from "./member.mjs";
 
 /** @typedef {import("./member.mjs").Member} Member */
 
@@ -14,14 +13,17 @@ import { Story, eventually, same } from "./member.mjs";
 const CLAIMS = {
   async "notices for caches arrive once and in order, also large ones"(from, to) {
     // What is sent before the two have met may come later, or twice.
-    await from.call("notify", "hello");
-    await eventually(true, async () => (await to.call("notices")).includes("hello"), "a greeting");
+    await from.call("notify", `hello from ${from.name}`);
+    const isGreeted = async () => (await to.call("notices")).includes(`hello from ${from.name}`);
+    await eventually(true, isGreeted, "a greeting");
     const notices = Array.from({ length: 100 }, (_, index) => {
-      return `${index} ${"x".repeat(index === 50 ? 600_000 : 1)}`;
+      return `${from.name} ${index} ${"x".repeat(index === 50 ? 600_000 : 1)}`;
     });
     await Promise.all(notices.map((notice) => from.call("notify", notice)));
     const read = async () =>
-      (await to.call("notices")).filter((/** @type {string} */ notice) => notice !== "hello");
+      (await to.call("notices")).filter((/** @type {string} */ notice) =>
+        notice.startsWith(from.name),
+      );
     await eventually(notices, read, "the notices");
   },
   async "a rate limit counts the hits of the other"(from, to) {
@@ -51,32 +53,16 @@ const CLAIMS = {
  * @param {import("./member.mjs").Assertions} assertions
  */
 export async function checkAdapters(comparison, assertions) {
-  if (!offers(comparison, "@hearsay/adapters/socket.io")) return;
   await new Story(`adapters of ${comparison.name} and of today`, assertions).tell(async (story) => {
     const old = await story.start(comparison.old, "old");
-    const one = await story.start(comparison.today, "one");
-    const two = await story.start(comparison.today, "two");
-    // A process stands still while it loads a framework, and a question to it may time out.
+    const today = await story.start(comparison.today, "new");
+    // A process is blocked while it loads a framework, and a question to it may time out.
     await story.all(({ call }) => call("loadAdapters"));
-    // The old instance greets the first, and the second asks it.
-    for (const { call } of [one, old, two]) await call("openAdapters");
-    await story.claim("each of the four adapters names the old instance once", async () => {
-      for (const { name, call } of [one, two]) {
-        const count = async () => {
-          /** @type {string[]} */
-          const troubles = await call("troubles");
-          return troubles.filter((words) => words.startsWith("old runs the adapter")).length;
-        };
-        await eventually(4, count, `the troubles of ${name}`);
-      }
-    });
-    await story.claim("the old instance goes on alone", async () => {
-      await old.call("hit", "alone");
-      same([await old.call("hits", "alone"), await old.call("askServers")], [1, []]);
-    });
-    const claims = Object.entries(CLAIMS).map(([claim, prove]) => {
-      return story.claim(`between the new instances: ${claim}`, () => prove(one, two));
-    });
+    await story.all(({ call }) => call("openAdapters"));
+    const claims = Object.entries(CLAIMS).flatMap(([claim, prove]) => [
+      story.claim(`from old to new: ${claim}`, () => prove(old, today)),
+      story.claim(`from new to old: ${claim}`, () => prove(today, old)),
+    ]);
     await Promise.all(claims);
   });
 }

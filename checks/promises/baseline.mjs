@@ -25,7 +25,7 @@ export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "ba
 /** The versions that today's packages are held to, the oldest first. README.md has their commits. */
 export const BASELINES = ["0.1", "0.2", "0.3"];
 
-/** The only version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
+/** The only earlier version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
 export const PREVIOUS = "0.3";
 
 const FRAMEWORKS = [

@@ -1,5 +1,5 @@
 /**
- * Holds today's packages to the promises that earlier commits made to their users: see README.md beside this file.
+ * Holds today's packages to the promises that earlier versions made to their users: see README.md beside this file.
  * Needs a build. Run it: `node checks/promises/check.mjs`, or only some parts of it: `node checks/promises/check.mjs commands`.
  * @module
  */
@@ -9,12 +9,13 @@ import { join } from "node:path";
 import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { checkAdapters } from "./adapters.mjs";
-import { BASELINES, baselinesFolder, installOld, installToday } from "./baseline.mjs";
+import { BASELINES, baselinesFolder, installOld, installToday, PREVIOUS } from "./baseline.mjs";
 import { checkCluster } from "./cluster.mjs";
 import { checkCommands } from "./commands.mjs";
 import { checkExports } from "./exports.mjs";
 import { checkHttp } from "./http.mjs";
 import { checkJobs } from "./jobs.mjs";
+import { checkMembers } from "./members.mjs";
 import { checkNodes } from "./nodes.mjs";
 import { checkPrograms } from "./programs.mjs";
 import { checkRecordings } from "./recordings.mjs";
@@ -32,11 +33,19 @@ const parts = {
   nodes: checkNodes,
   stored: checkStored,
   programs: checkPrograms,
+  members: checkMembers,
   adapters: checkAdapters,
   jobs: checkJobs,
   exports: checkExports,
   http: checkHttp,
 };
+
+/** The parts in which old and new nodes exchange data. */
+const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"]);
+
+/** @type {(part: string, version: string) => boolean} */
+const applies = (part, version) =>
+  version === PREVIOUS ? part !== "members" : !COOPERATION.has(part);
 
 const chosen = process.argv.slice(2);
 const names = [...Object.keys(parts), "recordings"];
@@ -53,7 +62,8 @@ try {
     return { name, folder, old: await installOld(folder, join(work, `old-${name}`)) };
   });
   const jobs = Object.entries(parts).flatMap(([part, check]) =>
-    olds.map((baseline, index) => {
+    olds.flatMap((baseline, index) => {
+      if (!applies(part, baseline.name)) return [];
       const later = new Map(olds.slice(index + 1).map(({ name, old }) => [name, old]));
       /** @param {string} own */
       const run = (own) => check({ ...baseline, today, later, work: own }, assertions);

@@ -78,9 +78,7 @@ async function shareEverything({ old, today }, options, expect) {
     await Promise.all([
       shareTopic(agents, expect).then(() => shareState(agents, expect)),
       expect("an aggregate counts all", agents, async ({ ask }) => {
-        // Since 0.2 only POST sets an aggregate going.
-        const route = "/v1/aggregates/load";
-        const { count } = await ask(route, undefined, "POST").catch(() => ask(route));
+        const { count } = await ask("/v1/aggregates/load", undefined, "POST");
         return Math.round(count) === agents.length;
       }),
     ]);

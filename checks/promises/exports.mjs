@@ -61,7 +61,9 @@ const check = async () => {
   for (const [specifier, names] of ${JSON.stringify(values)}) {
     try {
       const found = await load(specifier);
-      missing[specifier] = names.filter((name) => found[name] === undefined);
+      // The default export of a CommonJS module is the object that require returns.
+      const isDefault = names.includes("default") && (await import(specifier)).default === found;
+      missing[specifier] = names.filter((name) => found[name] === undefined && !(isDefault && name === "default"));
     } catch (error) {
       missing[specifier] = [String(error)];
     }

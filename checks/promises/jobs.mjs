@@ -1,48 +1,82 @@
 /**
- * Promise: today's nodes leave a job and a cron task to a node of 0.2, say why, and take them over when it has gone.
- * `old-jobs.slow.test.ts` has policies and crashes, in virtual time.
+ * Promise: nodes of the previous version and today's agree on who runs a job, a cron task or a lock. Nothing runs twice, and today's
+ * nodes take over with greater tokens. `old-jobs.slow.test.ts` has crashes and partitions, in virtual time.
  * @module
  */
-import { offers } from "./baseline.mjs";
 import { Story, eventually, same } from "./member.mjs";
 
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./member.mjs").Assertions} assertions
  */
-export async function checkJobs(comparison, assertions) {
-  if (!offers(comparison, "@hearsay/adapters/node-cron")) return;
-  await new Story(`jobs of ${comparison.name} and of today`, assertions).tell(async (story) => {
-    /** @param {string} action @param {unknown[]} args */
-    const who = async (action, ...args) => {
-      const answers = await story.all(({ call }) => call(action, ...args));
-      return story.members.filter((_, at) => answers[at]).map(({ name }) => name);
-    };
-    const old = await story.start(comparison.old, "old");
-    await old.call("openJobs");
-    await eventually(["old"], () => who("running"), "the runners");
-    const token = await old.call("running");
-    const news = [
-      await story.start(comparison.today, "one"),
-      await story.start(comparison.today, "two"),
-    ];
-    for (const { call } of news) await call("openJobs");
-    await story.claim("only the old one runs them, and new ones say why", async () => {
-      for (const slot of ["a", "b", "c", "d"]) same(await who("shouldRun", slot), ["old"]);
-      const said = async () => {
-        const troubles = (await Promise.all(news.map(({ call }) => call("troubles")))).join();
-        return [/job job does not start here while old/u, /no task of .* while old/u].every(
-          (words) => words.test(troubles),
-        );
-      };
-      await eventually(true, said, "the troubles");
-      same(await who("running"), ["old"]);
+export async function checkJobs({ name, old, today }, assertions) {
+  const stories = ["all", "majority"].map((policy) => {
+    const title = `jobs of ${name} and of today, with the policy "${policy}"`;
+    return new Story(title, assertions).tell(async (story) => {
+      const first = await story.start(old, "old");
+      await first.call("openJobs", policy);
+      await eventually(["old"], () => who(story, "running"), "the runners");
+      const token = await first.call("running");
+      for (const newcomer of ["one", "two"]) {
+        await (await story.start(today, newcomer)).call("openJobs", policy);
+      }
+      await story.claim("each tick runs once, and the job stays with the old node", async () => {
+        for (const slot of "abcdefgh") same((await who(story, "shouldRun", slot)).length, 1, slot);
+        same(await story.all(({ call }) => call("runs")), [1, 0, 0], "the runs of the job");
+      });
+      if (policy === "majority") {
+        await story.claim("a lock has one holder, and its tokens grow", () => takeTurns(story));
+      }
+      await story.leave(first);
+      await story.claim("one new node takes over, with a greater token", async () => {
+        await eventually(1, async () => (await who(story, "running")).length, "the runners");
+        same(Math.max(...(await story.all(({ call }) => call("running")))) > token, true);
+        same((await who(story, "shouldRun", "i")).length, 1);
+      });
+      await story.claim(
+        "an old node that joins runs neither the job nor an earlier tick",
+        async () => {
+          const late = await story.start(old, "late");
+          await late.call("openJobs", policy);
+          same((await who(story, "shouldRun", "j")).length, 1);
+          same(await late.call("shouldRun", "i"), false);
+          same(await late.call("runs"), 0);
+        },
+      );
     });
-    await story.leave(old);
-    await story.claim("one new node takes over, with a greater token", async () => {
-      await eventually(1, async () => (await who("running")).length, "the runners");
-      same(Math.max(...(await story.all(({ call }) => call("running")))) > token, true);
-      same((await who("shouldRun", "e")).length, 1);
-    });
+  });
+  await Promise.all(stories);
+}
+
+/**
+ * The names of the members at which an action has a truthy result.
+ * @param {Story} story
+ * @param {string} action
+ * @param {unknown[]} args
+ */
+async function who(story, action, ...args) {
+  const answers = await story.all(({ call }) => call(action, ...args));
+  return story.members.filter((_, at) => answers[at]).map(({ name }) => name);
+}
+
+/**
+ * All members ask for one lock at once, several times.
+ * @param {Story} story
+ */
+async function takeTurns(story) {
+  await story.all(({ call }) => call("openRing", "hearsay.locks"));
+  /** @type {string | undefined} */
+  let holder;
+  let last = 0;
+  await story.all(async ({ name, call }) => {
+    for (let turn = 0; turn < 5; turn++) {
+      const token = await call("lock");
+      same([holder, token > last], [undefined, true], `the other holder, and the token of ${name}`);
+      [holder, last] = [name, token];
+      // A second holder gets a round trip of time to show.
+      await story.all((other) => other.call("running"));
+      holder = undefined;
+      await call("unlock");
+    }
   });
 }

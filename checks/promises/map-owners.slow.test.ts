@@ -1,30 +1,18 @@
 /**
- * Promise: nodes of 0.2 and today's agree on the owners of updates, while the old ones come and go. All run in today's simulator.
+ * Promise: nodes of the previous version and today's agree on the owners of updates, while the old ones come and go. All run in today's simulator.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { baselinesFolder, installOld } from "./baseline.mjs";
+import { expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
+import { nodesOf } from "./simulated.mjs";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
-const folder = mkdtempSync(join(tmpdir(), "hearsay-owners-"));
-let makeNode: MakeNode;
-
-beforeAll(async () => {
-  await installOld(join(baselinesFolder, "0.2"), folder);
-  const file = join(folder, "node_modules", "hearsay", "dist", "runtime.js");
-  const { HearsayNode: OldNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
-  makeNode = (options, ports) => {
-    return options.name === "old" ? new OldNode(resolveNodeOptions(options), ports) : undefined;
-  };
-}, 60_000);
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const makeOld = await nodesOf(PREVIOUS);
+const makeNode: MakeNode = (options, ports) => {
+  return options.name === "old" ? makeOld(options, ports) : undefined;
+};
 
 const ids = (node: HearsayNode) => node.map<number>("ids");
 
@@ -56,7 +44,7 @@ test("each addition and update counts once while an old node comes and goes", as
   });
 });
 
-test("with a policy, updates are refused while an old node lives", async () => {
+test("with a policy, an old node and a new one count together, also after a crash", async () => {
   const cluster = new VirtualCluster({ seed: 2, makeNode });
   await cluster.run(async () => {
     const [a, , old] = await cluster.form(["a", "b", "old"], {}, (node) => {
@@ -64,28 +52,27 @@ test("with a policy, updates are refused while an old node lives", async () => {
       node.ring("hearsay.maps", { policy: "majority" });
     });
     await cluster.sleep("5s");
-    const refusal = { code: "ERR_NO_OWNER", received: "olderMember" };
-    await expect(ids(a).add("id")).rejects.toMatchObject(refusal);
-    await old.leave();
-    await cluster.sleep("2s");
-    expect(await ids(a).add("id")).toBe(1);
+    expect([await ids(a).add("id"), await ids(old).add("id")]).toEqual([1, 2]);
+    await cluster.kill(old);
+    await cluster.sleep("15s");
+    expect(await ids(a).add("id")).toBe(3);
   });
 });
 
-test("presence, and a map with a policy of its own, work beside an old node", async () => {
+test("presence, and a map with a policy of its own, are shared with an old node", async () => {
   const cluster = new VirtualCluster({ seed: 1, makeNode });
   await cluster.run(async () => {
-    const [a, b, old] = await cluster.form(["a", "b", "old"]);
+    const [a, old, b] = await cluster.form(["a", "old", "b"]);
     const troubles: string[] = [];
     for (const node of [a, b, old]) node.on("trouble", ({ error }) => troubles.push(error.message));
-    const [here, there] = [a, b].map((node) => node.map<number>("own", { policy: "majority" }));
+    const [here, there] = [a, old].map((node) => node.map<number>("own", { policy: "majority" }));
     a.presence("lobby").track("ann");
     expect(await here?.add("key")).toBe(1);
     expect(await there?.latest("key")).toBe(1);
-    await b.presence("lobby").ready();
+    await old.presence("lobby").ready();
     a.presence("lobby").track("bob");
     await cluster.sleep("30s");
-    expect(b.presence("lobby").list()).toHaveLength(2);
+    expect(old.presence("lobby").list()).toHaveLength(2);
     expect(troubles).toEqual([]);
   });
 });

@@ -122,20 +122,15 @@ export class Story {
   /**
    * Lets a member leave, and waits until the others know it.
    * @param {Member} member
-   * @param {() => Promise<void>} [meanwhile] Runs when they know it. Only then does the member stop.
    */
-  async leave(member, meanwhile) {
+  async leave(member) {
     this.members = this.members.filter((other) => other !== member);
-    await member.call("leave", meanwhile === undefined);
-    if (meanwhile === undefined) await member.kill();
+    await member.call("leave");
+    await member.kill();
     await this.everywhere(
       "left",
       async ({ call }) => (await call("states"))[member.name] ?? "left",
     );
-    if (meanwhile === undefined) return;
-    await meanwhile();
-    await member.call("stop");
-    await member.kill();
   }
 
   /**

@@ -1,18 +1,20 @@
 /**
  * Promise: programs with the baseline's library and with today's are members of one cluster, with and without encryption. They share
- * topics, maps and state; from 0.2 on also requests and owners.
+ * topics with every delivery, maps, state, channels, requests and owners.
  * @module
  */
 import { createHash } from "node:crypto";
 import { isNightly } from "../../scripts/gate.mjs";
-import { offers } from "./baseline.mjs";
-import { Story, same } from "./member.mjs";
+import { Story, eventually, same } from "./member.mjs";
 import { askEachOther, passOverMembers } from "./requests.mjs";
 
 /** @typedef {import("./baseline.mjs").Comparison} Comparison */
 
 /** Many packets, and within the limits of values and messages. */
 const LARGE = 50_000;
+
+/** The deliveries of topics, each with the length of its large message. */
+const DELIVERIES = { tree: LARGE, flood: LARGE, rumor: 500, mail: 500 };
 
 /**
  * @param {Comparison} comparison
@@ -27,7 +29,7 @@ export async function checkNodes(comparison, assertions) {
   /** @param {Story} story */
   const steps = async (story) => {
     await shareEverything(story, comparison);
-    if (offers(comparison, "hearsay/requests")) await passOverMembers(story);
+    await passOverMembers(story);
   };
   await Promise.all(stories.map((story) => story.tell(steps)));
 }
@@ -37,7 +39,7 @@ export async function checkNodes(comparison, assertions) {
  * @param {Comparison} comparison
  */
 export async function shareEverything(story, comparison) {
-  const { old, today, later } = comparison;
+  const { old, today } = comparison;
   // Each joins through the one before it, which is of another build.
   for (const [name, project] of Object.entries({
     old1: old,
@@ -47,12 +49,17 @@ export async function shareEverything(story, comparison) {
   })) {
     await story.start(project, name, { tags: { shift: name.slice(-1) } });
   }
-  for (const [name, project] of later) await story.start(project, name);
   await Promise.all([
-    story.claim("each gets what each publishes, once", () => shareTopic(story)),
+    ...Object.entries(DELIVERIES).map(([delivery, largest]) =>
+      story.claim(`each gets what each publishes by ${delivery}, once`, () =>
+        shareTopic(story, delivery, largest),
+      ),
+    ),
+    story.claim("each gets the history of a topic that it opens late", () => shareHistory(story)),
+    story.claim("each gets what each sends on a channel, in order", () => shareChannel(story)),
     story.claim("each has the state of each", () => shareState(story)),
     shareMap(story),
-    offers(comparison, "hearsay/requests") && askEachOther(story),
+    askEachOther(story),
   ]);
 }
 
@@ -66,15 +73,67 @@ function textOf(seed, length) {
   return hash.digest("base64").slice(0, length);
 }
 
+/**
+ * @param {Story} story
+ * @param {string} delivery Also the name of the topic.
+ * @param {number} largest
+ */
+async function shareTopic(story, delivery, largest) {
+  await story.all(({ call }) => call("subscribe", delivery, { delivery }));
+  const names = story.members.map(({ name }) => name);
+  if (delivery === "tree") {
+    const news = (/** @type {string} */ name) => [name, textOf(name, largest)];
+    await story.all(async ({ name, call }) => {
+      for (const value of news(name)) await call("publish", delivery, value);
+    });
+    const read = async (/** @type {import("./member.mjs").Member} */ { call }) =>
+      (await call("heard", delivery)).toSorted();
+    return story.everywhere(names.flatMap(news).toSorted(), read);
+  }
+  // The other deliveries repair nothing, so each member publishes until all have one of its messages.
+  let round = 0;
+  const unheard = async () => {
+    round += 1;
+    await story.all(({ name, call }) => {
+      return call("publish", delivery, `${name} ${round} ${textOf(name, largest)}`);
+    });
+    /** @type {string[][]} */
+    const heard = await story.all(({ call }) => call("heard", delivery));
+    return heard.flatMap((values, at) => {
+      same(new Set(values).size, values.length, `distinct messages at ${names[at]}`);
+      const has = (/** @type {string} */ name) => {
+        return values.some((value) => value.endsWith(` ${textOf(name, largest)}`));
+      };
+      return names.filter((name) => !has(name)).map((name) => `${name} at ${names[at]}`);
+    });
+  };
+  return eventually([], unheard, "publishers that were not heard");
+}
+
 /** @param {Story} story */
-async function shareTopic(story) {
-  const news = (/** @type {string} */ name) => [name, textOf(name, LARGE)];
-  await story.all(({ call }) => call("subscribe"));
-  await story.all(async ({ name, call }) => {
-    for (const value of news(name)) await call("publish", value);
+async function shareHistory(story) {
+  // The first two members are of different versions.
+  for (const publisher of story.members.slice(0, 2)) {
+    const topic = `history of ${publisher.name}`;
+    await publisher.call("subscribe", topic, {});
+    for (const value of [1, 2, 3]) await publisher.call("publish", topic, value);
+    await story.all(async (at) => at === publisher || at.call("subscribe", topic, {}));
+    await story.everywhere([1, 2, 3], ({ call }) => call("heard", topic));
+  }
+}
+
+/** @param {Story} story */
+async function shareChannel(story) {
+  const valuesOf = (/** @type {string} */ name) => [1, textOf(name, LARGE), 3];
+  await story.all(({ call }) => call("openChannel"));
+  await story.everywhere(story.members.length - 1, ({ call }) => call("channelMembers"));
+  await story.all(({ name, call }) => call("sendToAll", valuesOf(name)));
+  // No waiting: `flush` has confirmed them.
+  await story.all(async (at) => {
+    const senders = story.members.filter((other) => other !== at);
+    const sent = Object.fromEntries(senders.map(({ name }) => [name, valuesOf(name)]));
+    same(await at.call("received"), sent, at.name);
   });
-  const all = story.members.flatMap(({ name }) => news(name)).toSorted();
-  await story.everywhere(all, async ({ call }) => (await call("heard")).toSorted());
 }
 
 /** @param {Story} story */

@@ -1,4 +1,4 @@
-/** Proves that the mixed cluster finds faults: the new build here is 0.2 with some planted in it. */
+/** Proves that the mixed cluster finds faults: the new build here is 0.3 with some planted in it. */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ const MEMBERS = ["old1", "new1", "old2", "new2"];
 test("each planted fault fails its claim, and no other claim fails", async () => {
   const work = mkdtempSync(join(tmpdir(), "hearsay-faulty-"));
   onTestFinished(() => rmSync(work, { recursive: true, force: true }));
-  const folder = join(baselinesFolder, "0.2");
+  const folder = join(baselinesFolder, "0.3");
   const old = await installOld(folder, join(work, "old"));
   const today = await installOld(folder, join(work, "today"));
   const dist = join(today.folder, "node_modules", "hearsay", "dist");
@@ -55,7 +55,7 @@ test("each planted fault fails its claim, and no other claim fails", async () =>
 
   const failed: string[] = [];
   const story = new Story("faulty", { that: (holds, claim) => void (holds || failed.push(claim)) });
-  const comparison = { name: "0.2", folder, old, today, work, later: new Map() };
+  const comparison = { name: "0.3", folder, old, today, work, later: new Map() };
   await story.tell(() => shareEverything(story, comparison));
 
   const expected = [

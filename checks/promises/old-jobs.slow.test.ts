@@ -1,36 +1,23 @@
 /**
- * Rings, jobs and cron tasks beside nodes of 0.2, whose real code runs in today's simulator. They need not work across the two
- * versions, but must fail safe, and work again when the last old node is gone.
+ * Rings, jobs and ticks beside nodes of earlier versions, whose real code runs in today's simulator. With the previous version they
+ * keep all their guarantees. Beside 0.1 and 0.2 they do not act, and they resume when the last such node is gone.
  */
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { HearsayError, HearsayNode, RingOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
-import type { MakeNode } from "hearsay/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
-import { baselinesFolder, installOld } from "./baseline.mjs";
+import { PREVIOUS } from "./baseline.mjs";
+import { nodesOf } from "./simulated.mjs";
 
-const folder = mkdtempSync(join(tmpdir(), "hearsay-old-jobs-"));
-let makeOld: MakeNode;
-let oldCoordinator: (node: HearsayNode) => { shouldRun(slot: string): Promise<boolean> };
+const MAKERS = {
+  "0.1": await nodesOf("0.1"),
+  "0.2": await nodesOf("0.2"),
+  old: await nodesOf(PREVIOUS),
+  new: () => undefined,
+};
 
-beforeAll(async () => {
-  await installOld(join(baselinesFolder, "0.2"), folder);
-  const load = (path: string) => import(pathToFileURL(join(folder, "node_modules", path)).href);
-  // It loads all protocols at once, which a node would do outside of virtual time.
-  await load("hearsay/dist/sim.js");
-  const { HearsayNode, resolveNodeOptions } = await load("hearsay/dist/runtime.js");
-  makeOld = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-  oldCoordinator = (await load("@hearsay/adapters/dist/node-cron.js")).createCoordinator;
-}, 60_000);
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-type Build = "old" | "new";
+type Build = keyof typeof MAKERS;
 
 class Mixed {
   readonly cluster: VirtualCluster;
@@ -44,9 +31,7 @@ class Mixed {
     this.cluster = new VirtualCluster({
       seed,
       network: { latencyMs: [1, 5] },
-      makeNode: (options, ports) => {
-        return options.tags?.["build"] === "old" ? makeOld(options, ports) : undefined;
-      },
+      makeNode: (options, ports) => MAKERS[options.tags?.["build"] as Build](options, ports),
     });
   }
 
@@ -96,94 +81,108 @@ const UPGRADES = (["leave", "kill"] as const).flatMap((how) =>
   ["same", "new"].map((names) => ({ how, names })),
 );
 
+const POLICIES = ["all", "majority"] as const;
+const KEYS = Array.from({ length: 50 }, (_, i) => `key ${i}`);
+
 describe.each(seeds(1, 20))("seed %i", (seed) => {
-  test.each(["all", "majority"] as const)(
-    "with %s, a new node leaves the job to an old one, and says why",
-    async (policy) => {
+  describe.each(["0.1", "0.2"] as const)("while a member of %s lives", (version) => {
+    test.each(POLICIES)("nothing acts under %s, and each node reports it once", async (policy) => {
       const mixed = new Mixed(seed);
-      const old = await mixed.start("a", "old");
-      mixed.offer(old);
-      await mixed.cluster.until(() => mixed.running.has(old));
-      const news = [await mixed.start("b", "new"), await mixed.start("c", "new")];
+      const { cluster } = mixed;
+      const news = [await mixed.start("a", "new"), await mixed.start("b", "new")];
       for (const node of news) mixed.offer(node, { policy });
-      await mixed.cluster.sleep("70s");
-      expect(mixed.runners).toEqual(["a old"]);
-      expect(mixed.troubles).toMatchObject([{ code: "ERR_HALTED", received: "olderMember" }]);
-      expect(await mixed.cluster.run(() => news[0]!.halts())).toEqual([]);
-      await mixed.end(old, "leave");
-      await mixed.cluster.until(() => mixed.running.size === 1, { within: "3s" });
+      const rings = news.map((node) => node.ring("led", { policy: "majority" }));
+      const owned = (): number => KEYS.filter((key) => rings.some((r) => r.isMine(key))).length;
+      const acts = (): boolean => mixed.running.size === 1 && owned() === KEYS.length;
+      await cluster.until(acts, { within: "15s" });
+      for (const how of ["kill", "leave"] as const) {
+        const old = await mixed.start(how, version);
+        await cluster.sleep("70s");
+        expect([mixed.runners, owned()]).toEqual([[], 0]);
+        expect(await cluster.run(() => rings[0]!.once(how))).toBe(false);
+        expect(news.map((node) => node.member(how)?.state)).toEqual(["alive", "alive"]);
+        await mixed.end(old, how);
+        await cluster.until(acts, { within: "30s" });
+      }
+      const reports = mixed.troubles.filter(({ message }) => message.includes(PREVIOUS));
+      expect(reports).toMatchObject(news.map(() => ({ code: "ERR_OLD_VERSION" })));
       expect(mixed.faults).toEqual([]);
-    },
-  );
-
-  test("a job that an old member has open and does not run is a halt", async () => {
-    const mixed = new Mixed(seed);
-    const options = { tags: { role: "mailer" } };
-    mixed.offer(await mixed.start("a", "old"), options);
-    const node = await mixed.start("b", "new", options.tags);
-    mixed.offer(node, options);
-    await mixed.cluster.sleep("40s");
-    expect(mixed.runners).toEqual([]);
-    expect(await mixed.cluster.run(() => node.halts())).toMatchObject([
-      { kind: "job", why: "olderMember", words: expect.stringMatching(/^a has it open/u) },
-    ]);
+    });
   });
 
-  test.each(["all", "majority"] as const)(
-    "with %s, an old node does not start a job that a new one runs",
-    async (policy) => {
+  test.each(POLICIES)("with %s, a new node does not start a job that 0.2 runs", async (policy) => {
+    const mixed = new Mixed(seed);
+    const old = await mixed.start("a", "0.2");
+    mixed.offer(old);
+    await mixed.cluster.until(() => mixed.running.has(old));
+    for (const name of ["b", "c"]) mixed.offer(await mixed.start(name, "new"), { policy });
+    await mixed.cluster.sleep("70s");
+    expect(mixed.runners).toEqual(["a 0.2"]);
+    await mixed.end(old, "leave");
+    await mixed.cluster.until(() => mixed.running.size === 1, { within: "3s" });
+    expect(mixed.faults).toEqual([]);
+  });
+
+  describe.each([
+    ["old", "new"],
+    ["new", "old"],
+  ] as const)("%s nodes run a job, and %s nodes join", (first, second) => {
+    async function start(mixed: Mixed, policy: (typeof POLICIES)[number]): Promise<HearsayNode> {
+      const runner = await mixed.start("a", first);
+      mixed.offer(runner, { policy });
+      await mixed.cluster.until(() => mixed.running.has(runner));
+      for (const name of ["b", "c"]) mixed.offer(await mixed.start(name, second), { policy });
+      await mixed.cluster.sleep("30s");
+      expect(mixed.runners).toEqual([`a ${first}`]);
+      return runner;
+    }
+
+    test.each(POLICIES)("with %s it stays, and moves after a crash", async (policy) => {
       const mixed = new Mixed(seed);
-      for (const name of ["a", "b", "c"]) mixed.offer(await mixed.start(name, "new"), { policy });
-      await mixed.cluster.sleep("10s");
-      const before = mixed.runners;
-      expect(before).toHaveLength(1);
-      mixed.offer(await mixed.start("d", "old"), { policy });
-      await mixed.cluster.sleep("70s");
-      expect(mixed.runners).toEqual(before);
+      await mixed.end(await start(mixed, policy), "kill");
+      await mixed.cluster.until(() => mixed.running.size === 1, { within: "30s" });
       expect(mixed.faults).toEqual([]);
-    },
-  );
+    });
 
-  test("with all they name the same owners; a policy refuses beside an old member with its tags", async () => {
-    const mixed = new Mixed(seed);
-    const tags = { role: "worker" };
-    const old = await mixed.start("a", "old");
-    const nodes = [old, await mixed.start("b", "new", tags), await mixed.start("c", "new", tags)];
-    const keys = Array.from({ length: 50 }, (_, i) => `key ${i}`);
-    const all = nodes.map((node) => node.ring("all"));
-    const led = nodes.slice(1).map((node) => node.ring("led", { policy: "majority", tags }));
-    const owned = (): number => keys.filter((key) => led.some((ring) => ring.isMine(key))).length;
-    await mixed.cluster.sleep("10s");
-    const [theirs, ...ours] = all.map((ring) => keys.map((key) => ring.owners(key, 3).join()));
-    expect(ours).toEqual([theirs, theirs]);
-    expect(owned()).toBe(keys.length);
-    await mixed.cluster.run(() => old.setTags({ build: "old", ...tags }));
-    await mixed.cluster.sleep("15s");
-    expect(owned()).toBe(0);
-    expect(mixed.troubles.map(({ received }) => received)).toEqual(["olderMember", "olderMember"]);
-    await mixed.end(old, "kill");
-    led.push((await mixed.start("a", "new", tags)).ring("led", { policy: "majority", tags }));
-    await mixed.cluster.until(() => owned() === keys.length, { within: "15s" });
+    test("a partition between the versions moves it to the majority", async () => {
+      const mixed = new Mixed(seed);
+      await start(mixed, "majority");
+      mixed.cluster.partition(["a"], ["b", "c"]);
+      await mixed.cluster.sleep("20s");
+      expect([...mixed.running].map(buildOf)).toEqual([second]);
+      mixed.cluster.repair();
+      await mixed.cluster.sleep("60s");
+      expect([mixed.running.size, mixed.faults]).toEqual([1, []]);
+    });
   });
 
-  test("a tick does not run again when the old member that ran it ends at once", async () => {
+  test.each(POLICIES)("with %s, old and new nodes name the same owners", async (policy) => {
+    const mixed = new Mixed(seed);
+    await mixed.start("a", "old");
+    await mixed.start("b", "new");
+    await mixed.start("c", "new");
+    const rings = mixed.cluster.nodes.map((node) => node.ring("orders", { policy }));
+    await mixed.cluster.sleep("15s");
+    const [theirs, ...ours] = rings.map((ring) => KEYS.map((key) => ring.owners(key, 3).join()));
+    expect(ours).toEqual([theirs, theirs]);
+    for (const key of KEYS) expect(rings.filter((ring) => ring.isMine(key))).toHaveLength(1);
+    expect(mixed.troubles).toEqual([]);
+  });
+
+  test("a tick does not run again when the old member that ran it crashes", async () => {
     const mixed = new Mixed(seed);
     const { cluster } = mixed;
     const old = await mixed.start("a", "old");
-    const coordinator = oldCoordinator(old);
-    const ring = (await mixed.start("b", "new")).ring("node-cron/node-cron");
-    // It has the ring open, and no tasks: where it is first in line, b asks later.
-    (await mixed.start("c", "new")).ring(ring.name);
-    await cluster.sleep("5s");
-    expect(await cluster.run(() => ring.once("first"))).toBe(false);
-    await cluster.sleep("5s");
-    const slots = Array.from({ length: 20 }, (_, i) => `task ${i}`);
-    const ours = Promise.all(slots.map((slot) => ring.once(slot)));
-    const theirs = await cluster.run(() => Promise.all(slots.map((s) => coordinator.shouldRun(s))));
-    await cluster.sleep(50);
+    await mixed.start("b", "new");
+    await mixed.start("c", "new");
+    const [theirs, ours] = cluster.nodes.map((node) => node.ring("cron", { policy: "majority" }));
+    await cluster.sleep("10s");
+    const runs = await cluster.run(() => Promise.all(KEYS.map((key) => theirs!.once(key))));
+    expect(runs).not.toContain(false);
     await mixed.end(old, "kill");
-    expect(theirs).not.toContain(false);
-    expect(await cluster.run(() => ours)).not.toContain(true);
+    expect(await cluster.run(() => Promise.all(KEYS.map((key) => ours!.once(key))))).not.toContain(
+      true,
+    );
   });
 
   describe.each(UPGRADES)("a rolling upgrade by $how, with $names names", ({ how, names }) => {
@@ -199,19 +198,22 @@ describe.each(seeds(1, 20))("seed %i", (seed) => {
       }
     }
 
-    test.each([
-      ["all", "1s"],
-      ["all", "15s"],
-      ["majority", "1s"],
-      ["majority", "15s"],
-    ] as const)("never has two runners, and ends with one: %s, each %s", async (policy, pause) => {
-      const mixed = new Mixed(seed);
-      await upgrade(mixed, (node) => mixed.offer(node, { policy }), pause);
-      await mixed.cluster.until(() => mixed.running.size === 1, { within: "30s" });
-      const rings = mixed.cluster.nodes.map((node) => node.ring("job"));
-      await mixed.cluster.until(() => rings.some((ring) => ring.isMine("key")), { within: "30s" });
-      expect(mixed.faults).toEqual([]);
-    });
+    // Crashes a second apart would take the quorum of a majority, whatever the version.
+    const pauses = (policy: string) =>
+      policy === "majority" && how === "kill" ? ["15s"] : ["1s", "15s"];
+    test.each(POLICIES.flatMap((policy) => pauses(policy).map((pause) => ({ policy, pause }))))(
+      "never has two runners, and ends with one: $policy, each $pause",
+      async ({ policy, pause }) => {
+        const mixed = new Mixed(seed);
+        await upgrade(mixed, (node) => mixed.offer(node, { policy }), pause);
+        await mixed.cluster.until(() => mixed.running.size === 1, { within: "30s" });
+        const rings = mixed.cluster.nodes.map((node) => node.ring("job"));
+        await mixed.cluster.until(() => rings.some((ring) => ring.isMine("key")), {
+          within: "30s",
+        });
+        expect(mixed.faults).toEqual([]);
+      },
+    );
 
     test("runs no tick twice, and each one afterwards", async () => {
       const mixed = new Mixed(seed);
@@ -228,16 +230,14 @@ describe.each(seeds(1, 20))("seed %i", (seed) => {
         cluster.setTimeout(tick, 700);
       };
       const open = (node: HearsayNode): void => {
-        const old = buildOf(node) === "old" ? oldCoordinator(node) : undefined;
         const ring = node.ring("node-cron/node-cron");
-        schedulers.set(node, (slot) => old?.shouldRun(slot) ?? ring.once(slot));
+        schedulers.set(node, (slot) => ring.once(slot));
         if (schedulers.size === 3) cluster.setTimeout(tick, "10s");
       };
       await upgrade(mixed, open, "10s");
       await cluster.sleep("15s");
       expect(runs.filter((runners) => runners.length > 1)).toEqual([]);
       expect(runs.slice(-11, -1).flat()).toHaveLength(10);
-      expect(mixed.troubles[0]).toMatchObject({ code: "ERR_HALTED", received: "olderMember" });
     });
   });
 });

@@ -87,20 +87,21 @@ export async function askEachOther(story) {
 export async function passOverMembers(story) {
   const [old, today, , caller] = /** @type {[Member, Member, Member, Member]} */ (story.members);
   await story.claim(
-    "an old member with the handler keeps its keys, and others are passed over",
+    "each key goes to the first member in its line that has the handler, old or new",
     async () => {
       await Promise.all([old, today].map(({ call }) => call("serve", "few")));
       /** @type {string[][]} */
       const lines = await old.call("owners", "few", KEYS, {});
-      const servers = lines.map(([owner]) => (owner === old.name ? old.name : today.name));
+      const servers = lines.map((line) =>
+        line.find((name) => [old.name, today.name].includes(name)),
+      );
       same(await Promise.all(KEYS.map((key) => caller.call("request", "few", key))), servers);
       const owned = KEYS.filter((_, index) => servers[index] === old.name);
       /** @type {string[]} */
       const notes = await old.call("notes");
       const runs = notes.filter((note) => note.startsWith("few "));
       same(runs.toSorted(), owned.map((key) => `few ${key}`).toSorted(), "the runs of its handler");
-      const key = KEYS.find((_, index) => lines[index]?.[0] === today.name);
-      same(await old.call("request", "few", key), today.name);
+      same(await Promise.all(KEYS.map((key) => old.call("request", "few", key))), servers);
     },
   );
 }

@@ -3,8 +3,7 @@
  * confirmed write is lost, and each addition counts once.
  * @module
  */
-import { isNightly, sized } from "../../scripts/gate.mjs";
-import { offers } from "./baseline.mjs";
+import { sized } from "../../scripts/gate.mjs";
 import { Story, eventually, same } from "./member.mjs";
 
 /**
@@ -23,7 +22,6 @@ const PAUSE_MS = sized(250, 20);
  * @param {import("./member.mjs").Assertions} assertions
  */
 export async function checkRolling(comparison, assertions) {
-  if (!offers(comparison, "hearsay/requests")) return;
   const title = `nodes of ${comparison.name}, replaced by today's under traffic`;
   await new Story(title, assertions).tell((story) => replaceAll(story, comparison));
 }
@@ -38,27 +36,14 @@ async function replaceAll(story, { old, today }) {
   const retire = async (/** @type {Member} */ member) => {
     await flow(story);
     results.push(await member.call("endTraffic"));
-    // A node of 0.2 gives its callers one second to let it go. In the gate it stays until their earlier calls have ended.
-    await story.leave(member, isNightly ? undefined : () => flow(story));
+    await story.leave(member);
   };
   const open = (/** @type {Member} */ { call }) =>
     Promise.all([call("open", "sums"), call("open", "written")]);
-  /**
-   * Beside members of 0.2, a newcomer takes a map for empty if they are silent for 3 s, as in that commit (docs/maps.md). A busy
-   * machine can make them so, and the newcomer would count from 1. So in the gate only additions wait until it has the sums.
-   * `map-owners.slow.test.ts` adds through a join, in virtual time.
-   * @param {() => Promise<Member>} start
-   */
+  /** @param {() => Promise<Member>} start */
   const admit = async (start) => {
-    const adders = isNightly ? [] : story.members;
-    const given = await Promise.all(adders.map(({ call }) => call("holdAdditions")));
     const member = await start();
     await open(member);
-    if (!isNightly) {
-      const totals = totalsOf([...given, ...results.map(({ sums }) => sums)].flat());
-      await story.everywhere(totals, ({ call }) => call("entries", "sums"));
-    }
-    await Promise.all(adders.map(({ call }) => call("releaseAdditions")));
     await member.call("beginTraffic", PAUSE_MS);
   };
   const a = await story.start(old, "a");

@@ -13,7 +13,8 @@ import { until } from "./programs/shared.mjs";
 
 const KEY = Buffer.alloc(32, 51).toString("base64");
 const TAGS = { role: "db", place: "naïve 鍵" };
-const OPTIONS = ["--serf-config", "serf.json"];
+/** Several of these agents run at once, so none may take the default port of Serf's RPC. */
+const OPTIONS = ["--serf-config", "serf.json", "--rpc-addr", "127.0.0.1:0"];
 const CONFIGURATION = {
   node_name: "web-1",
   tags_file: "tags.json",

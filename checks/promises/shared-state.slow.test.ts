@@ -1,30 +1,19 @@
 /**
  * Proves that the checkers of `hearsay sim trials` find the faults that shared maps, counters and
- * state had in commit 0.1. Its nodes run in today's simulator.
+ * state had in 0.1, and that nodes of the previous version share them with today's. All run in
+ * today's simulator.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { runTrial, VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { sharedState } from "../../packages/lab/src/sim/shared-state.ts";
 import type { SharedStateCheck } from "../../packages/lab/src/sim/shared-state.ts";
 import { isNightly } from "../../scripts/gate.mjs";
-import { baselinesFolder, installOld } from "./baseline.mjs";
+import { PREVIOUS } from "./baseline.mjs";
+import { nodesOf } from "./simulated.mjs";
 
-const folder = mkdtempSync(join(tmpdir(), "hearsay-earlier-"));
-let makeNode: MakeNode;
-
-beforeAll(async () => {
-  await installOld(join(baselinesFolder, "0.1"), folder);
-  const file = join(folder, "node_modules", "hearsay", "dist", "runtime", "index.js");
-  const { HearsayNode, resolveNodeOptions } = await import(pathToFileURL(file).href);
-  makeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-});
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const makeNode = await nodesOf("0.1");
+const makePrevious = await nodesOf(PREVIOUS);
 
 interface Fault {
   readonly fault: string;
@@ -95,7 +84,7 @@ test("old and new nodes share maps and counters", { timeout: 600_000 }, async ()
     restart n2
     calm`;
   const mixed: MakeNode = (options, ports) => {
-    return ["n1", "n3"].includes(options.name) ? makeNode(options, ports) : undefined;
+    return ["n1", "n3"].includes(options.name) ? makePrevious(options, ports) : undefined;
   };
   const trial = { ...sharedState(3, ["maps", "counters"]), makeNode: mixed };
   expect((await runTrial(trial, faults)).error).toBeUndefined();
@@ -107,7 +96,7 @@ test.runIf(isNightly)(
     const cluster = new VirtualCluster({
       seed: 1,
       makeNode: (options, ports) =>
-        ["old", "away"].includes(options.name) ? makeNode(options, ports) : undefined,
+        ["old", "away"].includes(options.name) ? makePrevious(options, ports) : undefined,
     });
     const story = async (): Promise<void> => {
       const maps = { forgetAfterMs: 20_000, snapshots: "data" };

@@ -1,19 +1,38 @@
-// What a member does with topics, maps and state.
+// What a member does with topics, channels, maps and state.
 import { PATIENT, addOne } from "./shared.mjs";
 
 /** @param {import("hearsay").HearsayNode} node */
 export function dataActions(node) {
-  /** @type {unknown[]} */
-  const heard = [];
+  /** By topic. @type {Record<string, unknown[]>} */
+  const heard = {};
+  /** @type {Map<string, import("hearsay").Topic<unknown>>} */
+  const topics = new Map();
+  /** By sender. @type {Record<string, unknown[]>} */
+  const received = {};
+  /** @type {import("hearsay").ReliableChannel<unknown>} */
+  let channel;
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
-    async subscribe() {
-      node.topic("news").subscribe(({ value }) => void heard.push(value));
-      // The topics of 0.1 have no `ready`.
-      await node.topic("news").ready?.();
+    async subscribe(name, options, waits = true) {
+      const topic = node.topic(name, options);
+      topics.set(name, topic);
+      topic.subscribe(({ value }) => void (heard[name] ??= []).push(value));
+      if (waits) await topic.ready();
     },
-    publish: (value) => node.topic("news").publish(value),
-    heard: () => heard,
+    publish: (name, value) => topics.get(name)?.publish(value),
+    heard: (name) => heard[name] ?? [],
+    async openChannel() {
+      channel = node.channel("orders", {
+        message: (value, from) => void (received[from] ??= []).push(value),
+      });
+      await channel.ready();
+    },
+    channelMembers: () => channel.members().length,
+    async sendToAll(values) {
+      for (const value of values) await channel.publish(value);
+      await channel.flush();
+    },
+    received: () => received,
     open: (map) => node.map(map).ready(),
     set: (map, key, value, copies) => node.map(map).set(key, value, { copies, ...PATIENT }),
     delete: (map, key, copies) => node.map(map).delete(key, { copies, ...PATIENT }),

@@ -1,5 +1,6 @@
-// A job and a cron task of a member.
+// A job, a cron task, a lock and a ring of a member.
 import { once } from "node:events";
+import { PATIENT } from "./shared.mjs";
 
 /** A name that is not resolved before it is needed: 0.1 has no adapters. @type {string} */
 const NODE_CRON = "@hearsay/adapters/node-cron";
@@ -8,19 +9,45 @@ const NODE_CRON = "@hearsay/adapters/node-cron";
 export function jobActions(node) {
   /** The token of the run that is under way; 0 if there is none. */
   let running = 0;
+  /** Runs of the job that have begun here. */
+  let runs = 0;
   /** @type {any} */
   let cron;
+  let unlock = () => {};
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const actions = {
-    async openJobs() {
-      node.single("job", async ({ signal, token }) => {
+    async openJobs(policy) {
+      /** @type {Parameters<typeof node.single>[1]} */
+      const run = async ({ signal, token }) => {
+        runs += 1;
         running = token;
         await once(signal, "abort");
         running = 0;
-      });
+      };
+      node.single("job", run, { policy });
       cron = (await import(NODE_CRON)).createCoordinator(node);
     },
     running: () => running,
+    runs: () => runs,
+    openRing: (name) => void node.ring(name, { policy: "majority" }),
+    hasOwner(name) {
+      try {
+        return node.ring(name, { policy: "majority" }).owner("key") !== undefined;
+      } catch (error) {
+        if (/** @type {any} */ (error).code === "ERR_NO_OWNER") return false;
+        throw error;
+      }
+    },
+    /** Resolves with the token when this member holds the lock. */
+    lock: () =>
+      new Promise((resolve, reject) => {
+        const hold = (/** @type {{ token: number }} */ { token }) => {
+          resolve(token);
+          return new Promise((end) => (unlock = () => end(undefined)));
+        };
+        node.lock("invoice", hold, PATIENT).catch(reject);
+      }),
+    unlock: () => unlock(),
     shouldRun: (slot) => cron.shouldRun(slot),
   };
   return actions;

@@ -17,21 +17,15 @@ export function trafficActions(node) {
   let isRunning = false;
   /** Between two calls of a kind. It only spares the processor. */
   let pauseMs = 0;
-  /** While this is pending, no addition begins. @type {Promise<void> | undefined} */
-  let held;
-  let release = () => {};
-  /** The latest addition. @type {Promise<void> | undefined} */
-  let adding;
   /** @type {Promise<void>[]} */
   let loops = [];
   /** @type {(kind: string, call: (index: number) => Promise<void>) => Promise<void>} */
   const repeat = async (kind, call) => {
     traffic.done[kind] = 0;
     for (let index = 0; ; index++) {
-      if (kind === "add") await held;
       if (!isRunning) return;
       try {
-        await (kind === "add" ? (adding = call(index)) : call(index));
+        await call(index);
         traffic.done[kind] += 1;
       } catch (error) {
         traffic.failures.push(
@@ -49,12 +43,6 @@ export function trafficActions(node) {
       isRunning = true;
       loops = Object.entries(callsOf(node, traffic)).map(([kind, call]) => repeat(kind, call));
     },
-    async holdAdditions() {
-      held = new Promise((resolve) => (release = resolve));
-      await adding?.catch(() => {});
-      return traffic.sums;
-    },
-    releaseAdditions: () => release(),
     traffic: () => ({ done: traffic.done, failures: traffic.failures }),
     async endTraffic() {
       isRunning = false;

@@ -16,11 +16,10 @@ const actions = {
     return node.address;
   },
   states: () => Object.fromEntries(node.members().map(({ name, state }) => [name, state])),
-  async leave(/** @type {boolean} */ stops) {
+  async leave() {
     await node.leave();
-    if (stops) await node.stop();
+    await node.stop();
   },
-  stop: () => node.stop(),
   ...dataActions(node),
   // The nodes of 0.1 have no requests.
   ...(typeof node.handle === "function" ? requestActions(node) : {}),
