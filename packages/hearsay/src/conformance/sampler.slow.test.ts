@@ -12,7 +12,7 @@ import type {
   Rng,
 } from "../kernel/index.ts";
 import { MemberTable } from "../membership/members/member-table.ts";
-import { aliveClaimAt } from "../membership/members/alive-claim.ts";
+import { aliveClaimAt } from "../membership/members/member.ts";
 import {
   HyParView,
   NeighbourSampler,

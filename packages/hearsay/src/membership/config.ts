@@ -9,11 +9,16 @@
  * `tiny` lowers every limit, so that tests reach rare cases.
  * @module
  */
-import { MAX_NAME_BYTES, optionError, withDefaults } from "../kernel/index.ts";
-import { HEALING, HEALING_RANGES } from "./healing-options.ts";
-import type { HealingOptions } from "./healing-options.ts";
-import { LIFEGUARD } from "./lifeguard-options.ts";
-import type { LifeguardOptions } from "./lifeguard-options.ts";
+import {
+  DAY_MS,
+  HOUR_MS,
+  MAX_NAME_BYTES,
+  option,
+  optionError,
+  optionTable,
+  withDefaults,
+} from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 import { MAX_PUSH_PULL_NODES, MAX_USER_STATE_BYTES } from "./wire.ts";
 
 /** Values that must agree across the cluster. */
@@ -65,12 +70,12 @@ export interface ClusterOptions {
 /** Limits on memory, work and time that each node may choose for itself. */
 export interface MembershipNodeOptions {
   /**
-   * Members in the list, this node included. More are refused (`tooManyMembers`). 1..1,048,576.
+   * Members in the list, this node included. More are refused (`tooManyMembers`).
    * @default 65536
    */
   readonly maxMembers: number;
   /**
-   * Bytes of a member's name in UTF-8. Members with longer names are refused (`badName`). 1..128.
+   * Bytes of a member's name in UTF-8. Members with longer names are refused (`badName`).
    * @default 128
    */
   readonly maxNameBytes: number;
@@ -120,6 +125,124 @@ export interface MembershipNodeOptions {
   readonly probeEvents: boolean;
 }
 
+/**
+ * Switches for Lifeguard and for the parts of plain SWIM, because papers and users compare them.
+ * With all switches off, it is plain SWIM on memberlist's wire. Nodes with different switches work
+ * together, but the node with the shortest timeouts decides when a member is dead.
+ * @see docs/protocols/lifeguard.md, switches
+ */
+export interface LifeguardOptions {
+  /**
+   * Local health: a node that seems to be slow itself probes up to this many times more slowly. 1
+   * turns it off. Sensible: 8. @default 8
+   */
+  readonly awarenessMaxMultiplier: number;
+  /**
+   * Whether local health scales the probe timeout too, as in the paper, or the interval only, as in
+   * memberlist. @default true
+   */
+  readonly awarenessScalesTimeout: boolean;
+  /**
+   * Whether relays report a member that does not answer them. A missing report is a sign that this
+   * node is slow. @default true
+   */
+  readonly nacks: boolean;
+  /**
+   * Whether a suspicion starts with `suspicionMaxTimeoutMult` times its shortest timeout, and
+   * shrinks as other members confirm it. Without, it has the shortest timeout. @default true
+   */
+  readonly confirmations: boolean;
+  /** Longest timeout of a suspicion, as a multiple of the shortest. Sensible: 6. @default 6 */
+  readonly suspicionMaxTimeoutMult: number;
+  /** Whether a ping to a suspect contains the suspicion. @default true */
+  readonly buddy: boolean;
+  /**
+   * Whether a suspect gets the suspicion several times in its last `probeIntervalMs`, and nodes
+   * answer old accusations at once. An addition of hearsay. @default true
+   */
+  readonly lastCall: boolean;
+  /** Whether a member that has not answered is also pinged over TCP. @default true */
+  readonly tcpPing: boolean;
+  /** Whether a node that was itself late gives other members more time. @default true */
+  readonly selfDistrust: boolean;
+  /**
+   * Ms by which a timer may be late before the node counts itself as late: more than a busy process
+   * needs, less than the probe timeout. Sensible: half of `probeTimeoutMs`, up to 500. @default 250
+   */
+  readonly lateWakeUpMs: number;
+  /**
+   * SWIM's suspicion (§4.2). Without it, a member that does not answer is dead at once. @default
+   * true
+   */
+  readonly suspicion: boolean;
+  /**
+   * SWIM's dissemination by infection (§4.1). Without it, a node sends its news once to every
+   * member. @default true
+   */
+  readonly piggyback: boolean;
+}
+
+/**
+ * What is remembered of members that are gone, and how often they are contacted. Each node may
+ * choose for itself; the bounds on the time in which a cluster heals hold for the slowest.
+ * @see docs/protocols/healing.md
+ */
+export interface HealingOptions {
+  /**
+   * Forgotten members whose last incarnation is remembered, so that old news cannot revive them.
+   * Beyond it, the oldest is removed (`forgottenGivenUp`). @default 16384
+   */
+  readonly maxForgotten: number;
+  /** Ms for which these are remembered: longer than any process sleeps. @default 86400000 */
+  readonly forgottenMs: number;
+  /**
+   * Ms for which members that died or left are listed by `members({ gone: true })`. @default
+   * 86400000
+   */
+  readonly goneMs: number;
+  /**
+   * Listed members that died or left. Beyond it, the oldest is removed (`goneGivenUp`). @default
+   * 4096
+   */
+  readonly maxGone: number;
+  /**
+   * Dead members that the node still tries to reach. Beyond it, the oldest is given up
+   * (`lostGivenUp`). @default 1024
+   */
+  readonly maxLost: number;
+  /**
+   * Ms for which the node tries to reach a dead member. It never gives up the last few. @default
+   * 86400000
+   */
+  readonly reconnectTimeoutMs: number;
+  /**
+   * Ms between two rounds of these attempts, if half of the members are lost; longer if fewer are.
+   * Sensible: 5,000..60,000. @default 10000
+   */
+  readonly reconnectIntervalMs: number;
+  /**
+   * Lost members, and seeds, contacted in one round; 0 turns healing off. Sensible: 1..5. @default
+   * 3
+   */
+  readonly reconnectNodes: number;
+  /**
+   * Changes of each member that are remembered with their reasons; 0 for none. Beyond it, the
+   * oldest is removed. @default 16
+   */
+  readonly historyEntries: number;
+  /**
+   * Estimated bytes of all these changes. Beyond it, the history of the member without changes for
+   * longest is removed (`historyGivenUp`). @default 1048576
+   */
+  readonly maxHistoryBytes: number;
+  /** Attempts to join an address that closes the stream. @default 4 */
+  readonly joinTries: number;
+  /** Longest wait in ms before the second attempt; it doubles for each further one. @default 250 */
+  readonly joinRetryMs: number;
+  /** Ms in which the same name conflict is reported once. @default 60000 */
+  readonly conflictIntervalMs: number;
+}
+
 /** Every option, filled and checked: made by `resolveMembershipConfig` alone. */
 export interface MembershipConfig
   extends ClusterOptions, MembershipNodeOptions, HealingOptions, LifeguardOptions {}
@@ -133,43 +256,93 @@ export interface MembershipOptions extends Partial<MembershipConfig> {
   readonly preset?: MembershipPreset;
 }
 
-// From `probeIntervalMs` to `deadNodeReclaimMs`: memberlist's `DefaultLANConfig`. `streamTimeoutMs`
-// is its `TCPTimeout`, `maxStateBytes` its `maxDecompressedBytes`, and `maxInboundExchanges` what
-// its `maxPushPullRequests` (128) admits. `leaveTimeoutMs` and `updateTimeoutMs` are Serf's
-// `BroadcastTimeout`. `maxInboundBytes` holds two of the largest states. The other limits are our
-// choice: higher ones allow more at once, and take more memory.
-const LAN: MembershipConfig = {
-  ...LIFEGUARD,
-  ...HEALING,
-  probeIntervalMs: 1000,
-  probeTimeoutMs: 500,
-  indirectChecks: 3,
-  retransmitMult: 4,
-  suspicionMult: 4,
-  gossipNodes: 3,
-  gossipIntervalMs: 200,
-  gossipToTheDeadMs: 30_000,
-  pushPullIntervalMs: 30_000,
-  deadNodeReclaimMs: 0,
-  maxMembers: 65_536,
-  maxNameBytes: MAX_NAME_BYTES,
-  maxRelays: 1024,
-  maxInboundExchanges: 127,
-  maxInboundBytes: 80 * 1024 * 1024,
-  joinConcurrency: 8,
-  maxJoinAddresses: 256,
-  maxStateRows: MAX_PUSH_PULL_NODES,
-  maxUserStateBytes: MAX_USER_STATE_BYTES,
-  maxStateBytes: 40 * 1024 * 1024,
-  stateRowsPerWrite: 128,
-  streamTimeoutMs: 10_000,
-  leaveTimeoutMs: 5000,
-  updateTimeoutMs: 5000,
-  probeEvents: false,
-};
+const YEAR_MS = 365 * DAY_MS;
+
+/** The options of membership, with the defaults of the preset `lan`. */
+export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<MembershipConfig>(
+  {
+    // 8 and 6 are memberlist's `AwarenessMaxMultiplier` and `SuspicionMaxTimeoutMult`.
+    awarenessMaxMultiplier: option.integer(1, 64, 8),
+    awarenessScalesTimeout: option.boolean(true),
+    nacks: option.boolean(true),
+    confirmations: option.boolean(true),
+    suspicionMaxTimeoutMult: option.integer(1, 64, 6),
+    buddy: option.boolean(true),
+    lastCall: option.boolean(true),
+    tcpPing: option.boolean(true),
+    selfDistrust: option.boolean(true),
+    lateWakeUpMs: option.integer(1, HOUR_MS, 250),
+    suspicion: option.boolean(true),
+    piggyback: option.boolean(true),
+
+    // `goneMs` is Serf's `TombstoneTimeout`, and `reconnectTimeoutMs` its `ReconnectTimeout`.
+    maxForgotten: option.integer(0, 1_048_576, 16_384),
+    forgottenMs: option.integer(0, YEAR_MS, DAY_MS),
+    goneMs: option.integer(0, YEAR_MS, DAY_MS),
+    maxGone: option.integer(0, 1_048_576, 4096),
+    maxLost: option.integer(0, 1_048_576, 1024),
+    reconnectTimeoutMs: option.integer(0, YEAR_MS, DAY_MS),
+    reconnectIntervalMs: option.integer(10, DAY_MS, 10_000),
+    reconnectNodes: option.integer(0, 64, 3),
+    historyEntries: option.integer(0, 65_536, 16),
+    maxHistoryBytes: option.integer(0, 1_073_741_824, 1 << 20),
+    joinTries: option.integer(1, 16, 4),
+    joinRetryMs: option.integer(1, HOUR_MS, 250),
+    conflictIntervalMs: option.integer(0, DAY_MS, 60_000),
+
+    // memberlist's `DefaultLANConfig`.
+    probeIntervalMs: option.integer(1, HOUR_MS, 1000),
+    probeTimeoutMs: option.integer(1, HOUR_MS, 500),
+    indirectChecks: option.integer(0, 64, 3),
+    retransmitMult: option.integer(1, 64, 4),
+    suspicionMult: option.integer(1, 64, 4),
+    gossipNodes: option.integer(0, 64, 3),
+    gossipIntervalMs: option.integer(1, HOUR_MS, 200),
+    gossipToTheDeadMs: option.integer(0, DAY_MS, 30_000),
+    pushPullIntervalMs: option.integer(1, DAY_MS, 30_000),
+    deadNodeReclaimMs: option.integer(0, YEAR_MS, 0),
+
+    // `streamTimeoutMs` is memberlist's `TCPTimeout`, `maxStateBytes` its `maxDecompressedBytes`,
+    // and `maxInboundExchanges` what its `maxPushPullRequests` (128) admits. `maxInboundBytes` holds
+    // two of the largest states. `leaveTimeoutMs` and `updateTimeoutMs` are Serf's `BroadcastTimeout`.
+    maxMembers: option.integer(1, 1_048_576, 65_536),
+    maxNameBytes: option.integer(1, MAX_NAME_BYTES, MAX_NAME_BYTES),
+    maxRelays: option.integer(0, 1_048_576, 1024),
+    maxInboundExchanges: option.integer(0, 65_536, 127),
+    maxInboundBytes: option.integer(256, 1_073_741_824, 80 * 1024 * 1024),
+    joinConcurrency: option.integer(1, 1024, 8),
+    maxJoinAddresses: option.integer(1, 65_536, 256),
+    maxStateRows: option.integer(1, MAX_PUSH_PULL_NODES, MAX_PUSH_PULL_NODES),
+    maxUserStateBytes: option.integer(0, MAX_USER_STATE_BYTES, MAX_USER_STATE_BYTES),
+    maxStateBytes: option.integer(256, 1_073_741_824, 40 * 1024 * 1024),
+    stateRowsPerWrite: option.integer(1, 65_536, 128),
+    streamTimeoutMs: option.integer(1, HOUR_MS, 10_000),
+    leaveTimeoutMs: option.integer(0, HOUR_MS, 5000),
+    updateTimeoutMs: option.integer(0, HOUR_MS, 5000),
+    probeEvents: option.boolean(false),
+  },
+  {
+    isShared: true,
+    check(config) {
+      if (config.probeTimeoutMs >= config.probeIntervalMs) {
+        const rule = `less than probeIntervalMs (${config.probeIntervalMs}), so that there is time for indirect probes`;
+        throw optionError("probeTimeoutMs", rule, config.probeTimeoutMs);
+      }
+      if (config.maxInboundBytes < config.maxStateBytes) {
+        const rule = `at least maxStateBytes (${config.maxStateBytes}), or no state of that size could come in`;
+        throw optionError("maxInboundBytes", rule, config.maxInboundBytes);
+      }
+      if (config.maxMembers > config.maxStateRows) {
+        const rule = `at least maxMembers (${config.maxMembers}), or the states of hearsay nodes would be refused`;
+        throw optionError("maxStateRows", rule, config.maxStateRows);
+      }
+    },
+  },
+);
+
+const LAN = MEMBERSHIP_OPTIONS.defaults;
 
 // memberlist's `DefaultWANConfig`. `reconnectIntervalMs` is Serf's `ReconnectInterval`.
-// `lateWakeUpMs` is our choice: see its documentation.
 const WAN: MembershipConfig = {
   ...LAN,
   probeIntervalMs: 5000,
@@ -247,97 +420,16 @@ export const MEMBERSHIP_PRESETS: Readonly<Record<MembershipPreset, MembershipCon
   tiny: TINY,
 };
 
-type Switch = {
-  [Name in keyof MembershipConfig]: MembershipConfig[Name] extends boolean ? Name : never;
-}[keyof MembershipConfig];
-type NumericOption = Exclude<keyof MembershipConfig, Switch>;
-
-/** On or off. */
-const SWITCHES: Readonly<Record<Switch, true>> = {
-  awarenessScalesTimeout: true,
-  nacks: true,
-  confirmations: true,
-  buddy: true,
-  lastCall: true,
-  tcpPing: true,
-  selfDistrust: true,
-  suspicion: true,
-  piggyback: true,
-  probeEvents: true,
-};
-
-/**
- * Minimum and maximum of each integer option. Wide, to catch only wrong units and typos. Our
- * choice, where no constant is named: wide, so that they only catch mistakes such as a wrong unit.
- */
-const RANGES: Readonly<Record<NumericOption, readonly [min: number, max: number]>> = {
-  probeIntervalMs: [1, 3_600_000],
-  probeTimeoutMs: [1, 3_600_000],
-  indirectChecks: [0, 64],
-  retransmitMult: [1, 64],
-  suspicionMult: [1, 64],
-  suspicionMaxTimeoutMult: [1, 64],
-  awarenessMaxMultiplier: [1, 64],
-  lateWakeUpMs: [1, 3_600_000],
-  gossipNodes: [0, 64],
-  gossipIntervalMs: [1, 3_600_000],
-  gossipToTheDeadMs: [0, 86_400_000],
-  pushPullIntervalMs: [1, 86_400_000],
-  deadNodeReclaimMs: [0, 31_536_000_000],
-  maxMembers: [1, 1_048_576],
-  maxNameBytes: [1, MAX_NAME_BYTES],
-  maxRelays: [0, 1_048_576],
-  maxInboundExchanges: [0, 65_536],
-  maxInboundBytes: [256, 1_073_741_824],
-  joinConcurrency: [1, 1024],
-  maxJoinAddresses: [1, 65_536],
-  maxStateRows: [1, MAX_PUSH_PULL_NODES],
-  maxUserStateBytes: [0, MAX_USER_STATE_BYTES],
-  maxStateBytes: [256, 1_073_741_824],
-  stateRowsPerWrite: [1, 65_536],
-  streamTimeoutMs: [1, 3_600_000],
-  leaveTimeoutMs: [0, 3_600_000],
-  updateTimeoutMs: [0, 3_600_000],
-  ...HEALING_RANGES,
-};
-
 /**
  * Fills missing options from the preset and checks every rule, also those between options.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveMembershipConfig(options: MembershipOptions = {}): MembershipConfig {
-  if (RESOLVED.has(options)) return options as MembershipConfig;
+  // A resolved configuration has no preset, and is returned as it is: simulated nodes share it.
+  if (!Object.hasOwn(options, "preset")) return Object.freeze(MEMBERSHIP_OPTIONS.resolve(options));
   const { preset = "lan", ...given } = options;
   if (!Object.hasOwn(MEMBERSHIP_PRESETS, preset)) {
     throw optionError("preset", "one of lan, wan, local, tiny", preset);
   }
-  const names = Object.keys(RANGES) as NumericOption[];
-  const config = withDefaults(MEMBERSHIP_PRESETS[preset], given);
-  for (const name of names) {
-    const value = config[name];
-    const [min, max] = RANGES[name];
-    if (!Number.isInteger(value) || value < min || value > max) {
-      throw optionError(name, `a whole number in ${min}..${max}`, value);
-    }
-  }
-  for (const name of Object.keys(SWITCHES) as Switch[]) {
-    if (typeof config[name] !== "boolean") throw optionError(name, "true or false", config[name]);
-  }
-  if (config.probeTimeoutMs >= config.probeIntervalMs) {
-    const rule = `less than probeIntervalMs (${config.probeIntervalMs}), so that there is time for indirect probes`;
-    throw optionError("probeTimeoutMs", rule, config.probeTimeoutMs);
-  }
-  if (config.maxInboundBytes < config.maxStateBytes) {
-    const rule = `at least maxStateBytes (${config.maxStateBytes}), or no state of that size could come in`;
-    throw optionError("maxInboundBytes", rule, config.maxInboundBytes);
-  }
-  if (config.maxMembers > config.maxStateRows) {
-    const rule = `at least maxMembers (${config.maxMembers}), or the states of hearsay nodes would be refused`;
-    throw optionError("maxStateRows", rule, config.maxStateRows);
-  }
-  RESOLVED.add(config);
-  return Object.freeze(config);
+  return Object.freeze(MEMBERSHIP_OPTIONS.resolve(withDefaults(MEMBERSHIP_PRESETS[preset], given)));
 }
-
-/** Resolved configurations are reused, so the nodes of a simulation share one object. */
-const RESOLVED = /* @__PURE__ */ new WeakSet<MembershipOptions>();

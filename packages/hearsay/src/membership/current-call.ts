@@ -1,5 +1,5 @@
 /**
- * The arguments of the running call of `Membership.handle`, for the parts that send.
+ * The arguments of the running call of `Membership.handle`, which the parts that send read from here.
  * @module
  */
 import { NEVER } from "../kernel/index.ts";
@@ -12,16 +12,4 @@ export class CurrentCall {
   now: Instant = NEVER;
   rng!: Rng;
   effects!: TenantEffects<MembershipMessage>;
-  /**
-   * Whether this call has sent a claim about this node directly to every member, instead of by
-   * gossip.
-   */
-  hasSentOwnClaim = false;
-
-  begin(now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
-    this.now = now;
-    this.rng = rng;
-    this.effects = effects;
-    this.hasSentOwnClaim = false;
-  }
 }

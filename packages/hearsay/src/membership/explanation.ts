@@ -4,15 +4,12 @@
  */
 import { later } from "../kernel/index.ts";
 import type { Incarnation, Instant } from "../kernel/index.ts";
+import type { Claims } from "./claims/claims.ts";
 import type { Suspicions } from "./claims/suspicion.ts";
-import type { Forgotten } from "./members/forgotten.ts";
-import type { History, HistoryEntry } from "./members/history.ts";
-import type { LocalMember } from "./members/local-member.ts";
-import type { LostMember, LostMembers } from "./members/lost-members.ts";
+import type { HistoryEntry } from "./members/history.ts";
+import type { LostMember } from "./members/lost-members.ts";
 import { viewOf } from "./members/member.ts";
 import type { Member, MemberView } from "./members/member.ts";
-import type { MemberTable } from "./members/member-table.ts";
-import type { LocalHealth } from "./probing/local-health.ts";
 
 /** A suspicion that is running. */
 export interface RunningSuspicion {
@@ -46,34 +43,28 @@ export interface Explanation {
   readonly localHealth: number;
 }
 
-/** The parts that know something of a member. */
-export interface Explainable {
-  readonly table: MemberTable;
-  readonly suspicions: Suspicions;
-  readonly local: LocalMember;
-  readonly health: LocalHealth;
-  readonly history: History;
-  readonly lost: LostMembers;
-  readonly forgotten: Forgotten;
-}
-
-/** All that `parts` know of `name`, or `undefined` if that is nothing. */
-export function explain(name: string, now: Instant, parts: Explainable): Explanation | undefined {
-  const member = parts.table.get(name);
-  const history = parts.history.of(name);
-  const lost = parts.lost.get(name);
-  const forgottenUpTo = parts.forgotten.incarnationOf(name, now);
+/** All that this node knows of `name`, or `undefined` if that is nothing. */
+export function explain(
+  name: string,
+  member: Member | undefined,
+  claims: Claims,
+  { observer, localHealth }: Pick<Explanation, "observer" | "localHealth">,
+  now: Instant,
+): Explanation | undefined {
+  const history = claims.history.of(name);
+  const lost = claims.lost.get(name);
+  const forgottenUpTo = claims.forgotten.incarnationOf(name, now);
   const isKnown = member !== undefined || history.length > 0 || lost !== undefined;
   if (!isKnown && forgottenUpTo === undefined) return undefined;
   return {
     name,
-    observer: parts.local.member.name,
+    observer,
     member: member === undefined ? undefined : viewOf(member),
     history,
-    suspicion: member === undefined ? undefined : runningSuspicion(member, parts.suspicions),
+    suspicion: member === undefined ? undefined : runningSuspicion(member, claims.suspicions),
     lost,
     forgottenUpTo,
-    localHealth: parts.health.score,
+    localHealth,
   };
 }
 

@@ -2,9 +2,11 @@
  * SWIM membership on memberlist's wire format.
  * @module
  */
-export { MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
+export { MEMBERSHIP_OPTIONS, MEMBERSHIP_PRESETS, resolveMembershipConfig } from "./config.ts";
 export type {
   ClusterOptions,
+  HealingOptions,
+  LifeguardOptions,
   MembershipConfig,
   MembershipOptions,
   MembershipPreset,
@@ -25,13 +27,11 @@ export type { Explanation, RunningSuspicion } from "./explanation.ts";
 export type { Candidate, MembershipHooks } from "./hooks.ts";
 export { StateWriter, StreamMessageReader } from "./exchange/state-stream.ts";
 export { pushPullScale, suspicionTimeout } from "./formulas.ts";
-export type { HealingOptions } from "./healing-options.ts";
 export type { HistoryEntry } from "./members/history.ts";
-export type { LifeguardOptions } from "./lifeguard-options.ts";
 export type { LostMember } from "./members/lost-members.ts";
 export type { MemberState, MemberView } from "./members/member.ts";
 export { Membership } from "./membership.ts";
-export type { MembershipInit } from "./membership-init.ts";
+export type { MembershipInit } from "./membership.ts";
 export type { Informant, Reason } from "./reasons.ts";
 export {
   CAPABILITY_TAG,
@@ -45,7 +45,7 @@ export {
   MAX_META_BYTES,
 } from "./tags.ts";
 export type { Tags } from "./tags.ts";
-export type { Conflict } from "./claims/alive-claims.ts";
+export type { Conflict } from "./claims/claims.ts";
 export type { PathTried } from "./probing/path-trials.ts";
 export type { UdpBlockedEvent, UdpRestoredEvent } from "./probing/udp-watch.ts";
 export { areSerfs, LATEST_PROTOCOL, ownVersions } from "./versions.ts";

@@ -17,6 +17,9 @@ export interface Informant {
   readonly name: string | undefined;
 }
 
+/** The way and the address by which a claim arrived. */
+export type ClaimSource = Pick<Informant, "via" | "address">;
+
 /** Why a member has its state. */
 export type Reason =
   /** This node itself has started. */

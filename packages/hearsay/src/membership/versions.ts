@@ -11,7 +11,6 @@
  * @module
  */
 import { checkInteger } from "../kernel/index.ts";
-import { equalBytes } from "./equal-bytes.ts";
 import { VERSION_BYTES } from "./wire.ts";
 
 /**
@@ -131,4 +130,13 @@ export function incompatibleNode(nodes: readonly VersionedMember[]): string | un
     }
   }
   return undefined;
+}
+
+/** Whether two byte arrays are equal. `undefined` equals an empty one. */
+export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
+  if (a === undefined || a.length !== b.length) return (a?.length ?? 0) === b.length;
+  for (let i = 0; i < b.length; i++) {
+    if (a[i] !== b[i]) return false;
+  }
+  return true;
 }

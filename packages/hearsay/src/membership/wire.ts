@@ -29,18 +29,17 @@ import type { Field, WireMessage } from "../codec/index.ts";
 import { MAX_NAME_BYTES } from "../kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../kernel/index.ts";
 
-// Our choice, here and for the next three: a few times what peers send, which bounds the memory of
-// hostile input.
+// The limits on received data are a few times what peers send. They bound the memory of bad input.
 /** Bytes of received metadata. Senders have 512, but Go's receivers accept any length. */
 export const MAX_META_RECEIVED_BYTES = 2048;
 
 /** Bytes of the payload of a received ack. Serf's coordinates need about 130. */
 export const MAX_ACK_PAYLOAD_BYTES = 2048;
 
-// This and the next are our choice: an ack must fit into a packet, and an error is one sentence.
 /**
  * Bytes of the payload that a program can put on acks. More are refused with
- * `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and the old payload stays.
+ * `ERR_MESSAGE_TOO_LARGE`, or counted as `ackPayloadTooLarge`, and the old payload stays. An ack
+ * must fit into a packet.
  */
 export const MAX_OWN_ACK_PAYLOAD_BYTES = 512;
 

@@ -147,7 +147,7 @@ describe("suspect", () => {
     const scene = new ClaimsScene();
     const [b, c] = ["b", "c"].map((name) => scene.table.get(name)) as [Member, Member];
     const round = failedRound({ seq: 7 as ProbeSeq, relays: [c] });
-    expect(scene.act((claims) => claims.handleUnreachable(b, round, scene.now, scene))).toEqual([
+    expect(scene.act((claims) => claims.handleUnreachable(b, round))).toEqual([
       "spread suspect b@1 by a",
       "event suspect b (probeFailed)",
     ]);
@@ -161,7 +161,7 @@ describe("suspect", () => {
     const b = scene.table.get("b") as Member;
     const round = failedRound({ seq: 7 as ProbeSeq });
     scene.alive("b", 2);
-    expect(scene.act((claims) => claims.handleUnreachable(b, round, scene.now, scene))).toEqual([]);
+    expect(scene.act((claims) => claims.handleUnreachable(b, round))).toEqual([]);
   });
 
   test("a state that says dead is suspicion in our own name", () => {
@@ -281,7 +281,7 @@ describe("of ourselves", () => {
 
   test("when we leave, nothing is refuted any more", () => {
     const scene = new ClaimsScene();
-    expect(scene.act((_, transitions) => transitions.leave(scene.now, scene))).toEqual([
+    expect(scene.act((claims) => claims.leave())).toEqual([
       "spread dead a@10 by a",
       "event leave a (leaving)",
     ]);
@@ -561,7 +561,7 @@ describe("our own news", () => {
   test("new tags are told under the next incarnation", () => {
     const scene = new ClaimsScene();
     const meta = Uint8Array.of(1, 2);
-    expect(scene.act((_, transitions) => transitions.updateSelf(meta, scene.now, scene))).toEqual([
+    expect(scene.act((claims) => claims.updateSelf(meta))).toEqual([
       "spread alive a@11 at 10.0.0.1:7946",
       "event update a (tagsSet)",
     ]);
@@ -569,7 +569,7 @@ describe("our own news", () => {
 
   test("a node introduces itself", () => {
     const scene = new ClaimsScene("");
-    expect(scene.act((_, transitions) => transitions.announceSelf(scene.now, scene))).toEqual([
+    expect(scene.act((claims) => claims.announceSelf())).toEqual([
       "spread alive a@10 at 10.0.0.1:7946",
       "event join a (started)",
     ]);

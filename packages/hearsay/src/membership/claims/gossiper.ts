@@ -28,16 +28,11 @@ export interface GossiperEffects {
   gossip(target: Member): void;
 }
 
-export interface SavedGossiper {
-  readonly next: Instant;
-  readonly newsWaits: boolean;
-}
-
 export class Gossiper {
   readonly #config: GossiperConfig;
   readonly #needs: GossiperNeeds;
-  #next: Instant = NEVER;
-  #newsWaits = true;
+  private next: Instant = NEVER;
+  private newsWaits = true;
 
   constructor(config: GossiperConfig, needs: GossiperNeeds) {
     this.#config = config;
@@ -46,36 +41,27 @@ export class Gossiper {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#newsWaits ? this.#next : NEVER;
+    return this.newsWaits ? this.next : NEVER;
   }
 
   /** Begins after a random part of an interval. */
   start(now: Instant, rng: Rng): void {
-    this.#next = later(now, rng.below(this.#config.gossipIntervalMs));
+    this.next = later(now, rng.below(this.#config.gossipIntervalMs));
   }
 
   /** Whether there is news to send. */
   handleNews(waiting: boolean, now: Instant): void {
-    this.#newsWaits = waiting;
-    if (!waiting || now < this.#next) return;
+    this.newsWaits = waiting;
+    if (!waiting || now < this.next) return;
     const { gossipIntervalMs } = this.#config;
-    const missed = Math.floor((now - this.#next) / gossipIntervalMs) + 1;
-    this.#next = later(this.#next, missed * gossipIntervalMs);
+    const missed = Math.floor((now - this.next) / gossipIntervalMs) + 1;
+    this.next = later(this.next, missed * gossipIntervalMs);
   }
 
   handleTimeout(now: Instant, rng: Rng, effects: GossiperEffects): void {
     if (now < this.deadline) return;
-    this.#next = later(now, this.#config.gossipIntervalMs);
+    this.next = later(now, this.#config.gossipIntervalMs);
     const targets = this.#needs.gossipTargets(this.#config.gossipNodes, now, rng);
     for (const target of targets) effects.gossip(target);
-  }
-
-  save(): SavedGossiper {
-    return { next: this.#next, newsWaits: this.#newsWaits };
-  }
-
-  restore({ next, newsWaits }: SavedGossiper): void {
-    this.#next = next;
-    this.#newsWaits = newsWaits;
   }
 }

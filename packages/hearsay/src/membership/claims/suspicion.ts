@@ -22,7 +22,7 @@ import { Deadlines, earlier, later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { shrunkTimeout, suspicionTimeout } from "../formulas.ts";
-import type { FindMember, Member } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
 
 export type SuspicionConfig = Pick<
   MembershipConfig,
@@ -70,24 +70,13 @@ export interface SuspicionEffects {
   drop(reason: string): void;
 }
 
-export interface SavedSuspicions {
-  readonly running: ReadonlyMap<string, RunningSuspicion>;
-  readonly deadlines: readonly (readonly [name: string, at: Instant])[];
-  readonly calls: SavedCalls;
-}
-
-interface SavedCalls {
-  readonly since: Instant;
-  readonly made: number;
-}
-
 export class Suspicions {
   readonly #config: SuspicionConfig;
-  readonly #running = new Map<Member, RunningSuspicion>();
-  readonly #deadlines = new Deadlines<Member>();
+  private readonly running = new Map<Member, RunningSuspicion>();
+  private readonly deadlines = new Deadlines<Member>();
   /** Start of the current probe interval, and the last calls made in it. */
-  #callsSince: Instant = -Infinity as Instant;
-  #callsMade = 0;
+  private callsSince: Instant = -Infinity as Instant;
+  private callsMade = 0;
 
   constructor(config: SuspicionConfig) {
     this.#config = config;
@@ -95,21 +84,21 @@ export class Suspicions {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
   has(member: Member): boolean {
-    return this.#running.has(member);
+    return this.running.has(member);
   }
 
   /** Suspicions that are running. */
   get size(): number {
-    return this.#running.size;
+    return this.running.size;
   }
 
   /** The running suspicion against `member`, if there is one. */
   of(member: Member): Suspicion | undefined {
-    return this.#running.get(member);
+    return this.running.get(member);
   }
 
   /** Begins to suspect `member`. `living` includes the suspect and this node. */
@@ -119,7 +108,7 @@ export class Suspicions {
     // Without suspicion, a member that does not answer has no time to refute: SWIM without §4.2.
     const minMs = suspicion ? suspicionTimeout(suspicionMult, living, probeIntervalMs) : 0;
     const maxMs = confirmationsNeeded > 0 ? minMs * suspicionMaxTimeoutMult : minMs;
-    this.#running.set(member, {
+    this.running.set(member, {
       startedAt: now,
       timeoutMs: maxMs,
       minTimeoutMs: minMs,
@@ -139,7 +128,7 @@ export class Suspicions {
    * does this node pass it on.
    */
   confirm(member: Member, by: string, now: Instant): boolean {
-    const suspicion = this.#running.get(member);
+    const suspicion = this.running.get(member);
     if (suspicion === undefined || by === suspicion.by) return false;
     const { confirmedBy, confirmationsNeeded } = suspicion;
     if (confirmedBy.length >= confirmationsNeeded || confirmedBy.includes(by)) return false;
@@ -153,8 +142,8 @@ export class Suspicions {
    * their minimum timeout.
    */
   handleFewer(living: number, now: Instant): void {
-    if (this.#running.size === 0 || this.#confirmationsNeeded(living) > 0) return;
-    for (const [member, suspicion] of this.#running) {
+    if (this.running.size === 0 || this.#confirmationsNeeded(living) > 0) return;
+    for (const [member, suspicion] of this.running) {
       if (suspicion.confirmationsNeeded === 0) continue;
       suspicion.confirmationsNeeded = 0;
       this.#shrink(member, suspicion, now);
@@ -162,8 +151,8 @@ export class Suspicions {
   }
 
   cancel(member: Member): void {
-    this.#running.delete(member);
-    this.#deadlines.delete(member);
+    this.running.delete(member);
+    this.deadlines.delete(member);
   }
 
   /**
@@ -171,7 +160,7 @@ export class Suspicions {
    * minimum timeout from now: the socket may have dropped the refutation.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
-    for (const [member, suspicion] of this.#running) {
+    for (const [member, suspicion] of this.running) {
       suspicion.excusedMs += lateMs;
       suspicion.heldUntil = later(now, suspicion.minTimeoutMs);
       suspicion.callsLeft = this.#initialCalls;
@@ -181,9 +170,9 @@ export class Suspicions {
 
   handleTimeout(now: Instant, effects: SuspicionEffects): void {
     for (;;) {
-      const member = this.#deadlines.takeDue(now);
+      const member = this.deadlines.takeDue(now);
       if (member === undefined) return;
-      const suspicion = this.#running.get(member) as RunningSuspicion;
+      const suspicion = this.running.get(member) as RunningSuspicion;
       if (suspicion.callsLeft > 0) {
         const roomFor = Math.max(Math.ceil((endOf(suspicion) - now) / this.#callMs) - 1, 0);
         suspicion.callsLeft = Math.min(suspicion.callsLeft - 1, roomFor);
@@ -191,27 +180,10 @@ export class Suspicions {
         if (this.#mayCall(suspicion, now)) effects.lastCall(member);
         else effects.drop("tooManyLastCalls");
       } else {
-        this.#running.delete(member);
+        this.running.delete(member);
         effects.expired(member, suspicion);
       }
     }
-  }
-
-  save(): SavedSuspicions {
-    const running = new Map<string, RunningSuspicion>();
-    for (const [{ name }, suspicion] of this.#running) running.set(name, copyOf(suspicion));
-    return {
-      running,
-      deadlines: this.#deadlines.entries().map(([{ name }, at]) => [name, at]),
-      calls: { since: this.#callsSince, made: this.#callsMade },
-    };
-  }
-
-  restore({ running, deadlines, calls }: SavedSuspicions, find: FindMember): void {
-    this.#callsSince = calls.since;
-    this.#callsMade = calls.made;
-    for (const [name, suspicion] of running) this.#running.set(find(name), copyOf(suspicion));
-    for (const [name, at] of deadlines) this.#deadlines.set(find(name), at);
   }
 
   /**
@@ -219,14 +191,14 @@ export class Suspicions {
    * evenly spaced subset of its calls, which includes the final one.
    */
   #mayCall({ callsLeft }: RunningSuspicion, now: Instant): boolean {
-    const each = Math.max(1, Math.floor(MAX_LAST_CALLS / this.#running.size));
+    const each = Math.max(1, Math.floor(MAX_LAST_CALLS / this.running.size));
     if (each < LAST_CALLS && (callsLeft * each) % LAST_CALLS >= each) return false;
-    if (now - this.#callsSince >= this.#config.probeIntervalMs) {
-      this.#callsSince = now;
-      this.#callsMade = 0;
+    if (now - this.callsSince >= this.#config.probeIntervalMs) {
+      this.callsSince = now;
+      this.callsMade = 0;
     }
-    if (this.#callsMade >= MAX_LAST_CALLS) return false;
-    this.#callsMade++;
+    if (this.callsMade >= MAX_LAST_CALLS) return false;
+    this.callsMade++;
     return true;
   }
 
@@ -250,9 +222,9 @@ export class Suspicions {
    * that would look as if this node were late.
    */
   #schedule(member: Member, now: Instant): void {
-    const suspicion = this.#running.get(member) as RunningSuspicion;
+    const suspicion = this.running.get(member) as RunningSuspicion;
     const next = later(endOf(suspicion), -suspicion.callsLeft * this.#callMs);
-    this.#deadlines.set(member, laterOf(now, next));
+    this.deadlines.set(member, laterOf(now, next));
   }
 
   get #initialCalls(): number {
@@ -277,16 +249,12 @@ export class Suspicions {
  * times (0.51^10).
  */
 const LAST_CALLS = 10;
-// All calls for about 50 suspects, and no storm of packets in a partition.
 /**
  * Last calls of a node in one probe interval, to all suspects together. Further ones are not sent
- * (`tooManyLastCalls`), and the suspicion continues.
+ * (`tooManyLastCalls`), and the suspicion continues. It allows all calls for about 50 suspects, and
+ * prevents a storm of packets in a partition.
  */
 export const MAX_LAST_CALLS = 512;
-
-function copyOf(suspicion: RunningSuspicion): RunningSuspicion {
-  return { ...suspicion, confirmedBy: [...suspicion.confirmedBy] };
-}
 
 function endOf({ startedAt, timeoutMs, excusedMs, heldUntil }: RunningSuspicion): Instant {
   return laterOf(heldUntil, later(startedAt, timeoutMs + excusedMs));

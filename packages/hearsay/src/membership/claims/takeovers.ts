@@ -16,8 +16,9 @@
 import { Deadlines, later, Throttle } from "../../kernel/index.ts";
 import type { Address, Instant, ProbeSeq } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import type { Pinger } from "../probing/pinger.ts";
+import type { ClaimSource } from "../reasons.ts";
 import type { Alive } from "../wire.ts";
-import type { ClaimSource } from "./transitions.ts";
 
 export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
@@ -51,116 +52,78 @@ interface Verification extends Takeover {
   pingsLeft: number;
 }
 
-export interface SavedTakeovers {
-  readonly verifications: readonly Verification[];
-  readonly deadlines: readonly (readonly [seq: ProbeSeq, at: Instant])[];
-  readonly begun: ReadonlyMap<string, Instant>;
-}
-
-export interface TakeoversEffects {
-  /** A ping to the node at the address, which answers only if it has that name. */
-  pingAt(address: Address, name: string, seq: ProbeSeq): void;
-  /** The result: whether a node with this name has answered. */
-  verified(takeover: Takeover, answered: boolean): void;
-  drop(reason: string): void;
-}
-
 export class Takeovers {
   readonly #config: TakeoversConfig;
-  readonly #nextSeq: () => ProbeSeq;
-  readonly #bySeq = new Map<ProbeSeq, Verification>();
-  readonly #seqByName = new Map<string, ProbeSeq>();
-  readonly #deadlines = new Deadlines<ProbeSeq>();
-  readonly #begun: Throttle;
+  readonly #pinger: Pick<Pinger, "nextSeq" | "pingAt">;
+  private readonly bySeq = new Map<ProbeSeq, Verification>();
+  private readonly seqByName = new Map<string, ProbeSeq>();
+  private readonly deadlines = new Deadlines<ProbeSeq>();
+  private readonly begun: Throttle;
 
-  constructor(config: TakeoversConfig, sequence: { nextSeq(): ProbeSeq }) {
+  constructor(config: TakeoversConfig, pinger: Pick<Pinger, "nextSeq" | "pingAt">) {
     this.#config = config;
-    this.#nextSeq = () => sequence.nextSeq();
-    this.#begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
+    this.#pinger = pinger;
+    this.begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
   }
 
-  /** When `handleTimeout` must next be called. */
+  /** When `takeUnanswered` must next be called. */
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
   /**
-   * Starts a verification, unless one for this claim is running or was recent. `verified` follows.
+   * Starts a verification, unless one for this name is running. Returns false if the claim has to
+   * wait, because it was verified recently or too many were.
    */
-  verify(takeover: Takeover, now: Instant, effects: Omit<TakeoversEffects, "verified">): void {
+  verify(takeover: Takeover, now: Instant): boolean {
     const { claim, claimed } = takeover;
-    if (this.#seqByName.has(claim.node)) return;
-    const isNew = this.#begun.passes(`${claim.node} ${claimed}`, now);
-    if (!isNew) return effects.drop("takeoverWaits");
-    const verification = { ...takeover, seq: this.#nextSeq(), pingsLeft: PINGS };
-    this.#bySeq.set(verification.seq, verification);
-    this.#seqByName.set(claim.node, verification.seq);
-    this.#ping(verification, now, effects);
-  }
-
-  /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, effects: TakeoversEffects): boolean {
-    const verification = this.#bySeq.get(seq);
-    if (verification === undefined) return false;
-    this.#end(verification);
-    effects.verified(verification, true);
+    if (this.seqByName.has(claim.node)) return true;
+    if (!this.begun.passes(`${claim.node} ${claimed}`, now)) return false;
+    const verification = { ...takeover, seq: this.#pinger.nextSeq(), pingsLeft: PINGS };
+    this.bySeq.set(verification.seq, verification);
+    this.seqByName.set(claim.node, verification.seq);
+    this.#ping(verification, now);
     return true;
   }
 
-  handleTimeout(now: Instant, effects: TakeoversEffects): void {
+  /** Ends and returns the verification that this ack answers, if there is one. */
+  takeAnswered(seq: ProbeSeq): Takeover | undefined {
+    const verification = this.bySeq.get(seq);
+    return verification && this.#end(verification);
+  }
+
+  /** Repeats the pings that are due, until a verification has none left. Ends and returns that one. */
+  takeUnanswered(now: Instant): Takeover | undefined {
     for (;;) {
-      const seq = this.#deadlines.takeDue(now);
-      if (seq === undefined) return;
-      const verification = this.#bySeq.get(seq) as Verification;
-      if (verification.pingsLeft > 0) this.#ping(verification, now, effects);
-      else {
-        this.#end(verification);
-        effects.verified(verification, false);
-      }
+      const seq = this.deadlines.takeDue(now);
+      if (seq === undefined) return undefined;
+      const verification = this.bySeq.get(seq) as Verification;
+      if (verification.pingsLeft === 0) return this.#end(verification);
+      this.#ping(verification, now);
     }
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
   extendDeadlines(lateMs: number, now: Instant): void {
     const { probeTimeoutMs } = this.#config;
-    for (const seq of this.#bySeq.keys()) {
-      const due = this.#deadlines.get(seq);
+    for (const seq of this.bySeq.keys()) {
+      const due = this.deadlines.get(seq);
       const moved = later(due, lateMs);
       const least = later(now, probeTimeoutMs);
-      this.#deadlines.set(seq, moved < least ? least : moved);
+      this.deadlines.set(seq, moved < least ? least : moved);
     }
   }
 
-  save(): SavedTakeovers {
-    return {
-      verifications: [...this.#bySeq.values()].map(copyOf),
-      deadlines: this.#deadlines.entries(),
-      begun: this.#begun.save(),
-    };
-  }
-
-  restore({ verifications, deadlines, begun }: SavedTakeovers): void {
-    for (const verification of verifications) {
-      this.#bySeq.set(verification.seq, { ...verification });
-      this.#seqByName.set(verification.claim.node, verification.seq);
-    }
-    for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
-    this.#begun.restore(begun);
-  }
-
-  #ping(verification: Verification, now: Instant, effects: Pick<TakeoversEffects, "pingAt">): void {
+  #ping(verification: Verification, now: Instant): void {
     verification.pingsLeft--;
-    this.#deadlines.set(verification.seq, later(now, this.#config.probeTimeoutMs));
-    effects.pingAt(verification.asked, verification.claim.node, verification.seq);
+    this.deadlines.set(verification.seq, later(now, this.#config.probeTimeoutMs));
+    this.#pinger.pingAt(verification.asked, verification.claim.node, verification.seq);
   }
 
-  #end({ seq, claim }: Verification): void {
-    this.#bySeq.delete(seq);
-    this.#seqByName.delete(claim.node);
-    this.#deadlines.delete(seq);
+  #end(verification: Verification): Takeover {
+    this.bySeq.delete(verification.seq);
+    this.seqByName.delete(verification.claim.node);
+    this.deadlines.delete(verification.seq);
+    return verification;
   }
-}
-
-function copyOf(verification: Verification): Verification {
-  return { ...verification };
 }

@@ -30,19 +30,16 @@ export type HealerConfig = Pick<
   "reconnectIntervalMs" | "reconnectNodes" | "probeIntervalMs" | "gossipIntervalMs"
 >;
 
-// Enough that a few lost packets do not delay healing.
 /**
- * Rounds that all members together begin in one interval, at most. One answer is enough to heal a partition, and members that are
- * gone for good should cost little.
+ * Rounds that all members together begin in one interval, at most. One answer heals a partition, and
+ * members that are gone for good should cost little; a few lost packets must not delay healing.
  */
 const CLUSTER_ROUNDS = 8;
-// Long enough for a refutation to spread on one side.
-/** Rounds of gossip between the two exchanges with a lost member. */
+/** Rounds of gossip between the two exchanges with a lost member: time for a refutation to spread. */
 const SECOND_EXCHANGE_GOSSIPS = 10;
-// Each exchange holds a whole state in memory.
 /**
- * Exchanges with lost members at the same time. Others follow in a later round
- * (`tooManyExchanges`).
+ * Exchanges with lost members at the same time; each holds a whole state in memory. Others follow in
+ * a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
 
@@ -72,32 +69,21 @@ interface SecondExchange {
   readonly address: Address;
 }
 
-export interface SavedHealer {
-  readonly next: Instant;
-  readonly lastAt: Instant;
-  readonly lossesSeen: number;
-  readonly unjoined: number;
-  readonly pinged: ReadonlyMap<ProbeSeq, Address>;
-  readonly answersUntil: Instant;
-  readonly open: ReadonlyMap<ExchangeId, Address>;
-  readonly secondExchanges: readonly SecondExchange[];
-}
-
 export class Healer {
   readonly #config: HealerConfig;
   readonly #needs: HealerNeeds;
-  #next: Instant = NEVER;
-  #lastAt = -Infinity as Instant;
-  #lossesSeen = 0;
+  private next: Instant = NEVER;
+  private lastAt = -Infinity as Instant;
+  private lossesSeen = 0;
   /** Seeds that were no members at the last lookup. */
-  #unjoined = 0;
-  /** Lost members that were pinged and may still answer: until `#answersUntil`. */
-  readonly #pinged = new Map<ProbeSeq, Address>();
-  #answersUntil: Instant = NEVER;
+  private unjoined = 0;
+  /** Lost members that were pinged and may still answer: until `answersUntil`. */
+  private readonly pinged = new Map<ProbeSeq, Address>();
+  private answersUntil: Instant = NEVER;
   /** First exchanges under way. */
-  readonly #open = new Map<ExchangeId, Address>();
+  private readonly open = new Map<ExchangeId, Address>();
   /** Where to go for a second exchange, and when; the earliest first. */
-  readonly #secondExchanges: SecondExchange[] = [];
+  private readonly secondExchanges: SecondExchange[] = [];
 
   constructor(config: HealerConfig, needs: HealerNeeds) {
     this.#config = config;
@@ -106,7 +92,7 @@ export class Healer {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return earlier(this.#next, this.#secondExchanges[0]?.at ?? NEVER);
+    return earlier(this.next, this.secondExchanges[0]?.at ?? NEVER);
   }
 
   start(now: Instant, rng: Rng): void {
@@ -115,26 +101,26 @@ export class Healer {
 
   /** Stops contacting members. */
   stop(): void {
-    this.#next = NEVER;
-    this.#secondExchanges.length = 0;
+    this.next = NEVER;
+    this.secondExchanges.length = 0;
   }
 
   /** Called after every input: a newly lost member may need an earlier round. */
   reconsider(now: Instant, rng: Rng): void {
     const { losses } = this.#needs.lost;
-    if (losses === this.#lossesSeen) return;
-    this.#lossesSeen = losses;
-    if (this.#next === NEVER) return;
+    if (losses === this.lossesSeen) return;
+    this.lossesSeen = losses;
+    if (this.next === NEVER) return;
     const candidate = later(now, rng.below(this.#intervalMs));
-    const soonest = later(this.#lastAt, this.#config.reconnectIntervalMs / 2);
-    this.#next = earlier(this.#next, candidate < soonest ? soonest : candidate);
+    const soonest = later(this.lastAt, this.#config.reconnectIntervalMs / 2);
+    this.next = earlier(this.next, candidate < soonest ? soonest : candidate);
   }
 
   /** An ack that may be for us; returns whether it was. */
   handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): boolean {
-    const address = this.#pinged.get(seq);
-    if (address === undefined || now > this.#answersUntil) return false;
-    this.#pinged.delete(seq);
+    const address = this.pinged.get(seq);
+    if (address === undefined || now > this.answersUntil) return false;
+    this.pinged.delete(seq);
     this.#exchange(address, effects);
     return true;
   }
@@ -142,8 +128,8 @@ export class Healer {
   /** Where the seeds are now. */
   handleSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): void {
     const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
-    this.#unjoined = unjoined.length;
-    if (this.#next === NEVER) return;
+    this.unjoined = unjoined.length;
+    if (this.next === NEVER) return;
     for (let left = this.#config.reconnectNodes; left > 0 && unjoined.length > 0; left--) {
       const [address] = unjoined.splice(rng.below(unjoined.length), 1) as [Address];
       this.#exchange(address, effects);
@@ -151,68 +137,44 @@ export class Healer {
   }
 
   handleExchanged(exchange: ExchangeId, failed: boolean, now: Instant): void {
-    const address = this.#open.get(exchange);
+    const address = this.open.get(exchange);
     if (address === undefined) return;
-    this.#open.delete(exchange);
-    if (failed || this.#next === NEVER || this.#secondExchanges.length >= MAX_EXCHANGES) return;
+    this.open.delete(exchange);
+    if (failed || this.next === NEVER || this.secondExchanges.length >= MAX_EXCHANGES) return;
     const at = later(now, SECOND_EXCHANGE_GOSSIPS * this.#config.gossipIntervalMs);
-    this.#secondExchanges.push({ at, address });
+    this.secondExchanges.push({ at, address });
   }
 
   handleTimeout(now: Instant, rng: Rng, effects: HealerEffects): void {
-    while ((this.#secondExchanges[0]?.at ?? NEVER) <= now) {
-      effects.openExchange((this.#secondExchanges.shift() as { address: Address }).address);
+    while ((this.secondExchanges[0]?.at ?? NEVER) <= now) {
+      effects.openExchange((this.secondExchanges.shift() as { address: Address }).address);
     }
-    if (now < this.#next) return;
-    this.#lastAt = now;
-    this.#pinged.clear();
-    this.#answersUntil = later(now, this.#config.probeIntervalMs);
+    if (now < this.next) return;
+    this.lastAt = now;
+    this.pinged.clear();
+    this.answersUntil = later(now, this.#config.probeIntervalMs);
     for (const { name, address } of this.#needs.lost.take(this.#config.reconnectNodes, now)) {
       const seq = this.#needs.nextSeq();
-      this.#pinged.set(seq, address);
+      this.pinged.set(seq, address);
       effects.pingAt(address, name, seq);
     }
     if (this.#needs.hasSeeds) effects.notify({ type: "seedsWanted" });
     this.#schedule(now, rng);
   }
 
-  save(): SavedHealer {
-    return {
-      next: this.#next,
-      lastAt: this.#lastAt,
-      lossesSeen: this.#lossesSeen,
-      unjoined: this.#unjoined,
-      pinged: new Map(this.#pinged),
-      answersUntil: this.#answersUntil,
-      open: new Map(this.#open),
-      secondExchanges: [...this.#secondExchanges],
-    };
-  }
-
-  restore(saved: SavedHealer): void {
-    this.#next = saved.next;
-    this.#lastAt = saved.lastAt;
-    this.#lossesSeen = saved.lossesSeen;
-    this.#unjoined = saved.unjoined;
-    for (const [seq, address] of saved.pinged) this.#pinged.set(seq, address);
-    this.#answersUntil = saved.answersUntil;
-    for (const [exchange, address] of saved.open) this.#open.set(exchange, address);
-    this.#secondExchanges.push(...saved.secondExchanges);
-  }
-
   #exchange(address: Address, effects: HealerEffects): void {
-    if (this.#open.size >= MAX_EXCHANGES) return effects.drop("tooManyExchanges");
-    this.#open.set(effects.openExchange(address), address);
+    if (this.open.size >= MAX_EXCHANGES) return effects.drop("tooManyExchanges");
+    this.open.set(effects.openExchange(address), address);
   }
 
   /** The next round comes after half an interval at least and one at most. */
   #schedule(now: Instant, rng: Rng): void {
     const half = Math.ceil(this.#intervalMs / 2);
-    this.#next = later(now, half + rng.below(half));
+    this.next = later(now, half + rng.below(half));
   }
 
   get #intervalMs(): number {
-    const missing = Math.max(1, this.#needs.lost.size + this.#unjoined);
+    const missing = Math.max(1, this.#needs.lost.size + this.unjoined);
     const scale = Math.max(1, this.#needs.alive() / Math.min(missing, CLUSTER_ROUNDS));
     return Math.floor(this.#config.reconnectIntervalMs * scale);
   }

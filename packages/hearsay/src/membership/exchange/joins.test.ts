@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Sfc32 } from "../../kernel/index.ts";
+import { restoreState, saveState, Sfc32 } from "../../kernel/index.ts";
 import type { Address, ExchangeId, Instant } from "../../kernel/index.ts";
 import { Joins } from "./joins.ts";
 import type { ExchangeFailure } from "./state-check.ts";
@@ -118,7 +118,7 @@ test("restored joins try an address again at the same time, and know how often t
   original.done(1, { reason: "reset" });
   original.next();
   original.done(2, { reason: "reset" });
-  restored.joins.restore(structuredClone(original.joins.save()));
+  restoreState(restored.joins, structuredClone(saveState(original.joins)));
   expect(restored.next()).toEqual([original.joins.deadline, "open a as 1"]);
   expect(restored.done(1, { reason: "reset" })).toEqual([
     '{"type":"joined","id":4,"contacted":[],"failed":[{"address":"a","reason":"reset"}]}',

@@ -42,24 +42,12 @@ interface Attempt {
   readonly tries: number;
 }
 
-interface SavedAttempt {
-  /** Place in `joins`. */
-  readonly join: number;
-  readonly address: Address;
-  readonly tries: number;
-}
-
-export interface SavedJoins {
-  readonly joins: readonly Join[];
-  readonly open: ReadonlyMap<ExchangeId, SavedAttempt>;
-  readonly retries: readonly (readonly [attempt: SavedAttempt, at: Instant])[];
-}
-
 export class Joins {
   readonly #config: JoinsConfig;
-  readonly #byExchange = new Map<ExchangeId, Attempt>();
-  readonly #retries = new Deadlines<Attempt>();
-  #size = 0;
+  private readonly byExchange = new Map<ExchangeId, Attempt>();
+  private readonly retries = new Deadlines<Attempt>();
+  /** Running joins. */
+  size = 0;
 
   constructor(config: JoinsConfig) {
     this.#config = config;
@@ -67,23 +55,18 @@ export class Joins {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#retries.next;
-  }
-
-  /** Joins under way. */
-  get size(): number {
-    return this.#size;
+    return this.retries.next;
   }
 
   /** Whether a join has opened an exchange with this address, which is under way. */
   isContacting(address: Address): boolean {
-    return [...this.#byExchange.values()].some((attempt) => attempt.address === address);
+    return [...this.byExchange.values()].some((attempt) => attempt.address === address);
   }
 
   /** Contacts each address, in this order. */
   start(id: number, addresses: readonly Address[], effects: JoinsEffects): void {
     const waiting = [...new Set(addresses)];
-    this.#size++;
+    this.size++;
     this.#proceed({ id, waiting, contacted: [], failed: [], open: 0 }, effects);
   }
 
@@ -94,14 +77,14 @@ export class Joins {
     rng: Rng,
     effects: JoinsEffects,
   ): void {
-    const attempt = this.#byExchange.get(exchange);
+    const attempt = this.byExchange.get(exchange);
     if (attempt === undefined) return;
     const { join, address, tries } = attempt;
-    this.#byExchange.delete(exchange);
+    this.byExchange.delete(exchange);
     if (failure !== undefined && wasCutOff(failure) && tries < this.#config.joinTries) {
       const maxMs = this.#config.joinRetryMs * (1 << (tries - 1));
       const waitMs = Math.ceil(maxMs / 2) + rng.below(Math.ceil(maxMs / 2));
-      return this.#retries.set({ join, address, tries: tries + 1 }, later(now, waitMs));
+      return this.retries.set({ join, address, tries: tries + 1 }, later(now, waitMs));
     }
     join.open--;
     if (failure === undefined) join.contacted.push(address);
@@ -111,34 +94,10 @@ export class Joins {
 
   handleTimeout(now: Instant, effects: JoinsEffects): void {
     for (;;) {
-      const attempt = this.#retries.takeDue(now);
+      const attempt = this.retries.takeDue(now);
       if (attempt === undefined) return;
-      this.#byExchange.set(effects.openExchange(attempt.address), attempt);
+      this.byExchange.set(effects.openExchange(attempt.address), attempt);
     }
-  }
-
-  save(): SavedJoins {
-    const joins: Join[] = [];
-    const savedOf = ({ join, address, tries }: Attempt): SavedAttempt => {
-      if (!joins.includes(join)) joins.push(join);
-      return { join: joins.indexOf(join), address, tries };
-    };
-    const open = new Map(
-      [...this.#byExchange].map(([exchange, attempt]) => [exchange, savedOf(attempt)]),
-    );
-    const retries = this.#retries.entries().map(([attempt, at]) => [savedOf(attempt), at] as const);
-    return { joins: joins.map(copyOf), open, retries };
-  }
-
-  restore(saved: SavedJoins): void {
-    const joins = saved.joins.map(copyOf);
-    const attemptOf = ({ join, address, tries }: SavedAttempt): Attempt => {
-      return { join: joins[join] as Join, address, tries };
-    };
-    this.#size = joins.length;
-    for (const [exchange, attempt] of saved.open)
-      this.#byExchange.set(exchange, attemptOf(attempt));
-    for (const [attempt, at] of saved.retries) this.#retries.set(attemptOf(attempt), at);
   }
 
   #proceed(join: Join, effects: JoinsEffects): void {
@@ -146,17 +105,13 @@ export class Joins {
       const address = join.waiting.shift();
       if (address === undefined) break;
       join.open++;
-      this.#byExchange.set(effects.openExchange(address), { join, address, tries: 1 });
+      this.byExchange.set(effects.openExchange(address), { join, address, tries: 1 });
     }
     if (join.open > 0) return;
-    this.#size--;
+    this.size--;
     const { id, contacted, failed } = join;
     effects.notify({ type: "joined", id, contacted, failed });
   }
-}
-
-function copyOf({ id, waiting, contacted, failed, open }: Join): Join {
-  return { id, waiting: [...waiting], contacted: [...contacted], failed: [...failed], open };
 }
 
 /** A node was there, but had no room or no time. */

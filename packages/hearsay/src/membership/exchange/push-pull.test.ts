@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encode } from "../../kernel/index.ts";
+import { encode, restoreState, saveState } from "../../kernel/index.ts";
 import type { Address, ExchangeId, ExchangeInput, Instant, ProbeSeq } from "../../kernel/index.ts";
 import { MEMBERSHIP_PRESETS } from "../config.ts";
 import type { MembershipConfig } from "../config.ts";
@@ -7,7 +7,7 @@ import { fixedRng } from "../test/fixed-rng.ts";
 import { memberNamed } from "../test/members.ts";
 import { ERROR_REPLY, PING } from "../wire.ts";
 import { PushPull } from "./push-pull.ts";
-import type { PushPullEffects } from "./push-pull.ts";
+import type { PushPullNeeds, StreamEffects } from "./push-pull.ts";
 import type { ExchangeFailure } from "./state-check.ts";
 import { StateWriter } from "./state-stream.ts";
 
@@ -48,7 +48,7 @@ function pushPullOf({
   let lines: string[] = [];
   const written: number[] = [];
   const merges: number[] = [];
-  const effects: PushPullEffects = {
+  const effects: StreamEffects = {
     dial: (id, to) => lines.push(`dial ${to} as ${id}`),
     write: (id, bytes) => {
       written.push(...bytes);
@@ -58,6 +58,8 @@ function pushPullOf({
     finish: (id) => lines.push(`finish ${id}`),
     abort: (id) => lines.push(`abort ${id}`),
     drop: (reason) => lines.push(`drop ${reason}`),
+  };
+  const reports: Pick<PushPullNeeds, "merge" | "merged" | "exchanged"> = {
     merge: (rows) => void merges.push(rows.length),
     merged: ({ rows, join }, from) => {
       const names = rows.map((row) => row.name).join(" ");
@@ -77,6 +79,7 @@ function pushPullOf({
       openState: (join) => new StateWriter(members, 2, join),
       member: (name) => members.find(({ aliveClaim }) => aliveClaim.node === name),
       check: () => failure,
+      ...reports,
     },
   );
   const run = (act: () => void) => {
@@ -143,7 +146,7 @@ describe("whoever dials", () => {
     first.pushPull.extendDeadlines(5000, at(0));
 
     const { pushPull, timeout, merges } = pushPullOf(scene);
-    pushPull.restore(first.pushPull.save());
+    restoreState(pushPull, saveState(first.pushPull));
     let lines: string[] = [];
     while (pushPull.deadline === 0) lines = timeout(0);
     expect(merges).toEqual(Array(249).fill(4));

@@ -3,12 +3,12 @@
  * @module
  */
 import { utf8Size } from "../../codec/index.ts";
+import { addressPort, formatAddress } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { JoinFailure } from "../events.ts";
-import { equalBytes } from "../equal-bytes.ts";
 import type { Member } from "../members/member.ts";
 import { clusterIn } from "../tags.ts";
-import { incompatibleNode, OWN_VERSIONS } from "../versions.ts";
+import { equalBytes, incompatibleNode, OWN_VERSIONS } from "../versions.ts";
 import type { VersionedMember } from "../versions.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { PushNodeState } from "../wire.ts";
@@ -75,6 +75,25 @@ export function checkCluster(
   if (theirs === undefined) return undefined;
   const detail = `the clusters are ${JSON.stringify(ours)} and ${JSON.stringify(theirs)}`;
   return { reason: "otherCluster", detail };
+}
+
+/**
+ * A failure if `rows` lack the member for which a periodic exchange is meant. Addresses are reused,
+ * and that must not merge two clusters.
+ * @param meant `undefined` if the dialed member has been forgotten meanwhile
+ */
+export function checkAddressee(
+  rows: readonly PushNodeState[],
+  meant: Member | undefined,
+): ExchangeFailure | undefined {
+  if (meant === undefined) return undefined;
+  const { name, address } = meant;
+  const isListed = rows.some((row) => {
+    return (
+      row.name === name && formatAddress(row.addr, row.port || addressPort(address)) === address
+    );
+  });
+  return isListed ? undefined : { reason: "otherCluster" };
 }
 
 /** One member for each set of versions. Nearly all members have the same. */

@@ -9,31 +9,19 @@
  * @see docs/protocols/swim.md, state exchange
  * @module
  */
-import type { Address, Instant, Rng } from "../../kernel/index.ts";
-import type { AliveClaims, AliveClaimsEffects } from "../claims/alive-claims.ts";
-import type { DeathClaims } from "../claims/death-claims.ts";
-import type { LocalMember } from "../members/local-member.ts";
+import type { Address } from "../../kernel/index.ts";
+import type { Claims } from "../claims/claims.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import { NODE_STATE } from "../wire.ts";
 import type { Alive, PushNodeState } from "../wire.ts";
 import { TableRow } from "./state-stream.ts";
-import type { RemoteState } from "./state-stream.ts";
-
-export interface StateMergeNeeds {
-  readonly table: MemberTable;
-  readonly aliveClaims: AliveClaims;
-  readonly deathClaims: DeathClaims;
-  readonly local: LocalMember;
-}
 
 /** Merges some rows of the state that came from `from`. */
 export function mergeRows(
   rows: readonly PushNodeState[],
   from: Address,
-  { table, aliveClaims, deathClaims }: StateMergeNeeds,
-  now: Instant,
-  rng: Rng,
-  effects: AliveClaimsEffects,
+  table: MemberTable,
+  claims: Claims,
 ): void {
   const source = { via: "pushPull", address: from } as const;
   for (const row of rows) {
@@ -41,34 +29,19 @@ export function mergeRows(
     const { name: node, incarnation } = row;
     switch (row.state) {
       case NODE_STATE.alive:
-        aliveClaims.handleAlive(claimOf(row), source, now, rng, effects);
+        claims.handleAlive(claimOf(row), source);
         break;
       case NODE_STATE.left: {
         const claim = { type: "dead", incarnation, node, from: node } as const;
-        deathClaims.handleDead(claim, source, now, effects);
+        claims.handleDead(claim, source);
         break;
       }
       default: {
         const rumour = row.state === NODE_STATE.dead ? "dead" : "suspect";
-        deathClaims.handleStateRow({ node, incarnation }, rumour, source, now, effects);
+        claims.handleStateRow({ node, incarnation }, rumour, source);
       }
     }
   }
-}
-
-/** In this node's first join, a row with its own name is from an earlier run. */
-export function refuteEarlierRun(
-  { rows }: RemoteState,
-  from: Address,
-  { local, aliveClaims }: StateMergeNeeds,
-  now: Instant,
-  effects: AliveClaimsEffects,
-): void {
-  if (local.hasFirstState) return;
-  local.hasFirstState = true;
-  const own = rows.find(({ name }) => name === local.member.name);
-  if (own === undefined) return;
-  aliveClaims.handleEarlierRun(own.incarnation, { via: "pushPull", address: from }, now, effects);
 }
 
 /** Whether a row repeats the very claim that the table has for an alive member. */

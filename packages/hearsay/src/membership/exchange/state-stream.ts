@@ -11,7 +11,7 @@
  */
 import { NO_BYTES, StreamReader, TYPE_BYTE, Writer } from "../../codec/index.ts";
 import type { Reader } from "../../codec/index.ts";
-import { DecodeError, NO_PEER } from "../../kernel/index.ts";
+import { DecodeError, NO_PEER, stateClass } from "../../kernel/index.ts";
 import type { Incarnation, PeerId, StreamPart } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { StateMember } from "../members/member.ts";
@@ -27,6 +27,10 @@ import type { Alive, ErrorReply, Ping, PushNodeState, PushPullHeader } from "../
 
 /** A copy of the member's row: the member may change while the state is being sent. */
 export class TableRow implements PushNodeState {
+  static {
+    stateClass("TableRow", this);
+  }
+
   readonly aliveClaim: Alive;
   readonly incarnation: Incarnation;
   readonly state: number;
@@ -98,23 +102,20 @@ export class StatePart implements StreamPart {
   }
 }
 
-export interface SavedStateWriter {
-  readonly rows: readonly (string | StateMember)[];
-  readonly join: boolean;
-  readonly application: Uint8Array;
-  readonly hasBegun: boolean;
-}
-
 /**
  * Our state on its way out.
  * @internal
  */
 export class StateWriter {
-  readonly #members: readonly StateMember[];
-  readonly #rowsPerWrite: number;
-  readonly #join: boolean;
-  readonly #application: Uint8Array;
-  #next = -1;
+  static {
+    stateClass("StateWriter", this);
+  }
+
+  private readonly members: readonly StateMember[];
+  private readonly rowsPerWrite: number;
+  private readonly join: boolean;
+  private readonly application: Uint8Array;
+  private cursor = -1;
 
   /** `join` is sent to the other side. */
   constructor(
@@ -123,51 +124,33 @@ export class StateWriter {
     join: boolean,
     application: Uint8Array = NO_BYTES,
   ) {
-    this.#members = members;
-    this.#rowsPerWrite = rowsPerWrite;
-    this.#join = join;
-    this.#application = application;
+    this.members = members;
+    this.rowsPerWrite = rowsPerWrite;
+    this.join = join;
+    this.application = application;
   }
 
   get isDone(): boolean {
-    return this.#next >= this.#members.length;
-  }
-
-  /**
-   * Members that still have to be sent: those that are live, by name, because their rows may
-   * change.
-   */
-  save(isLive: (member: StateMember) => boolean): SavedStateWriter {
-    const rows = this.#members.slice(Math.max(this.#next, 0)).map((member) => {
-      const { aliveClaim, incarnation, state } = member;
-      return isLive(member) ? aliveClaim.node : { aliveClaim, incarnation, state };
-    });
-    const hasBegun = this.#next >= 0;
-    return { rows, join: this.#join, application: this.#application, hasBegun };
-  }
-
-  /** For a writer that was made with the saved rows. */
-  restore({ hasBegun }: SavedStateWriter): void {
-    if (hasBegun) this.#next = 0;
+    return this.cursor >= this.members.length;
   }
 
   /** The next part. Do not call it after `isDone`. */
   next(): StatePart {
-    const isFirst = this.#next < 0;
-    const start = Math.max(this.#next, 0);
-    const end = Math.min(start + this.#rowsPerWrite, this.#members.length);
+    const isFirst = this.cursor < 0;
+    const start = Math.max(this.cursor, 0);
+    const end = Math.min(start + this.rowsPerWrite, this.members.length);
     const rows: TableRow[] = [];
     let bytes = 0;
     for (let i = start; i < end; i++) {
-      const member = this.#members[i] as StateMember;
+      const member = this.members[i] as StateMember;
       const row = new TableRow(member);
       rows.push(row);
       bytes += member.rowBytes || countRow(member, row);
     }
-    this.#next = end;
-    const userStateBytes = this.#application.length;
-    const header = { nodes: this.#members.length, userStateBytes, join: this.#join };
-    const application = this.isDone ? this.#application : NO_BYTES;
+    this.cursor = end;
+    const userStateBytes = this.application.length;
+    const header = { nodes: this.members.length, userStateBytes, join: this.join };
+    const application = this.isDone ? this.application : NO_BYTES;
     return new StatePart(isFirst ? header : undefined, rows, bytes, application);
   }
 }
@@ -195,40 +178,28 @@ export type StateLimits = Pick<
   "maxStateRows" | "maxUserStateBytes" | "maxStateBytes"
 >;
 
-export interface SavedStreamMessage {
-  readonly stream: Uint8Array;
-  readonly received: number;
-  readonly type: number | undefined;
-  readonly header: PushPullHeader | undefined;
-  readonly rows: readonly PushNodeState[];
-  /** What has come of the application's part. */
-  readonly application: readonly Uint8Array[];
-  readonly userStateLeft: number;
-}
-
-/** A row that may be a `TableRow`, as literal data. */
-export function plainRow(row: PushNodeState): PushNodeState {
-  const { name, addr, port, meta, incarnation, state, versions } = row;
-  return { name, addr, port, meta, incarnation, state, versions };
-}
-
 /**
  * A message of the other side on its way in.
  * @internal
  */
 export class StreamMessageReader {
-  readonly #limits: StateLimits;
-  readonly #stream: StreamReader;
-  #received = 0;
-  #type: number | undefined;
-  #header: PushPullHeader | undefined;
-  readonly #rows: PushNodeState[] = [];
-  readonly #application: Uint8Array[] = [];
-  #userStateLeft = 0;
+  static {
+    stateClass("StreamMessageReader", this);
+  }
+
+  private readonly limits: StateLimits;
+  private readonly stream: StreamReader;
+  private received = 0;
+  private type: number | undefined;
+  private header: PushPullHeader | undefined;
+  private readonly rows: PushNodeState[] = [];
+  private readonly application: Uint8Array[] = [];
+  private userStateLeft = 0;
 
   constructor(limits: StateLimits) {
-    this.#limits = limits;
-    this.#stream = new StreamReader(limits.maxStateBytes);
+    const { maxStateRows, maxUserStateBytes, maxStateBytes } = limits;
+    this.limits = { maxStateRows, maxUserStateBytes, maxStateBytes };
+    this.stream = new StreamReader(maxStateBytes);
   }
 
   /**
@@ -236,20 +207,20 @@ export class StreamMessageReader {
    * @throws DecodeError when they are no message that membership reads, or break a limit
    */
   push(chunk: Uint8Array): StreamMessage | undefined {
-    this.#count(chunk.length);
-    this.#stream.push(chunk);
-    this.#type ??= this.#stream.takeUpTo(1)[0];
-    switch (this.#type) {
+    this.count(chunk.length);
+    this.stream.push(chunk);
+    this.type ??= this.stream.takeUpTo(1)[0];
+    switch (this.type) {
       case undefined:
         return undefined;
       case TYPE_BYTE.pushPull:
-        return this.#readState();
+        return this.readState();
       case TYPE_BYTE.ping:
-        return this.#stream.tryRead(readPing, MAX_STREAM_STRUCT_BYTES);
+        return this.stream.tryRead(readPing, MAX_STREAM_STRUCT_BYTES);
       case TYPE_BYTE.err:
-        return this.#stream.tryRead(readError, MAX_STREAM_STRUCT_BYTES);
+        return this.stream.tryRead(readError, MAX_STREAM_STRUCT_BYTES);
       default:
-        throw new DecodeError("misplacedType", `a stream message of type ${this.#type}`);
+        throw new DecodeError("misplacedType", `a stream message of type ${this.type}`);
     }
   }
 
@@ -258,70 +229,48 @@ export class StreamMessageReader {
    * @throws DecodeError
    */
   pushPart(part: StreamPart): StreamMessage | undefined {
-    const hasHeader = this.#header !== undefined;
-    const isWhole = this.#stream.available === 0 && (this.#type === undefined || hasHeader);
+    const hasHeader = this.header !== undefined;
+    const isWhole = this.stream.available === 0 && (this.type === undefined || hasHeader);
     if (!(part instanceof StatePart && isWhole) || (part.header === undefined) !== hasHeader) {
       return this.push(part.encode());
     }
-    this.#count(part.size);
-    this.#type = part.opener;
-    if (part.header !== undefined) this.#acceptHeader(part.header);
-    for (const row of part.rows) this.#rows.push(row);
-    this.#stream.push(part.application);
-    return this.#readState();
+    this.count(part.size);
+    this.type = part.opener;
+    if (part.header !== undefined) this.acceptHeader(part.header);
+    for (const row of part.rows) this.rows.push(row);
+    this.stream.push(part.application);
+    return this.readState();
   }
 
-  save(): SavedStreamMessage {
-    return {
-      stream: this.#stream.save(),
-      received: this.#received,
-      type: this.#type,
-      header: this.#header,
-      rows: this.#rows.map(plainRow),
-      application: [...this.#application],
-      userStateLeft: this.#userStateLeft,
-    };
-  }
-
-  restore(saved: SavedStreamMessage): void {
-    this.#stream.push(saved.stream);
-    this.#received = saved.received;
-    this.#type = saved.type;
-    this.#header = saved.header;
-    for (const row of saved.rows) this.#rows.push(row);
-    this.#application.push(...saved.application);
-    this.#userStateLeft = saved.userStateLeft;
-  }
-
-  #readState(): RemoteState | undefined {
-    this.#header ??= this.#readHeader();
-    if (this.#header === undefined) return undefined;
-    while (this.#rows.length < this.#header.nodes) {
-      const row = this.#stream.tryRead(readRow, MAX_STREAM_STRUCT_BYTES);
+  private readState(): RemoteState | undefined {
+    this.header ??= this.readHeader();
+    if (this.header === undefined) return undefined;
+    while (this.rows.length < this.header.nodes) {
+      const row = this.stream.tryRead(readRow, MAX_STREAM_STRUCT_BYTES);
       if (row === undefined) return undefined;
-      this.#rows.push(row);
+      this.rows.push(row);
     }
-    if (!this.#readApplication()) return undefined;
-    const application = this.#application.length === 0 ? undefined : joined(this.#application);
-    return { type: "state", join: this.#header.join, rows: this.#rows, application };
+    if (!this.readApplication()) return undefined;
+    const application = this.application.length === 0 ? undefined : joined(this.application);
+    return { type: "state", join: this.header.join, rows: this.rows, application };
   }
 
   /** Returns whether all of it is there. */
-  #readApplication(): boolean {
-    const piece = this.#stream.takeUpTo(this.#userStateLeft);
-    if (piece.length > 0) this.#application.push(piece);
-    this.#userStateLeft -= piece.length;
-    return this.#userStateLeft === 0;
+  private readApplication(): boolean {
+    const piece = this.stream.takeUpTo(this.userStateLeft);
+    if (piece.length > 0) this.application.push(piece);
+    this.userStateLeft -= piece.length;
+    return this.userStateLeft === 0;
   }
 
-  #readHeader(): PushPullHeader | undefined {
-    const header = this.#stream.tryRead(readHeader, MAX_STREAM_STRUCT_BYTES);
-    if (header !== undefined) this.#acceptHeader(header);
+  private readHeader(): PushPullHeader | undefined {
+    const header = this.stream.tryRead(readHeader, MAX_STREAM_STRUCT_BYTES);
+    if (header !== undefined) this.acceptHeader(header);
     return header;
   }
 
-  #acceptHeader(header: PushPullHeader): void {
-    const { maxStateRows, maxUserStateBytes } = this.#limits;
+  private acceptHeader(header: PushPullHeader): void {
+    const { maxStateRows, maxUserStateBytes } = this.limits;
     if (header.nodes > maxStateRows) {
       throw new DecodeError(
         "tooMany",
@@ -331,14 +280,14 @@ export class StreamMessageReader {
     if (header.userStateBytes > maxUserStateBytes) {
       throw new DecodeError("tooLarge", `${header.userStateBytes} bytes of user state`);
     }
-    this.#userStateLeft = header.userStateBytes;
-    this.#header = header;
+    this.userStateLeft = header.userStateBytes;
+    this.header = header;
   }
 
-  #count(bytes: number): void {
-    this.#received += bytes;
-    const { maxStateBytes } = this.#limits;
-    if (this.#received <= maxStateBytes) return;
+  private count(bytes: number): void {
+    this.received += bytes;
+    const { maxStateBytes } = this.limits;
+    if (this.received <= maxStateBytes) return;
     throw new DecodeError("tooLarge", `a state of more than ${maxStateBytes} bytes`);
   }
 }

@@ -14,7 +14,7 @@ import type { MembershipConfig } from "../config.ts";
 
 export type ForgottenConfig = Pick<MembershipConfig, "maxForgotten" | "forgottenMs">;
 
-export interface Tombstone {
+interface Tombstone {
   readonly incarnation: Incarnation;
   readonly at: Instant;
 }
@@ -22,46 +22,38 @@ export interface Tombstone {
 export class Forgotten {
   readonly #config: ForgottenConfig;
   /** In the order in which they were forgotten. */
-  readonly #tombstones = new Map<string, Tombstone>();
+  private readonly tombstones = new Map<string, Tombstone>();
 
   constructor(config: ForgottenConfig) {
     this.#config = config;
   }
 
   get size(): number {
-    return this.#tombstones.size;
+    return this.tombstones.size;
   }
 
   /** Adds a tombstone. Returns whether the oldest was evicted for it. */
   remember(name: string, incarnation: Incarnation, now: Instant): boolean {
     const { maxForgotten, forgottenMs } = this.#config;
-    this.#tombstones.delete(name);
-    this.#tombstones.set(name, { incarnation, at: now });
-    for (const [oldest, { at }] of this.#tombstones) {
+    this.tombstones.delete(name);
+    this.tombstones.set(name, { incarnation, at: now });
+    for (const [oldest, { at }] of this.tombstones) {
       if (now - at <= forgottenMs) break;
-      this.#tombstones.delete(oldest);
+      this.tombstones.delete(oldest);
     }
-    const [oldest] = this.#tombstones.keys();
-    return this.#tombstones.size > maxForgotten && this.#tombstones.delete(oldest as string);
+    const [oldest] = this.tombstones.keys();
+    return this.tombstones.size > maxForgotten && this.tombstones.delete(oldest as string);
   }
 
   /** The last incarnation of a forgotten member, or `undefined` if nothing is known of the name. */
   incarnationOf(name: string, now: Instant): Incarnation | undefined {
-    const tombstone = this.#tombstones.get(name);
+    const tombstone = this.tombstones.get(name);
     if (tombstone === undefined || now - tombstone.at > this.#config.forgottenMs) return undefined;
     return tombstone.incarnation;
   }
 
-  save(): ReadonlyMap<string, Tombstone> {
-    return new Map(this.#tombstones);
-  }
-
-  restore(saved: ReadonlyMap<string, Tombstone>): void {
-    for (const [name, tombstone] of saved) this.#tombstones.set(name, tombstone);
-  }
-
   /** A member with this name has joined. */
   remove(name: string): void {
-    this.#tombstones.delete(name);
+    this.tombstones.delete(name);
   }
 }

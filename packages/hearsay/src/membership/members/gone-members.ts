@@ -27,14 +27,14 @@ type GoneMember = Pick<
 export class GoneMembers {
   readonly #config: GoneMembersConfig;
   /** In the order in which they were forgotten. */
-  readonly #byName = new Map<string, GoneMember>();
+  private readonly byName = new Map<string, GoneMember>();
 
   constructor(config: GoneMembersConfig) {
     this.#config = config;
   }
 
   get size(): number {
-    return this.#byName.size;
+    return this.byName.size;
   }
 
   /** Adds a member that the table has forgotten. Returns whether the oldest was evicted for it. */
@@ -43,56 +43,48 @@ export class GoneMembers {
     now: Instant,
   ): boolean {
     const pruned = this.isPruned(aliveClaim.node) && ({ pruned: true } as const);
-    this.#byName.delete(aliveClaim.node);
+    this.byName.delete(aliveClaim.node);
     const gone = { aliveClaim, address, incarnation, state, stateChangedAt, reason, ...pruned };
-    this.#byName.set(aliveClaim.node, gone);
-    for (const [oldest, { stateChangedAt: since }] of this.#byName) {
+    this.byName.set(aliveClaim.node, gone);
+    for (const [oldest, { stateChangedAt: since }] of this.byName) {
       if (now - since <= this.#config.goneMs) break;
-      this.#byName.delete(oldest);
+      this.byName.delete(oldest);
     }
-    const [oldest] = this.#byName.keys();
-    return this.#byName.size > this.#config.maxGone && this.#byName.delete(oldest as string);
+    const [oldest] = this.byName.keys();
+    return this.byName.size > this.#config.maxGone && this.byName.delete(oldest as string);
   }
 
   /** The member is back. */
   remove(name: string): void {
-    this.#byName.delete(name);
+    this.byName.delete(name);
   }
 
   /** A dead member has left after all, or an operator has declared it left. */
   depart(name: string, incarnation: Incarnation, reason: Reason, now: Instant): void {
-    const gone = this.#byName.get(name);
+    const gone = this.byName.get(name);
     if (gone === undefined || gone.state === "left") return;
-    this.#byName.set(name, { ...gone, incarnation, state: "left", stateChangedAt: now, reason });
+    this.byName.set(name, { ...gone, incarnation, state: "left", stateChangedAt: now, reason });
   }
 
   /** Hides a member, also if the table still has it. It is listed again when it rejoins. */
   prune(name: string, member: Member | undefined, now: Instant): void {
     if (member !== undefined) this.add(member, now);
-    const gone = this.#byName.get(name);
-    if (gone !== undefined) this.#byName.set(name, { ...gone, pruned: true });
+    const gone = this.byName.get(name);
+    if (gone !== undefined) this.byName.set(name, { ...gone, pruned: true });
   }
 
   isPruned(name: string): boolean {
-    return this.#byName.get(name)?.pruned === true;
+    return this.byName.get(name)?.pruned === true;
   }
 
   get(name: string, now: Instant): MemberView | undefined {
-    const gone = this.#byName.get(name);
+    const gone = this.byName.get(name);
     return gone !== undefined && this.#isListed(gone, now) ? goneView(gone) : undefined;
   }
 
   /** In no order. */
   all(now: Instant): MemberView[] {
-    return [...this.#byName.values()].filter((gone) => this.#isListed(gone, now)).map(goneView);
-  }
-
-  save(): readonly GoneMember[] {
-    return [...this.#byName.values()];
-  }
-
-  restore(saved: readonly GoneMember[]): void {
-    for (const gone of saved) this.#byName.set(gone.aliveClaim.node, gone);
+    return [...this.byName.values()].filter((gone) => this.#isListed(gone, now)).map(goneView);
   }
 
   #isListed({ stateChangedAt, pruned }: GoneMember, now: Instant): boolean {

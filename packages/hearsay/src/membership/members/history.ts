@@ -35,8 +35,8 @@ const ENTRY_BYTES = 256;
 export class History {
   readonly #config: HistoryConfig;
   /** Least recently changed first. */
-  readonly #rings = new Map<string, Ring>();
-  #bytes = 0;
+  private readonly rings = new Map<string, Ring>();
+  bytes = 0;
 
   constructor(config: HistoryConfig) {
     this.#config = config;
@@ -44,16 +44,12 @@ export class History {
 
   /** Members that have a history. */
   get size(): number {
-    return this.#rings.size;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
+    return this.rings.size;
   }
 
   /** The remembered changes of a member, oldest first. */
   of(name: string): readonly HistoryEntry[] {
-    return entriesOf(this.#rings.get(name)).slice();
+    return entriesOf(this.rings.get(name)).slice();
   }
 
   /** Returns the number of members whose history was evicted for it. */
@@ -61,40 +57,29 @@ export class History {
     const { historyEntries, maxHistoryBytes } = this.#config;
     if (historyEntries === 0) return 0;
     this.#append(name, entry);
-    this.#bytes += bytesOf(entry);
+    this.bytes += bytesOf(entry);
     let leftOut = 0;
-    for (const [oldest, ring] of this.#rings) {
-      if (this.#bytes <= maxHistoryBytes) break;
-      this.#rings.delete(oldest);
-      for (const gone of entriesOf(ring)) this.#bytes -= bytesOf(gone);
+    for (const [oldest, ring] of this.rings) {
+      if (this.bytes <= maxHistoryBytes) break;
+      this.rings.delete(oldest);
+      for (const gone of entriesOf(ring)) this.bytes -= bytesOf(gone);
       leftOut++;
     }
     return leftOut;
   }
 
-  save(): ReadonlyMap<string, readonly HistoryEntry[]> {
-    return new Map([...this.#rings].map(([name, ring]) => [name, entriesOf(ring).slice()]));
-  }
-
-  restore(saved: ReadonlyMap<string, readonly HistoryEntry[]>): void {
-    for (const [name, entries] of saved) {
-      this.#rings.set(name, entries.length === 1 ? (entries[0] as HistoryEntry) : [...entries]);
-      for (const entry of entries) this.#bytes += bytesOf(entry);
-    }
-  }
-
   #append(name: string, entry: HistoryEntry): void {
-    const ring = this.#rings.get(name);
-    this.#rings.delete(name);
+    const ring = this.rings.get(name);
+    this.rings.delete(name);
     if (ring === undefined) {
-      this.#rings.set(name, entry);
+      this.rings.set(name, entry);
       return;
     }
     const entries = [...entriesOf(ring), entry];
     if (entries.length > this.#config.historyEntries) {
-      this.#bytes -= bytesOf(entries.shift() as HistoryEntry);
+      this.bytes -= bytesOf(entries.shift() as HistoryEntry);
     }
-    this.#rings.set(name, entries);
+    this.rings.set(name, entries);
   }
 }
 

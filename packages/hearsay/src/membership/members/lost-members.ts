@@ -12,8 +12,8 @@
  */
 import type { Address, Incarnation, Instant } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import { aliveClaimAt } from "./member.ts";
 import type { Member, StateMember } from "./member.ts";
-import { aliveClaimAt } from "./alive-claim.ts";
 
 export type LostMembersConfig = Pick<MembershipConfig, "maxLost" | "reconnectTimeoutMs">;
 
@@ -31,75 +31,57 @@ export interface LostMember {
 /** So many never expire. Enough that one probably returns, and few enough to contact for ever. */
 const KEPT_LOST = 5;
 
-export interface SavedLostMembers {
-  readonly members: readonly LostMember[];
-  readonly losses: number;
-}
-
 export class LostMembers {
   readonly #config: LostMembersConfig;
   /** In the order of the next attempts. */
-  readonly #byName = new Map<string, LostMember>();
-  #losses = 0;
+  private readonly byName = new Map<string, LostMember>();
+  /** Number of deaths so far. */
+  losses = 0;
 
   constructor(config: LostMembersConfig) {
     this.#config = config;
   }
 
   get size(): number {
-    return this.#byName.size;
-  }
-
-  /** Number of deaths so far. */
-  get losses(): number {
-    return this.#losses;
+    return this.byName.size;
   }
 
   get(name: string): LostMember | undefined {
-    return this.#byName.get(name);
+    return this.byName.get(name);
   }
 
   /** Adds a dead member. Returns whether the longest lost one was evicted for it. */
   add({ name, address, incarnation }: Member, now: Instant): boolean {
-    this.#losses++;
-    this.#byName.delete(name);
+    this.losses++;
+    this.byName.delete(name);
     const fresh = { name, address, incarnation, lostAt: now, tries: 0, triedAt: undefined };
-    this.#byName.set(name, fresh);
-    if (this.#byName.size <= this.#config.maxLost) return false;
+    this.byName.set(name, fresh);
+    if (this.byName.size <= this.#config.maxLost) return false;
     let longest = fresh as LostMember;
-    for (const lost of this.#byName.values()) if (lost.lostAt < longest.lostAt) longest = lost;
-    return this.#byName.delete(longest.name);
+    for (const lost of this.byName.values()) if (lost.lostAt < longest.lostAt) longest = lost;
+    return this.byName.delete(longest.name);
   }
 
   /** The member has returned or left, so it is no longer contacted. */
   remove(name: string): boolean {
-    return this.#byName.delete(name);
+    return this.byName.delete(name);
   }
 
   /** Up to `count` members to contact now, in round-robin order. */
   take(count: number, now: Instant): LostMember[] {
     const { reconnectTimeoutMs } = this.#config;
     const taken: LostMember[] = [];
-    const waiting = [...this.#byName.values()];
+    const waiting = [...this.byName.values()];
     for (const lost of waiting) {
       if (taken.length >= count) break;
-      this.#byName.delete(lost.name);
+      this.byName.delete(lost.name);
       const isOld = now - lost.lostAt > reconnectTimeoutMs;
-      if (isOld && this.#byName.size >= KEPT_LOST) continue;
+      if (isOld && this.byName.size >= KEPT_LOST) continue;
       const tried = { ...lost, tries: lost.tries + 1, triedAt: now };
-      this.#byName.set(lost.name, tried);
+      this.byName.set(lost.name, tried);
       taken.push(tried);
     }
     return taken;
-  }
-
-  save(): SavedLostMembers {
-    return { members: [...this.#byName.values()], losses: this.#losses };
-  }
-
-  restore({ members, losses }: SavedLostMembers): void {
-    for (const member of members) this.#byName.set(member.name, member);
-    this.#losses = losses;
   }
 
   /**
@@ -108,7 +90,7 @@ export class LostMembers {
    * dead members, too.
    */
   rows(versions: Uint8Array): StateMember[] {
-    return [...this.#byName.values()].map(({ name, address, incarnation }) => {
+    return [...this.byName.values()].map(({ name, address, incarnation }) => {
       return {
         aliveClaim: aliveClaimAt(name, address, incarnation, versions),
         incarnation,

@@ -6,7 +6,7 @@ import { TestPeers } from "../test/test-peers.ts";
 import type { Alive } from "../wire.ts";
 import type { Member, MemberState } from "./member.ts";
 import { MemberTable } from "./member-table.ts";
-import { aliveClaimAt } from "./alive-claim.ts";
+import { aliveClaimAt } from "./member.ts";
 
 const REASON = { type: "started" } as const;
 const at = (ms: number) => ms as Instant;

@@ -25,9 +25,8 @@ import { ADDRESSED, nameHash } from "../addressee.ts";
 import type { Addressee } from "../addressee.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
-import { OWN_VERSIONS, sharedVersions } from "../versions.ts";
+import { equalBytes, OWN_VERSIONS, sharedVersions } from "../versions.ts";
 import type { Alive } from "../wire.ts";
-import { equalBytes } from "../equal-bytes.ts";
 import { Member, NO_META } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
@@ -40,35 +39,22 @@ export type MemberTableConfig = Pick<
 /** Spare slots when the index grows, beyond a quarter more. Small clusters grow it once. */
 const FIRST_SLOTS = 8;
 
-type SavedMember = Pick<
-  Member,
-  "aliveClaim" | "peer" | "address" | "incarnation" | "state" | "stateChangedAt" | "reason"
->;
-
-export interface SavedMemberTable {
-  readonly members: readonly SavedMember[];
-  /** Indexes into `members`, like `probeOrder`. */
-  readonly byState: readonly number[];
-  readonly ends: readonly number[];
-  readonly probeOrder: readonly number[];
-  readonly probeNext: number;
-}
-
 export class MemberTable implements Audience, PeerSampler {
   readonly #config: MemberTableConfig;
   readonly #peers: Peers;
   /** In the order in which they became known. */
-  #all: Member[] = [];
+  private rows: Member[] = [];
   /** Index: slot of the peer. */
-  readonly #bySlot: (Member | undefined)[] = [];
+  private readonly bySlot: (Member | undefined)[] = [];
   /**
    * The peer of each slot. Most messages only need this, and a compact array has fewer cache misses
    * than rows.
    */
-  #peerBySlot = new Int32Array(0);
-  readonly #byState = new StateOrder();
-  #probeOrder: Member[] = [];
-  #probeNext = 0;
+  private peerBySlot = new Int32Array(0);
+  private readonly byState = new StateOrder();
+  private probeOrder: Member[] = [];
+  private probeNext = 0;
+  /** Empty between inputs, so it is not saved. */
   #forgotten: readonly Member[] = NO_MEMBERS;
   /** Whether every member so far has had `OWN_VERSIONS`. */
   areAlike = true;
@@ -82,7 +68,7 @@ export class MemberTable implements Audience, PeerSampler {
 
   /** Rows in the table: this node, and dead and left members that are not yet forgotten. */
   get known(): number {
-    return this.#all.length;
+    return this.rows.length;
   }
 
   /**
@@ -90,21 +76,21 @@ export class MemberTable implements Audience, PeerSampler {
    * no suspicion and pass on no news, so a cluster that has shrunk behaves like a small one.
    */
   get living(): number {
-    return this.#byState.living + 1;
+    return this.byState.living + 1;
   }
 
   /** Alive members without this node. */
   get size(): number {
-    return this.#byState.alive;
+    return this.byState.alive;
   }
 
   get isFull(): boolean {
-    return this.#all.length >= this.#config.maxMembers;
+    return this.rows.length >= this.#config.maxMembers;
   }
 
   /** How many others are in this state. */
   othersIn(state: MemberState): number {
-    return this.#byState.count(state);
+    return this.byState.count(state);
   }
 
   get(name: string): Member | undefined {
@@ -120,18 +106,18 @@ export class MemberTable implements Audience, PeerSampler {
 
   /** Whether this is a member. */
   knows(peer: PeerId): boolean {
-    return peer !== NO_PEER && this.#peerBySlot[this.#peers.slotOf(peer)] === peer;
+    return peer !== NO_PEER && this.peerBySlot[this.#peers.slotOf(peer)] === peer;
   }
 
   byPeer(peer: PeerId): Member | undefined {
     if (peer === NO_PEER) return undefined;
-    const member = this.#bySlot[this.#peers.slotOf(peer)];
+    const member = this.bySlot[this.#peers.slotOf(peer)];
     return member?.peer === peer ? member : undefined;
   }
 
   hasReaders(channels: ChannelSet): boolean {
-    if (channels === NO_CHANNELS) return this.#byState.living > 0;
-    return this.#byState.hasLiving(({ peer }) => {
+    if (channels === NO_CHANNELS) return this.byState.living > 0;
+    return this.byState.hasLiving(({ peer }) => {
       return includesChannels(this.#peers.channelsOf(peer), channels);
     });
   }
@@ -159,12 +145,12 @@ export class MemberTable implements Audience, PeerSampler {
 
   /** All members, in the order in which they became known. */
   all(): readonly Member[] {
-    return this.#all;
+    return this.rows;
   }
 
   /** All, by name: in order of UTF-16 units, the same everywhere. */
   sorted(): Member[] {
-    return this.#all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    return this.rows.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** Adds this node. */
@@ -173,23 +159,25 @@ export class MemberTable implements Audience, PeerSampler {
     // Uses the peer table's string, so that rows share it.
     const home = this.#peers.addressOf(peer);
     const member = new Member(this.internClaim(aliveClaim, peer), peer, home, reason, now);
-    this.#remember(member);
+    invariant(this.get(member.name) === undefined, `member ${member.name} is in the table already`);
+    this.rows.push(member);
+    this.#enter(member);
     return member;
   }
 
   /** Adds an alive member; it will be probed at a random time of the present round. */
   add(aliveClaim: Alive, address: Address, reason: Reason, now: Instant, rng: Rng): Member {
     const member = this.addSelf(aliveClaim, address, reason, now);
-    this.#byState.add(member);
-    const place = rng.below(this.#probeOrder.length + 1);
-    const displaced = this.#probeOrder[place] ?? member;
-    this.#probeOrder.push(displaced);
-    this.#probeOrder[place] = member;
+    this.byState.add(member);
+    const place = rng.below(this.probeOrder.length + 1);
+    const displaced = this.probeOrder[place] ?? member;
+    this.probeOrder.push(displaced);
+    this.probeOrder[place] = member;
     return member;
   }
 
   setState(member: Member, state: MemberState, reason: Reason, now: Instant): void {
-    if (member.index >= 0) this.#byState.move(member, state);
+    if (member.index >= 0) this.byState.move(member, state);
     member.state = state;
     member.reason = reason;
     member.stateChangedAt = now;
@@ -234,11 +222,11 @@ export class MemberTable implements Audience, PeerSampler {
    */
   nextTarget(now: Instant, rng: Rng): Member | undefined {
     for (let wraps = 0; wraps < 2;) {
-      const member = this.#probeOrder[this.#probeNext++];
+      const member = this.probeOrder[this.probeNext++];
       if (member === undefined) {
         this.#forgetLongGone(now);
-        shuffle(this.#probeOrder, rng);
-        this.#probeNext = 0;
+        shuffle(this.probeOrder, rng);
+        this.probeNext = 0;
         wraps++;
       } else if (member.state === "alive" || member.state === "suspect") return member;
     }
@@ -258,89 +246,43 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
-    return this.#byState.sample(count, except, rng);
+    return this.byState.sample(count, except, rng);
   }
 
   /** Up to `count` alive members for an indirect probe of `target`. */
   relays(target: Member, count: number, rng: Rng): Member[] {
-    return this.#byState.choose("alive", count, rng, (member) => member !== target);
+    return this.byState.choose("alive", count, rng, (member) => member !== target);
   }
 
   /**
    * Up to `count` members to gossip with, also suspect and recently dead ones, which may refute.
    */
   gossipTargets(count: number, now: Instant, rng: Rng): Member[] {
-    return this.#byState.choose("dead", count, rng, (member) => {
+    return this.byState.choose("dead", count, rng, (member) => {
       return member.state !== "dead" || !this.#isLongGone(member, now);
     });
   }
 
   /** One alive member to exchange the whole state with. */
   exchangeTarget(rng: Rng): Member | undefined {
-    return this.#byState.choose("alive", 1, rng, () => true)[0];
-  }
-
-  save(): SavedMemberTable {
-    const places = new Map(this.#all.map((member, place) => [member, place]));
-    const placesOf = (members: readonly Member[]): number[] => {
-      return members.map((member) => places.get(member) as number);
-    };
-    const byState = this.#byState.save();
-    return {
-      members: this.#all.map((member) => {
-        const { aliveClaim, peer, address, incarnation, state, stateChangedAt, reason } = member;
-        return { aliveClaim, peer, address, incarnation, state, stateChangedAt, reason };
-      }),
-      byState: placesOf(byState.members),
-      ends: byState.ends,
-      probeOrder: placesOf(this.#probeOrder),
-      probeNext: this.#probeNext,
-    };
-  }
-
-  /** Restores a saved state into a table that has only this node. */
-  restore(saved: SavedMemberTable): void {
-    const [self] = this.#all;
-    this.#all = [];
-    this.#bySlot.length = 0;
-    this.#peerBySlot.fill(NO_PEER);
-    for (const row of saved.members) {
-      const aliveClaim = this.internClaim(row.aliveClaim, row.peer);
-      const isSelf = self !== undefined && aliveClaim.node === self.name;
-      const { peer, address, reason, stateChangedAt } = row;
-      const member = isSelf ? self : new Member(aliveClaim, peer, address, reason, stateChangedAt);
-      Object.assign(member, row, { aliveClaim });
-      this.#all.push(member);
-      this.#enter(member);
-    }
-    const byState = saved.byState.map((place) => this.#all[place] as Member);
-    this.#byState.restore(byState, saved.ends);
-    this.#probeOrder = saved.probeOrder.map((place) => this.#all[place] as Member);
-    this.#probeNext = saved.probeNext;
-  }
-
-  #remember(member: Member): void {
-    const isNew = this.get(member.name) === undefined;
-    invariant(isNew, `member ${member.name} is in the table already`);
-    this.#all.push(member);
-    this.#enter(member);
+    return this.byState.choose("alive", 1, rng, () => true)[0];
   }
 
   #enter(member: Member): void {
     const slot = this.#peers.slotOf(member.peer);
-    this.#bySlot[slot] = member;
-    const known = this.#peerBySlot;
+    this.bySlot[slot] = member;
+    const known = this.peerBySlot;
     if (slot >= known.length) {
-      this.#peerBySlot = new Int32Array(slot + (slot >> 2) + FIRST_SLOTS).fill(NO_PEER);
-      this.#peerBySlot.set(known);
+      this.peerBySlot = new Int32Array(slot + (slot >> 2) + FIRST_SLOTS).fill(NO_PEER);
+      this.peerBySlot.set(known);
     }
-    this.#peerBySlot[slot] = member.peer;
+    this.peerBySlot[slot] = member.peer;
   }
 
   #leave(peer: PeerId): void {
     const slot = this.#peers.slotOf(peer);
-    this.#bySlot[slot] = undefined;
-    this.#peerBySlot[slot] = NO_PEER;
+    this.bySlot[slot] = undefined;
+    this.peerBySlot[slot] = NO_PEER;
   }
 
   #isLongGone(member: Member, now: Instant): boolean {
@@ -348,16 +290,16 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   #forgetLongGone(now: Instant): void {
-    const gone = this.#byState.gone().filter((member) => this.#isLongGone(member, now));
+    const gone = this.byState.gone().filter((member) => this.#isLongGone(member, now));
     if (gone.length === 0) return;
     for (const member of gone) {
-      this.#byState.remove(member);
+      this.byState.remove(member);
       this.#leave(member.peer);
     }
     this.#forgotten = [...this.#forgotten, ...gone];
     const forgotten = new Set(gone);
-    this.#all = this.#all.filter((member) => !forgotten.has(member));
-    this.#probeOrder = this.#probeOrder.filter((member) => member.index >= 0);
+    this.rows = this.rows.filter((member) => !forgotten.has(member));
+    this.probeOrder = this.probeOrder.filter((member) => member.index >= 0);
   }
 }
 

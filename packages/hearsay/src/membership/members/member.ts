@@ -5,11 +5,12 @@
  * needed, and common values (no metadata, the usual versions) are shared.
  * @module
  */
-import { DecodeError } from "../../kernel/index.ts";
+import { addressParts, DecodeError, stateClass } from "../../kernel/index.ts";
 import type { Address, ChannelSet, Incarnation, Instant, PeerId } from "../../kernel/index.ts";
 import type { Reason } from "../reasons.ts";
 import { FORMING, CAPABILITY_TAG, CLUSTER_TAG, channelsIn, decodeTags } from "../tags.ts";
 import type { Tags } from "../tags.ts";
+import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive } from "../wire.ts";
 
 /**
@@ -24,6 +25,10 @@ export type MemberState = "alive" | "suspect" | "dead" | "left";
 export const NO_META: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 
 export class Member {
+  static {
+    stateClass("Member", this);
+  }
+
   // Probes and state exchanges read these five fields. They come first, so that they share one or
   // two cache lines.
   peer: PeerId;
@@ -76,8 +81,16 @@ export class Member {
   }
 }
 
-/** Finds the rows of members that were saved by name. */
-export type FindMember = (name: string) => Member;
+/** An alive claim without metadata. */
+export function aliveClaimAt(
+  name: string,
+  address: Address,
+  incarnation: Incarnation,
+  versions: Uint8Array = OWN_VERSIONS,
+): Alive {
+  const { ip: addr, port } = addressParts(address);
+  return { type: "alive", incarnation, node: name, addr, port, meta: NO_META, versions };
+}
 
 /** A member in a state exchange. */
 export type StateMember = Pick<Member, "aliveClaim" | "incarnation" | "state"> &

@@ -14,26 +14,26 @@ import type { Member, MemberState } from "./member.ts";
 const GROUPS: readonly MemberState[] = ["alive", "suspect", "dead", "left"];
 
 export class StateOrder {
-  readonly #members: Member[] = [];
+  private readonly members: Member[] = [];
   /** Where each group ends. */
-  readonly #ends = [0, 0, 0, 0];
+  private readonly ends = [0, 0, 0, 0];
   /** The swaps of the current draw, to undo them. */
   readonly #swaps: number[] = [];
 
   get alive(): number {
-    return this.#ends[0] as number;
+    return this.ends[0] as number;
   }
 
   /** Members that are alive or suspect. */
   get living(): number {
-    return this.#ends[1] as number;
+    return this.ends[1] as number;
   }
 
   /** Whether any that is alive or suspect passes. */
   hasLiving(passes: (member: Member) => boolean): boolean {
     const end = this.living;
     for (let place = 0; place < end; place++) {
-      if (passes(this.#members[place] as Member)) return true;
+      if (passes(this.members[place] as Member)) return true;
     }
     return false;
   }
@@ -41,20 +41,20 @@ export class StateOrder {
   /** How many members are in this state. */
   count(state: MemberState): number {
     const group = GROUPS.indexOf(state);
-    return (this.#ends[group] as number) - (this.#ends[group - 1] ?? 0);
+    return (this.ends[group] as number) - (this.ends[group - 1] ?? 0);
   }
 
   /** The dead, then those that have left. */
   gone(): readonly Member[] {
-    return this.#members.slice(this.#ends[1]);
+    return this.members.slice(this.ends[1]);
   }
 
   /** Adds an alive member. */
   add(member: Member): void {
-    member.index = this.#members.length;
-    this.#members.push(member);
+    member.index = this.members.length;
+    this.members.push(member);
     const last = GROUPS.length - 1;
-    this.#ends[last] = this.#members.length;
+    this.ends[last] = this.members.length;
     this.#regroup(member, last, 0);
   }
 
@@ -66,9 +66,9 @@ export class StateOrder {
   remove(member: Member): void {
     const last = GROUPS.length - 1;
     this.#regroup(member, GROUPS.indexOf(member.state), last);
-    this.#swap(member.index, this.#members.length - 1);
-    this.#members.pop();
-    this.#ends[last] = this.#members.length;
+    this.#swap(member.index, this.members.length - 1);
+    this.members.pop();
+    this.ends[last] = this.members.length;
     member.index = -1;
   }
 
@@ -91,7 +91,7 @@ export class StateOrder {
     rng: Rng,
     passes: (member: Member) => boolean,
   ): Member[] {
-    const end = this.#ends[GROUPS.indexOf(lastGroup)] as number;
+    const end = this.ends[GROUPS.indexOf(lastGroup)] as number;
     const chosen: Member[] = [];
     for (let drawn = 0; drawn < end && chosen.length < count; drawn++) {
       const member = this.#draw(drawn, end, rng);
@@ -101,38 +101,25 @@ export class StateOrder {
     return chosen;
   }
 
-  save(): { readonly members: readonly Member[]; readonly ends: readonly number[] } {
-    return { members: this.#members, ends: [...this.#ends] };
-  }
-
-  /** Restores a saved state into an empty order. */
-  restore(members: readonly Member[], ends: readonly number[]): void {
-    for (const [index, member] of members.entries()) {
-      member.index = index;
-      this.#members.push(member);
-    }
-    for (const [group, end] of ends.entries()) this.#ends[group] = end;
-  }
-
   /** Walks the member over the borders between its group and the new one, one swap a border. */
   #regroup(member: Member, from: number, to: number): void {
     for (let group = from; group < to; group++) {
-      const last = (this.#ends[group] as number) - 1;
-      this.#ends[group] = last;
+      const last = (this.ends[group] as number) - 1;
+      this.ends[group] = last;
       this.#swap(member.index, last);
     }
     for (let group = from; group > to; group--) {
-      const first = this.#ends[group - 1] as number;
-      this.#ends[group - 1] = first + 1;
+      const first = this.ends[group - 1] as number;
+      this.ends[group - 1] = first + 1;
       this.#swap(member.index, first);
     }
   }
 
   #swap(i: number, j: number): void {
-    const a = this.#members[i] as Member;
-    const b = this.#members[j] as Member;
-    this.#members[i] = b;
-    this.#members[j] = a;
+    const a = this.members[i] as Member;
+    const b = this.members[j] as Member;
+    this.members[i] = b;
+    this.members[j] = a;
     b.index = i;
     a.index = j;
   }
@@ -144,7 +131,7 @@ export class StateOrder {
     const place = drawn + rng.below(end - drawn);
     this.#swaps.push(place);
     this.#swap(drawn, place);
-    return this.#members[drawn] as Member;
+    return this.members[drawn] as Member;
   }
 
   #putBack(): void {

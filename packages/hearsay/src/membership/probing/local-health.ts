@@ -1,7 +1,7 @@
 /**
  * Local health (memberlist's awareness): a score of how slow this node seems to be itself.
  *
- * 0 ──────────────▶ max
+ *     0 ──────────────▶ max
  *     healthy           slow: probes wait score + 1 times as long
  *
  * The score rises with each sign that this node is slow, and falls with each successful probe.
@@ -11,29 +11,21 @@
 
 export class LocalHealth {
   readonly #maxScore: number;
-  #score = 0;
+  /** 0 is healthy. */
+  score = 0;
 
   /** `multiplier` is the largest `factor`: memberlist's AwarenessMaxMultiplier. At 1 nothing ever scales. */
   constructor(multiplier: number) {
     this.#maxScore = multiplier - 1;
   }
 
-  /** 0 is healthy. */
-  get score(): number {
-    return this.#score;
-  }
-
   /** What the probe interval and the probe timeout are multiplied by. */
   get factor(): number {
-    return this.#score + 1;
-  }
-
-  restore(score: number): void {
-    this.#score = score;
+    return this.score + 1;
   }
 
   /** Adds to the score, which stays within its bounds. */
   change(delta: number): void {
-    this.#score = Math.min(Math.max(this.#score + delta, 0), this.#maxScore);
+    this.score = Math.min(Math.max(this.score + delta, 0), this.#maxScore);
   }
 }

@@ -13,16 +13,23 @@
  * @see docs/doctor.md
  * @module
  */
-import { Deadlines, HearsayError, later } from "../../kernel/index.ts";
+import { Deadlines, HearsayError, later, RESPONSE_MS } from "../../kernel/index.ts";
 import type { Address, Instant, PeerId, ProbeSeq } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import type { CurrentCall } from "../current-call.ts";
 import type { Member } from "../members/member.ts";
+import type { MemberTable } from "../members/member-table.ts";
+import { MAX_ACK_PAYLOAD_BYTES, PING } from "../wire.ts";
+import { UNUSED_SEQ } from "./pinger.ts";
+import type { Pinger } from "./pinger.ts";
 import type { TcpPingResult } from "./tcp-pinger.ts";
 
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
-// Each trial sends 20 packets at once, and opens a connection.
-/** Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. Each trial sends
+ * 20 packets at once, and opens a connection.
+ */
 export const MAX_TRIALS = 64;
 /** Pings of each size. Enough to distinguish a blocked path from random loss. */
 const PINGS = 10;
@@ -34,12 +41,22 @@ const TIMEOUT_MULT = 2;
  */
 const TCP_TIMEOUT_MS = 4000;
 /** Shortest wait for a requested ping. Time to dial a link first. */
-const MIN_LISTEN_MS = 1000;
+const MIN_LISTEN_MS = RESPONSE_MS;
 /**
  * Longest wait for a member's own probe. It keeps `hearsay doctor` quick, but misses probes in
  * larger clusters.
  */
 const MAX_LISTEN_MS = 5000;
+
+/** memberlist's `UDPBufferSize` of 1400, less 16 bytes of margin. */
+const DEFAULT_PACKET_BYTES = 1384;
+
+/**
+ * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more.
+ * Together 40, a margin so that the ping always fits.
+ */
+const LARGE_PING_MARGIN_BYTES = 14;
+const USUAL_LESS_BYTES = 26;
 
 export interface TriedCount {
   readonly sent: number;
@@ -62,29 +79,6 @@ export interface PathTried {
   readonly heard: boolean;
 }
 
-export interface PathTrialsNeeds {
-  nextSeq(): ProbeSeq;
-  /** Living members with this node. */
-  living(): number;
-  /** The member of this name: it may be forgotten while a trial is under way. */
-  member(name: string): Member | undefined;
-  /** Whether this node or the member uses no datagrams. */
-  areStreamsOnly(member: Member): boolean;
-}
-
-export interface PathTrialsEffects {
-  /** Sends a ping as a datagram. With `large`, the packet is padded to the largest size. */
-  tryPing(target: Member, seq: ProbeSeq, large: boolean, lessBytes?: number): void;
-  tcpPing(target: Member, seq: ProbeSeq): void;
-  /** Ends the TCP ping, and returns whether it had connected. */
-  endTrialStream(seq: ProbeSeq): boolean;
-  /** Only TCP has reached the member, so packets to it use a link from now on. */
-  foundBlocked(target: Member): void;
-  /** Asks the member, on a link, to send a datagram to this node. */
-  requestPingBack(target: Member): void;
-  notify(event: PathTried): void;
-}
-
 interface Trial {
   readonly id: number;
   readonly name: string;
@@ -101,48 +95,48 @@ interface Trial {
   isListening: boolean;
 }
 
-interface SavedTrial extends Omit<Trial, "small" | "large"> {
-  readonly small: readonly ProbeSeq[];
-  readonly large: readonly ProbeSeq[];
-  readonly endsAt: Instant;
-}
-
-export interface SavedPathTrials {
-  readonly trials: readonly SavedTrial[];
-}
-
 export class PathTrials {
   readonly #config: PathTrialsConfig;
-  readonly #needs: PathTrialsNeeds;
-  readonly #trials = new Map<number, Trial>();
-  readonly #deadlines = new Deadlines<number>();
+  readonly #packetBytes: number;
+  readonly #call: CurrentCall;
+  readonly #table: MemberTable;
+  readonly #self: Member;
+  readonly #pinger: Pinger;
+  private readonly trials = new Map<number, Trial>();
+  private readonly deadlines = new Deadlines<number>();
   /** Running trials. A field, because every input reads it. */
   size = 0;
 
-  constructor(config: PathTrialsConfig, needs: PathTrialsNeeds) {
+  /** `packetBytes` is what messages may have in one packet. */
+  constructor(
+    config: PathTrialsConfig,
+    packetBytes: number | undefined,
+    call: CurrentCall,
+    table: MemberTable,
+    self: Member,
+    pinger: Pinger,
+  ) {
     this.#config = config;
-    this.#needs = needs;
+    this.#packetBytes = packetBytes ?? DEFAULT_PACKET_BYTES;
+    this.#call = call;
+    this.#table = table;
+    this.#self = self;
+    this.#pinger = pinger;
   }
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
-  start(
-    id: number,
-    member: Member,
-    now: Instant,
-    effects: PathTrialsEffects,
-    lessBytes?: number,
-  ): void {
+  start(id: number, member: Member, now: Instant, lessBytes?: number): void {
     if (this.size >= MAX_TRIALS) {
       throw new HearsayError("ERR_QUEUE_FULL", `tryPath: ${MAX_TRIALS} are under way already`);
     }
-    const isDatagramTried = !this.#needs.areStreamsOnly(member);
+    const isDatagramTried = !this.#pinger.areStreamsOnly(member);
     const seqs = Array.from({ length: isDatagramTried ? PINGS : 0 }, () => {
-      return [this.#needs.nextSeq(), this.#needs.nextSeq()] as const;
+      return [this.#pinger.nextSeq(), this.#pinger.nextSeq()] as const;
     });
     const trial: Trial = {
       id,
@@ -153,98 +147,89 @@ export class PathTrials {
       isDatagramTried,
       small: new Set(seqs.map(([small]) => small)),
       large: new Set(seqs.map(([, large]) => large)),
-      streamSeq: this.#needs.nextSeq(),
+      streamSeq: this.#pinger.nextSeq(),
       stream: "notTried",
       rttMs: undefined,
       heard: false,
       isListening: false,
     };
-    this.#trials.set(id, trial);
-    this.size = this.#trials.size;
-    this.#deadlines.set(id, this.#packetsDue(trial));
+    this.trials.set(id, trial);
+    this.size = this.trials.size;
+    this.deadlines.set(id, this.#packetsDue(trial));
     for (const [small, large] of seqs) {
-      effects.tryPing(member, small, false);
-      effects.tryPing(member, large, true, lessBytes);
+      this.#pinger.pingByDatagram(member.address, member.name, small);
+      this.#sendLargePing(member, large, lessBytes);
     }
-    effects.tcpPing(member, trial.streamSeq);
+    this.#pinger.tcpPing(member, trial.streamSeq);
   }
 
   /** Returns whether the ack answers a ping of this part. */
-  handleAck(seq: ProbeSeq, now: Instant, effects: PathTrialsEffects): boolean {
-    for (const trial of this.#trials.values()) {
+  handleAck(seq: ProbeSeq, now: Instant): boolean {
+    for (const trial of this.trials.values()) {
       const isSmall = trial.small.delete(seq);
       if (!isSmall && !trial.large.delete(seq)) continue;
       trial.heard = true;
       if (isSmall) trial.rttMs ??= now - trial.startedAt;
-      this.#settle(trial, effects);
+      this.#settle(trial);
       return true;
     }
     return false;
   }
 
   /** Returns whether the TCP ping belongs to a trial. */
-  handleTcpPinged(seq: ProbeSeq, result: TcpPingResult, effects: PathTrialsEffects): boolean {
-    for (const trial of this.#trials.values()) {
+  handleTcpPinged(seq: ProbeSeq, result: TcpPingResult): boolean {
+    for (const trial of this.trials.values()) {
       if (trial.streamSeq !== seq) continue;
       trial.stream = result;
       // The timeout for packets may have passed while the trial waited for TCP.
-      if (!trial.isListening) this.#deadlines.set(trial.id, this.#packetsDue(trial));
-      this.#settle(trial, effects);
+      if (!trial.isListening) this.deadlines.set(trial.id, this.#packetsDue(trial));
+      this.#settle(trial);
       return true;
     }
     return false;
   }
 
   /** A datagram of a peer has arrived. */
-  handleDatagram(peer: PeerId, effects: PathTrialsEffects): void {
-    for (const trial of this.#trials.values()) {
+  handleDatagram(peer: PeerId): void {
+    for (const trial of this.trials.values()) {
       if (trial.peer !== peer) continue;
       trial.heard = true;
-      this.#settle(trial, effects);
+      this.#settle(trial);
     }
   }
 
-  handleTimeout(now: Instant, effects: PathTrialsEffects): void {
+  handleTimeout(now: Instant): void {
     for (;;) {
-      const id = this.#deadlines.takeDue(now);
+      const id = this.deadlines.takeDue(now);
       if (id === undefined) return;
-      const trial = this.#trials.get(id) as Trial;
+      const trial = this.trials.get(id) as Trial;
       const { isListening, small, large } = trial;
       const streamDue = later(trial.startedAt, TCP_TIMEOUT_MS);
       if (!isListening && trial.stream === "notTried" && now < streamDue) {
-        this.#deadlines.set(id, streamDue);
+        this.deadlines.set(id, streamDue);
         continue;
       }
       const isSilent = trial.isDatagramTried && small.size + large.size === 2 * PINGS;
-      if (isListening || !isSilent) this.#end(trial, effects);
-      else this.#listen(trial, now, effects);
+      if (isListening || !isSilent) this.#end(trial);
+      else this.#listen(trial, now);
     }
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
   extendDeadlines(lateMs: number): void {
-    for (const id of this.#trials.keys()) {
-      this.#deadlines.set(id, later(this.#deadlines.get(id), lateMs));
+    for (const id of this.trials.keys()) {
+      this.deadlines.set(id, later(this.deadlines.get(id), lateMs));
     }
   }
 
-  save(): SavedPathTrials {
-    const trials: SavedTrial[] = [];
-    for (const { small, large, ...trial } of this.#trials.values()) {
-      const seqs = { small: [...small], large: [...large] };
-      const endsAt = this.#deadlines.get(trial.id);
-      trials.push({ ...trial, ...seqs, endsAt });
-    }
-    return { trials };
-  }
-
-  restore({ trials }: SavedPathTrials): void {
-    for (const { small, large, endsAt, ...trial } of trials) {
-      const sets = { small: new Set(small), large: new Set(large) };
-      this.#trials.set(trial.id, { ...trial, ...sets });
-      this.#deadlines.set(trial.id, endsAt);
-    }
-    this.size = trials.length;
+  #sendLargePing(target: Member, seq: ProbeSeq, lessBytes?: number): void {
+    const ping = this.#pinger.pingOf(target.name, seq);
+    const marginBytes = LARGE_PING_MARGIN_BYTES + (lessBytes ?? USUAL_LESS_BYTES);
+    const spareBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
+    const payload = new Uint8Array(Math.max(0, Math.min(spareBytes, MAX_ACK_PAYLOAD_BYTES)));
+    if (lessBytes !== undefined) fillWithNoise(payload);
+    const filler = { type: "ack", seq: UNUSED_SEQ, payload } as const;
+    this.#call.effects.sendTo(target.address, ping, filler);
   }
 
   #packetsDue({ startedAt }: Trial): Instant {
@@ -252,38 +237,44 @@ export class PathTrials {
   }
 
   /** No ping was answered. Finds out whether datagrams arrive in the reverse direction. */
-  #listen(trial: Trial, now: Instant, effects: PathTrialsEffects): void {
+  #listen(trial: Trial, now: Instant): void {
     const { probeIntervalMs, probeTimeoutMs } = this.#config;
-    const member = this.#needs.member(trial.name);
+    const member = this.#table.get(trial.name);
     trial.isListening = true;
-    if (trial.stream === "answered" && member !== undefined) effects.foundBlocked(member);
-    if (trial.heard || member === undefined) return this.#end(trial, effects);
+    const pinger = this.#pinger;
+    if (trial.stream === "answered" && member !== undefined && !pinger.udpWatch.isBlocked(member)) {
+      pinger.reachableByTcp(member);
+    }
+    if (trial.heard || member === undefined) return this.#end(trial);
     if (trial.stream === "answered") {
-      effects.requestPingBack(member);
+      // Asks the member for a datagram. The request goes on a link, so only hearsay nodes get it.
+      if (pinger.udpWatch.isBlocked(member))
+        pinger.pingRequest(member, this.#self, pinger.nextSeq(), false);
       const timeoutMs = Math.max(TIMEOUT_MULT * probeTimeoutMs, MIN_LISTEN_MS);
-      this.#deadlines.set(trial.id, later(now, timeoutMs));
+      this.deadlines.set(trial.id, later(now, timeoutMs));
     } else {
       // The member cannot be asked, but it probes each member once a cycle.
-      const cycleMs = this.#needs.living() * probeIntervalMs;
-      this.#deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
+      const cycleMs = this.#table.living * probeIntervalMs;
+      this.deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
     }
   }
 
   /** Ends a trial that has nothing more to wait for. */
-  #settle(trial: Trial, effects: PathTrialsEffects): void {
+  #settle(trial: Trial): void {
     const { small, large, stream, isListening, heard } = trial;
     const isAnswered = small.size === 0 && large.size === 0 && stream !== "notTried";
-    if (isAnswered || (isListening && heard)) this.#end(trial, effects);
+    if (isAnswered || (isListening && heard)) this.#end(trial);
   }
 
-  #end(trial: Trial, effects: PathTrialsEffects): void {
-    this.#trials.delete(trial.id);
-    this.size = this.#trials.size;
-    this.#deadlines.delete(trial.id);
-    const wasTaken = trial.stream === "notTried" && effects.endTrialStream(trial.streamSeq);
+  #end(trial: Trial): void {
+    this.trials.delete(trial.id);
+    this.size = this.trials.size;
+    this.deadlines.delete(trial.id);
+    const wasTaken = trial.stream === "notTried" && this.#pinger.tcpPinger.isOpen(trial.streamSeq);
+    if (trial.stream === "notTried") this.#pinger.endTcpPing(trial.streamSeq);
     const { id, name, address, small, large, rttMs, heard } = trial;
     const sent = trial.isDatagramTried ? PINGS : 0;
-    effects.notify({
+    this.#call.effects.notify<PathTried>({
       type: "pathTried",
       id,
       name,
@@ -294,5 +285,13 @@ export class PathTrials {
       stream: trial.stream !== "notTried" ? trial.stream : wasTaken ? "taken" : "silent",
       heard,
     });
+  }
+}
+
+/** Zeros would be compressed to a small packet. The generator is the LCG of Numerical Recipes. */
+function fillWithNoise(bytes: Uint8Array): void {
+  for (let i = 0, state = 1; i < bytes.length; i++) {
+    state = Math.imul(state, 1_664_525) + 1_013_904_223;
+    bytes[i] = state >>> 24;
   }
 }

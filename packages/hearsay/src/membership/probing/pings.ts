@@ -11,19 +11,18 @@
 import { Deadlines, HearsayError, later } from "../../kernel/index.ts";
 import type { Instant, ProbeSeq } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import type { CurrentCall } from "../current-call.ts";
 import type { MembershipOutcome } from "../events.ts";
 import type { Member } from "../members/member.ts";
+import type { Pinger } from "./pinger.ts";
 
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
-// It bounds the burst of packets that a program can cause.
-/** Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. */
+/**
+ * Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. It bounds the burst of packets
+ * that a program can cause.
+ */
 export const MAX_PINGS = 256;
-
-export interface PingsEffects {
-  ping(target: Member, seq: ProbeSeq): void;
-  notify(event: MembershipOutcome): void;
-}
 
 interface WaitingPing {
   readonly id: number;
@@ -31,77 +30,70 @@ interface WaitingPing {
   readonly startedAt: Instant;
 }
 
-export interface SavedPings {
-  readonly waiting: ReadonlyMap<ProbeSeq, WaitingPing>;
-  readonly deadlines: readonly (readonly [seq: ProbeSeq, at: Instant])[];
-}
-
 export class Pings {
   readonly #config: PingsConfig;
-  readonly #nextSeq: () => ProbeSeq;
-  readonly #waiting = new Map<ProbeSeq, WaitingPing>();
-  readonly #deadlines = new Deadlines<ProbeSeq>();
+  readonly #call: CurrentCall;
+  readonly #pinger: Pinger;
+  private readonly waiting = new Map<ProbeSeq, WaitingPing>();
+  private readonly deadlines = new Deadlines<ProbeSeq>();
 
-  constructor(config: PingsConfig, sequence: { nextSeq(): ProbeSeq }) {
+  constructor(config: PingsConfig, call: CurrentCall, pinger: Pinger) {
     this.#config = config;
-    this.#nextSeq = () => sequence.nextSeq();
+    this.#call = call;
+    this.#pinger = pinger;
   }
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
-  start(id: number, target: Member, now: Instant, effects: PingsEffects): void {
-    if (this.#waiting.size >= MAX_PINGS) {
+  start(id: number, target: Member, now: Instant): void {
+    if (this.waiting.size >= MAX_PINGS) {
       throw new HearsayError("ERR_QUEUE_FULL", `ping: ${MAX_PINGS} of them are under way already`);
     }
-    const seq = this.#nextSeq();
-    this.#waiting.set(seq, { id, name: target.name, startedAt: now });
-    this.#deadlines.set(seq, later(now, this.#config.probeTimeoutMs));
-    effects.ping(target, seq);
+    const seq = this.#pinger.nextSeq();
+    this.waiting.set(seq, { id, name: target.name, startedAt: now });
+    this.deadlines.set(seq, later(now, this.#config.probeTimeoutMs));
+    this.#pinger.ping(target, seq);
   }
 
   /** Returns whether the ack answers a ping of this part. */
-  handleAck(
-    seq: ProbeSeq,
-    payload: Uint8Array | undefined,
-    now: Instant,
-    effects: PingsEffects,
-  ): boolean {
-    const ping = this.#waiting.get(seq);
+  handleAck(seq: ProbeSeq, payload: Uint8Array | undefined, now: Instant): boolean {
+    const ping = this.waiting.get(seq);
     if (ping === undefined) return false;
-    this.#waiting.delete(seq);
-    this.#deadlines.delete(seq);
-    effects.notify({ type: "pinged", id: ping.id, rttMs: now - ping.startedAt, payload });
+    this.waiting.delete(seq);
+    this.deadlines.delete(seq);
+    this.#call.effects.notify<MembershipOutcome>({
+      type: "pinged",
+      id: ping.id,
+      rttMs: now - ping.startedAt,
+      payload,
+    });
     return true;
   }
 
-  handleTimeout(now: Instant, effects: PingsEffects): void {
+  handleTimeout(now: Instant): void {
     for (;;) {
-      const seq = this.#deadlines.takeDue(now);
+      const seq = this.deadlines.takeDue(now);
       if (seq === undefined) return;
-      const { id, name } = this.#waiting.get(seq) as WaitingPing;
-      this.#waiting.delete(seq);
+      const { id, name } = this.waiting.get(seq) as WaitingPing;
+      this.waiting.delete(seq);
       const message = `ping: no answer from ${name} within ${this.#config.probeTimeoutMs} ms`;
-      effects.notify({ type: "commandFailed", id, code: "ERR_TIMEOUT", message });
+      this.#call.effects.notify<MembershipOutcome>({
+        type: "commandFailed",
+        id,
+        code: "ERR_TIMEOUT",
+        message,
+      });
     }
-  }
-
-  save(): SavedPings {
-    return { waiting: new Map(this.#waiting), deadlines: this.#deadlines.entries() };
-  }
-
-  restore({ waiting, deadlines }: SavedPings): void {
-    for (const [seq, ping] of waiting) this.#waiting.set(seq, ping);
-    for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
   extendDeadlines(lateMs: number): void {
-    for (const seq of this.#waiting.keys()) {
-      this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));
+    for (const seq of this.waiting.keys()) {
+      this.deadlines.set(seq, later(this.deadlines.get(seq), lateMs));
     }
   }
 }

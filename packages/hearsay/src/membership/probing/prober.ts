@@ -25,7 +25,7 @@
 import { assertNever, later, NEVER } from "../../kernel/index.ts";
 import type { Address, Incarnation, Instant, ProbeSeq, Rng } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
-import type { FindMember, Member } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
 import { knowsNacks, knowsTcpPings } from "../versions.ts";
 import type { LocalHealth } from "./local-health.ts";
 import type { TcpPingResult } from "./tcp-pinger.ts";
@@ -88,49 +88,29 @@ export interface ProbeRound {
 
 type Phase = "idle" | "direct" | "indirect";
 
-/** Members by their names. */
-export interface SavedProber {
-  readonly deadline: Instant;
-  readonly phase: Phase;
-  readonly startedAt: Instant;
-  readonly timeoutMs: number;
-  readonly intervalMs: number;
-  readonly localHealth: number;
-  readonly excusedMs: number;
-  readonly target: string | undefined;
-  readonly incarnation: Incarnation;
-  readonly seq: ProbeSeq;
-  readonly relays: readonly string[];
-  readonly nacksExpected: number;
-  readonly nackedBy: readonly Address[];
-  readonly tcp: TcpPingResult;
-  readonly isUntried: boolean;
-  readonly randomStart: Instant;
-}
-
 export class Prober {
   /** When `handleTimeout` must next be called. */
   deadline: Instant = NEVER;
   readonly #config: ProberConfig;
   readonly #needs: ProberNeeds;
-  #phase: Phase = "idle";
-  #startedAt: Instant = NEVER;
-  #timeoutMs = 0;
-  #intervalMs = 0;
-  #localHealth = 0;
-  #excusedMs = 0;
-  #target: Member | undefined;
-  #incarnation = 0 as Incarnation;
-  #seq = 0 as ProbeSeq;
-  #relays: readonly Member[] = NO_MEMBERS;
-  #nacksExpected = 0;
+  private phase: Phase = "idle";
+  private startedAt: Instant = NEVER;
+  private timeoutMs = 0;
+  private intervalMs = 0;
+  private localHealth = 0;
+  private excusedMs = 0;
+  private target: Member | undefined;
+  private incarnation = 0 as Incarnation;
+  private seq = 0 as ProbeSeq;
+  private relays: readonly Member[] = NO_MEMBERS;
+  private nacksExpected = 0;
   /** The sources of nacks, so that a duplicated packet counts once. */
-  #nackedBy: readonly Address[] = NO_ADDRESSES;
-  #tcp: TcpPingResult = "notTried";
+  private nackedBy: readonly Address[] = NO_ADDRESSES;
+  private tcp: TcpPingResult = "notTried";
   /** Whether no member was probed yet. */
-  #isUntried = true;
+  private isUntried = true;
   /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
-  #randomStart: Instant = NEVER;
+  private randomStart: Instant = NEVER;
 
   constructor(config: ProberConfig, needs: ProberNeeds) {
     this.#config = config;
@@ -139,7 +119,7 @@ export class Prober {
 
   /** Whether no round is under way. */
   get isIdle(): boolean {
-    return this.#phase === "idle";
+    return this.phase === "idle";
   }
 
   /** Begins to probe after a random part of an interval, so that nodes started together spread out. */
@@ -152,14 +132,14 @@ export class Prober {
    * whether packets get through. Later rounds keep their random times.
    */
   handleJoined(now: Instant): void {
-    if (!this.#isUntried || this.#randomStart !== NEVER || this.deadline === NEVER) return;
-    this.#randomStart = this.deadline;
+    if (!this.isUntried || this.randomStart !== NEVER || this.deadline === NEVER) return;
+    this.randomStart = this.deadline;
     this.deadline = now;
   }
 
   /** Ends the round without a verdict and begins no other. */
   stop(): void {
-    this.#phase = "idle";
+    this.phase = "idle";
     this.deadline = NEVER;
   }
 
@@ -170,12 +150,11 @@ export class Prober {
     now: Instant,
     effects: Pick<ProberEffects, "endTcpPing" | "probed">,
   ): boolean {
-    if (this.#phase === "idle" || seq !== this.#seq) return false;
-    const isReported =
-      this.#config.probeEvents && this.#phase === "direct" && this.#excusedMs === 0;
-    if (isReported) effects.probed(this.#target as Member, now - this.#startedAt, payload);
+    if (this.phase === "idle" || seq !== this.seq) return false;
+    const isReported = this.#config.probeEvents && this.phase === "direct" && this.excusedMs === 0;
+    if (isReported) effects.probed(this.target as Member, now - this.startedAt, payload);
     this.#succeed(now);
-    if (this.#tcp !== "notTried") effects.endTcpPing(seq);
+    if (this.tcp !== "notTried") effects.endTcpPing(seq);
     return true;
   }
 
@@ -184,10 +163,10 @@ export class Prober {
    * work.
    */
   handleNack(seq: ProbeSeq, from: Address): void {
-    if (this.#phase !== "indirect" || seq !== this.#seq) return;
-    const isNew = !this.#nackedBy.includes(from);
-    if (!isNew || this.#nackedBy.length >= this.#nacksExpected) return;
-    this.#nackedBy = [...this.#nackedBy, from];
+    if (this.phase !== "indirect" || seq !== this.seq) return;
+    const isNew = !this.nackedBy.includes(from);
+    if (!isNew || this.nackedBy.length >= this.nacksExpected) return;
+    this.nackedBy = [...this.nackedBy, from];
   }
 
   /**
@@ -195,8 +174,8 @@ export class Prober {
    * the round.
    */
   handleTcpPinged(seq: ProbeSeq, result: TcpPingResult, now: Instant): boolean {
-    if (this.#phase === "idle" || seq !== this.#seq) return false;
-    if (this.#phase === "indirect") this.#tcp = result;
+    if (this.phase === "idle" || seq !== this.seq) return false;
+    if (this.phase === "indirect") this.tcp = result;
     else if (result === "answered") this.#succeed(now);
     return true;
   }
@@ -206,15 +185,15 @@ export class Prober {
    * timeout: the socket may have dropped the ack.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
-    if (this.#phase === "idle") return;
-    this.#excusedMs += lateMs;
-    const left = Math.max(this.deadline + lateMs - now, this.#timeoutMs);
+    if (this.phase === "idle") return;
+    this.excusedMs += lateMs;
+    const left = Math.max(this.deadline + lateMs - now, this.timeoutMs);
     this.deadline = later(now, left);
   }
 
   handleTimeout(now: Instant, rng: Rng, effects: ProberEffects): void {
     if (now < this.deadline) return;
-    switch (this.#phase) {
+    switch (this.phase) {
       case "idle":
         return this.#begin(now, rng, effects);
       case "direct":
@@ -222,113 +201,72 @@ export class Prober {
       case "indirect":
         return this.#conclude(now, effects);
       default:
-        assertNever(this.#phase);
+        assertNever(this.phase);
     }
-  }
-
-  save(): SavedProber {
-    const isIdle = this.#phase === "idle";
-    return {
-      deadline: this.deadline,
-      phase: this.#phase,
-      startedAt: this.#startedAt,
-      timeoutMs: this.#timeoutMs,
-      intervalMs: this.#intervalMs,
-      localHealth: this.#localHealth,
-      excusedMs: this.#excusedMs,
-      target: isIdle ? undefined : this.#target?.name,
-      incarnation: this.#incarnation,
-      seq: this.#seq,
-      relays: isIdle ? [] : this.#relays.map(({ name }) => name),
-      nacksExpected: this.#nacksExpected,
-      nackedBy: [...this.#nackedBy],
-      tcp: this.#tcp,
-      isUntried: this.#isUntried,
-      randomStart: this.#randomStart,
-    };
-  }
-
-  restore(saved: SavedProber, find: FindMember): void {
-    this.deadline = saved.deadline;
-    this.#phase = saved.phase;
-    this.#startedAt = saved.startedAt;
-    this.#timeoutMs = saved.timeoutMs;
-    this.#intervalMs = saved.intervalMs;
-    this.#localHealth = saved.localHealth;
-    this.#excusedMs = saved.excusedMs;
-    this.#target = saved.target === undefined ? undefined : find(saved.target);
-    this.#incarnation = saved.incarnation;
-    this.#seq = saved.seq;
-    this.#relays = saved.relays.map(find);
-    this.#nacksExpected = saved.nacksExpected;
-    this.#nackedBy = saved.nackedBy;
-    this.#tcp = saved.tcp;
-    this.#isUntried = saved.isUntried;
-    this.#randomStart = saved.randomStart;
   }
 
   #begin(now: Instant, rng: Rng, effects: ProberEffects): void {
     const { probeIntervalMs, probeTimeoutMs, awarenessScalesTimeout } = this.#config;
     const { score, factor } = this.#needs.health;
     const target = this.#needs.nextTarget(now, rng);
-    this.#startedAt = now;
-    this.#localHealth = score;
-    this.#intervalMs = probeIntervalMs * factor;
-    this.#timeoutMs = awarenessScalesTimeout ? probeTimeoutMs * factor : probeTimeoutMs;
-    this.#excusedMs = 0;
-    this.#target = target;
-    this.#relays = NO_MEMBERS;
-    this.#nacksExpected = 0;
-    this.#nackedBy = NO_ADDRESSES;
-    this.#tcp = "notTried";
+    this.startedAt = now;
+    this.localHealth = score;
+    this.intervalMs = probeIntervalMs * factor;
+    this.timeoutMs = awarenessScalesTimeout ? probeTimeoutMs * factor : probeTimeoutMs;
+    this.excusedMs = 0;
+    this.target = target;
+    this.relays = NO_MEMBERS;
+    this.nacksExpected = 0;
+    this.nackedBy = NO_ADDRESSES;
+    this.tcp = "notTried";
     if (target === undefined) return this.#finish(now);
-    this.#isUntried = false;
-    this.#seq = this.#needs.nextSeq();
-    this.#incarnation = target.incarnation;
-    this.#phase = "direct";
-    this.deadline = later(now, this.#timeoutMs);
-    effects.ping(target, this.#seq);
+    this.isUntried = false;
+    this.seq = this.#needs.nextSeq();
+    this.incarnation = target.incarnation;
+    this.phase = "direct";
+    this.deadline = later(now, this.timeoutMs);
+    effects.ping(target, this.seq);
   }
 
   #askOthers(now: Instant, rng: Rng, effects: ProberEffects): void {
     const { indirectChecks, nacks, tcpPing } = this.#config;
-    const target = this.#target as Member;
-    const seq = this.#seq;
-    this.#relays = this.#needs.relays(target, indirectChecks, rng);
-    this.#phase = "indirect";
-    this.deadline = later(now, this.#intervalMs - this.#timeoutMs);
+    const target = this.target as Member;
+    const seq = this.seq;
+    this.relays = this.#needs.relays(target, indirectChecks, rng);
+    this.phase = "indirect";
+    this.deadline = later(now, this.intervalMs - this.timeoutMs);
     const wantsNack = (relay: Member): boolean => nacks && knowsNacks(relay.versions);
-    this.#nacksExpected = this.#relays.filter(wantsNack).length;
+    this.nacksExpected = this.relays.filter(wantsNack).length;
     const overTcp = tcpPing && knowsTcpPings(target.versions);
-    if (overTcp) this.#tcp = "silent";
-    for (const relay of this.#relays) effects.pingRequest(relay, target, seq, wantsNack(relay));
+    if (overTcp) this.tcp = "silent";
+    for (const relay of this.relays) effects.pingRequest(relay, target, seq, wantsNack(relay));
     if (overTcp) effects.tcpPing(target, seq);
   }
 
   /** The time is up, and no packet has come. */
   #conclude(now: Instant, effects: ProberEffects): void {
-    const target = this.#target as Member;
+    const target = this.target as Member;
     const round = {
-      incarnation: this.#incarnation,
-      seq: this.#seq,
-      startedAt: this.#startedAt,
-      timeoutMs: this.#timeoutMs,
-      intervalMs: this.#intervalMs,
-      localHealth: this.#localHealth,
-      relays: this.#relays,
-      nacksExpected: this.#nacksExpected,
-      nacksReceived: this.#nackedBy.length,
-      tcp: this.#tcp,
-      excusedMs: this.#excusedMs,
+      incarnation: this.incarnation,
+      seq: this.seq,
+      startedAt: this.startedAt,
+      timeoutMs: this.timeoutMs,
+      intervalMs: this.intervalMs,
+      localHealth: this.localHealth,
+      relays: this.relays,
+      nacksExpected: this.nacksExpected,
+      nacksReceived: this.nackedBy.length,
+      tcp: this.tcp,
+      excusedMs: this.excusedMs,
     };
-    if (this.#tcp === "answered") {
+    if (this.tcp === "answered") {
       this.#succeed(now);
       return effects.reachableByTcp(target, round);
     }
     // Silent relays are a sign that this node is slow; answers of relays are a sign against the
     // target.
-    const missing = this.#nacksExpected - this.#nackedBy.length;
-    this.#needs.health.change(this.#nacksExpected > 0 ? missing : 1);
+    const missing = this.nacksExpected - this.nackedBy.length;
+    this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
     this.#finish(now);
     if (round.tcp !== "notTried") effects.endTcpPing(round.seq);
     effects.unreachable(target, round);
@@ -340,14 +278,14 @@ export class Prober {
   }
 
   #finish(now: Instant): void {
-    this.#phase = "idle";
-    this.#target = undefined;
-    this.deadline = later(this.#startedAt, this.#intervalMs + this.#excusedMs);
-    if (this.#randomStart === NEVER) return;
+    this.phase = "idle";
+    this.target = undefined;
+    this.deadline = later(this.startedAt, this.intervalMs + this.excusedMs);
+    if (this.randomStart === NEVER) return;
     // The first round may have lasted beyond the random start time.
-    while (this.#randomStart < now) this.#randomStart = later(this.#randomStart, this.#intervalMs);
-    this.deadline = this.#randomStart;
-    this.#randomStart = NEVER;
+    while (this.randomStart < now) this.randomStart = later(this.randomStart, this.intervalMs);
+    this.deadline = this.randomStart;
+    this.randomStart = NEVER;
   }
 }
 

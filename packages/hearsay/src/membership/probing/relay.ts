@@ -56,17 +56,12 @@ interface IndirectProbe {
   nackIsDue: boolean;
 }
 
-export interface SavedRelay {
-  readonly probes: ReadonlyMap<ProbeSeq, IndirectProbe>;
-  readonly deadlines: readonly (readonly [seq: ProbeSeq, at: Instant])[];
-}
-
 export class Relay {
   readonly #config: RelayConfig;
   readonly #needs: RelayNeeds;
   /** By the number of this node's ping. */
-  readonly #probes = new Map<ProbeSeq, IndirectProbe>();
-  readonly #deadlines = new Deadlines<ProbeSeq>();
+  private readonly probes = new Map<ProbeSeq, IndirectProbe>();
+  private readonly deadlines = new Deadlines<ProbeSeq>();
 
   constructor(config: RelayConfig, needs: RelayNeeds) {
     this.#config = config;
@@ -75,66 +70,56 @@ export class Relay {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
   /** Running indirect probes. */
   get size(): number {
-    return this.#probes.size;
+    return this.probes.size;
   }
 
   handleRequest(request: RelayRequest, now: Instant, effects: RelayEffects): void {
-    if (this.#probes.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
+    if (this.probes.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
     const seq = this.#needs.nextSeq();
     const { probeTimeoutMs } = this.#config;
     const firstMs = request.wantsNack ? this.#nackMs : probeTimeoutMs;
     const endsAt = later(now, probeTimeoutMs);
-    this.#probes.set(seq, { request, endsAt, nackIsDue: request.wantsNack });
-    this.#deadlines.set(seq, later(now, firstMs));
+    this.probes.set(seq, { request, endsAt, nackIsDue: request.wantsNack });
+    this.deadlines.set(seq, later(now, firstMs));
     const isForItself = request.target === request.replyTo;
     effects.relayPing(request.target, request.targetName, seq, isForItself);
   }
 
   /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, effects: RelayEffects): boolean {
-    const probe = this.#probes.get(seq);
+    const probe = this.probes.get(seq);
     if (probe === undefined) return false;
-    this.#probes.delete(seq);
-    this.#deadlines.delete(seq);
+    this.probes.delete(seq);
+    this.deadlines.delete(seq);
     effects.relayAck(probe.request.replyTo, probe.request.seq);
     return true;
   }
 
   handleTimeout(now: Instant, effects: RelayEffects): void {
     for (;;) {
-      const seq = this.#deadlines.takeDue(now);
+      const seq = this.deadlines.takeDue(now);
       if (seq === undefined) return;
-      const probe = this.#probes.get(seq) as IndirectProbe;
+      const probe = this.probes.get(seq) as IndirectProbe;
       if (probe.nackIsDue) {
         probe.nackIsDue = false;
         effects.relayNack(probe.request.replyTo, probe.request.seq);
       }
-      if (probe.endsAt > now) this.#deadlines.set(seq, probe.endsAt);
-      else this.#probes.delete(seq);
+      if (probe.endsAt > now) this.deadlines.set(seq, probe.endsAt);
+      else this.probes.delete(seq);
     }
   }
 
   /** This node was `lateMs` late, so the answers may still wait in its socket. */
   extendDeadlines(lateMs: number): void {
-    for (const [seq, probe] of this.#probes) {
+    for (const [seq, probe] of this.probes) {
       probe.endsAt = later(probe.endsAt, lateMs);
-      this.#deadlines.set(seq, later(this.#deadlines.get(seq), lateMs));
+      this.deadlines.set(seq, later(this.deadlines.get(seq), lateMs));
     }
-  }
-
-  save(): SavedRelay {
-    const probes = new Map([...this.#probes].map(([seq, probe]) => [seq, { ...probe }]));
-    return { probes, deadlines: this.#deadlines.entries() };
-  }
-
-  restore({ probes, deadlines }: SavedRelay): void {
-    for (const [seq, probe] of probes) this.#probes.set(seq, { ...probe });
-    for (const [seq, at] of deadlines) this.#deadlines.set(seq, at);
   }
 
   get #nackMs(): number {

@@ -1,7 +1,7 @@
 /**
  * Self-distrust: a node that was paused does not blame others for what it has missed.
  *
- * deadline          now
+ *     deadline          now
  *        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this
  *        │    paused     ├─── no accusation for a probe timeout, or a suspicion's minimum timeout
  *
@@ -12,7 +12,7 @@
  * @module
  */
 import { NEVER } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
+import type { Instant, TenantEffects } from "../../kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { LocalHealth } from "./local-health.ts";
 
@@ -24,25 +24,15 @@ export interface HasDeadlines {
   extendDeadlines(lateMs: number, now: Instant): void;
 }
 
-export interface SelfDistrustEffects {
-  drop(reason: string): void;
-}
-
-export interface SavedSelfDistrust {
-  readonly deadline: Instant;
-  readonly dueAt: Instant;
-  readonly lastInputAt: Instant;
-}
-
 export class SelfDistrust {
   /** Lateness above this counts as a pause. */
   readonly #allowedMs: number;
   readonly #health: LocalHealth;
   readonly #parts: readonly HasDeadlines[];
   /** The last deadline, and when it became due. */
-  #deadline: Instant = NEVER;
-  #dueAt: Instant = NEVER;
-  #lastInputAt = -Infinity as Instant;
+  private deadline: Instant = NEVER;
+  private dueAt: Instant = NEVER;
+  private lastInputAt = -Infinity as Instant;
 
   constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly HasDeadlines[]) {
     this.#allowedMs = config.selfDistrust ? config.lateWakeUpMs : Infinity;
@@ -54,29 +44,18 @@ export class SelfDistrust {
    * Checks whether this input is late for `deadline`, and if so extends all timeouts and returns
    * true. A deadline that was set in the past counts from the input that set it.
    */
-  handleInput(deadline: Instant, now: Instant, effects: SelfDistrustEffects): boolean {
-    if (deadline !== this.#deadline) {
-      this.#deadline = deadline;
-      this.#dueAt = deadline > this.#lastInputAt ? deadline : this.#lastInputAt;
+  handleInput(deadline: Instant, now: Instant, effects: Pick<TenantEffects, "drop">): boolean {
+    if (deadline !== this.deadline) {
+      this.deadline = deadline;
+      this.dueAt = deadline > this.lastInputAt ? deadline : this.lastInputAt;
     }
-    this.#lastInputAt = now;
-    const lateMs = now - this.#dueAt;
+    this.lastInputAt = now;
+    const lateMs = now - this.dueAt;
     if (!(lateMs > this.#allowedMs)) return false;
-    this.#dueAt = now;
+    this.dueAt = now;
     this.#health.change(1);
     for (const part of this.#parts) part.extendDeadlines(lateMs, now);
     effects.drop("lateWakeUp");
     return true;
-  }
-
-  save(): SavedSelfDistrust {
-    const [deadline, dueAt, lastInputAt] = [this.#deadline, this.#dueAt, this.#lastInputAt];
-    return { deadline, dueAt, lastInputAt };
-  }
-
-  restore({ deadline, dueAt, lastInputAt }: SavedSelfDistrust): void {
-    this.#deadline = deadline;
-    this.#dueAt = dueAt;
-    this.#lastInputAt = lastInputAt;
   }
 }

@@ -36,9 +36,10 @@ export type TcpPingResult =
 
 export type TcpPingerEffects = Pick<TenantEffects, "dial" | "write" | "finish" | "abort" | "drop">;
 
-/** Receives the results of pings. */
-export interface TcpPingReports {
-  tcpPinged(seq: ProbeSeq, result: TcpPingResult): void;
+/** A ping that has ended. */
+export interface TcpPinged {
+  readonly seq: ProbeSeq;
+  readonly result: TcpPingResult;
 }
 
 /**
@@ -55,24 +56,12 @@ interface Attempt {
   isOpen: boolean;
 }
 
-export interface SavedTcpPinger {
-  readonly dialed: number;
-  readonly attempts: readonly {
-    readonly exchange: ExchangeId;
-    readonly ping: Ping;
-    /** Received bytes that are not decoded yet. */
-    readonly read: Uint8Array;
-    readonly hasType: boolean;
-    readonly isOpen: boolean;
-  }[];
-}
-
 /** Running pings over TCP. More are not sent (`tooManyTcpPings`). Each takes a socket. */
 const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {
-  #dialed = FIRST_EXCHANGE;
-  readonly #attempts = new Map<ExchangeId, Attempt>();
+  private dialed = FIRST_EXCHANGE;
+  private readonly attempts = new Map<ExchangeId, Attempt>();
 
   /** Whether this exchange is a TCP ping. */
   owns(exchange: ExchangeId): boolean {
@@ -81,16 +70,16 @@ export class TcpPinger {
 
   ping(to: Address, ping: Ping, effects: TcpPingerEffects): void {
     this.end(ping.seq, effects);
-    if (this.#attempts.size >= MAX_ATTEMPTS) return effects.drop("tooManyTcpPings");
-    const exchange = ++this.#dialed as ExchangeId;
+    if (this.attempts.size >= MAX_ATTEMPTS) return effects.drop("tooManyTcpPings");
+    const exchange = ++this.dialed as ExchangeId;
     const stream = new StreamReader(MAX_STREAM_STRUCT_BYTES);
-    this.#attempts.set(exchange, { exchange, ping, stream, hasType: false, isOpen: false });
+    this.attempts.set(exchange, { exchange, ping, stream, hasType: false, isOpen: false });
     effects.dial(exchange, to);
   }
 
   /** Whether this ping has connected. */
   isOpen(seq: ProbeSeq): boolean {
-    return [...this.#attempts.values()].some(({ ping, isOpen }) => ping.seq === seq && isOpen);
+    return [...this.attempts.values()].some(({ ping, isOpen }) => ping.seq === seq && isOpen);
   }
 
   /**
@@ -98,78 +87,58 @@ export class TcpPinger {
    * reset would make the other side report an error.
    */
   end(seq: ProbeSeq, effects: Pick<TenantEffects, "abort" | "finish">): void {
-    for (const [exchange, { ping, isOpen }] of this.#attempts) {
+    for (const [exchange, { ping, isOpen }] of this.attempts) {
       if (ping.seq !== seq) continue;
-      this.#attempts.delete(exchange);
+      this.attempts.delete(exchange);
       if (isOpen) effects.finish(exchange);
       else effects.abort(exchange);
     }
   }
 
-  handleExchange(input: ExchangeInput, effects: TcpPingerEffects, reports: TcpPingReports): void {
-    const attempt = this.#attempts.get(input.exchange);
-    if (attempt === undefined) return;
+  /** Returns the ping that this input has ended, if any. */
+  handleExchange(input: ExchangeInput, effects: TcpPingerEffects): TcpPinged | undefined {
+    const attempt = this.attempts.get(input.exchange);
+    if (attempt === undefined) return undefined;
     switch (input.type) {
       case "opened":
         attempt.isOpen = true;
-        return effects.write(attempt.exchange, encode(PING, attempt.ping));
+        effects.write(attempt.exchange, encode(PING, attempt.ping));
+        return undefined;
       case "chunk":
-        return this.#read(attempt, input.bytes, effects, reports);
+        return this.#read(attempt, input.bytes, effects);
       case "ended":
         effects.abort(attempt.exchange);
-        return this.#settle(attempt, "closed", reports);
+        return this.#settle(attempt, "closed");
       case "failed":
-        return this.#settle(attempt, input.reason, reports);
+        return this.#settle(attempt, input.reason);
       case "writable":
       case "accepted":
-        return;
+        return undefined;
       default:
-        assertNever(input);
+        return assertNever(input);
     }
   }
 
-  save(): SavedTcpPinger {
-    const attempts = [...this.#attempts.values()].map((attempt) => {
-      const { exchange, ping, stream, hasType, isOpen } = attempt;
-      return { exchange, ping, read: stream.save(), hasType, isOpen };
-    });
-    return { dialed: this.#dialed, attempts };
-  }
-
-  restore({ dialed, attempts }: SavedTcpPinger): void {
-    this.#dialed = dialed;
-    for (const { exchange, ping, read, hasType, isOpen } of attempts) {
-      const stream = new StreamReader(MAX_STREAM_STRUCT_BYTES);
-      stream.push(read);
-      this.#attempts.set(exchange, { exchange, ping, stream, hasType, isOpen });
-    }
-  }
-
-  #read(
-    attempt: Attempt,
-    bytes: Uint8Array,
-    effects: TcpPingerEffects,
-    reports: TcpPingReports,
-  ): void {
+  #read(attempt: Attempt, bytes: Uint8Array, effects: TcpPingerEffects): TcpPinged | undefined {
     const { exchange, ping } = attempt;
     let ack: Ack | undefined;
     try {
       ack = readAck(attempt, bytes);
-      if (ack === undefined) return;
+      if (ack === undefined) return undefined;
       if (ack.seq !== ping.seq) throw new DecodeError("malformed", "the ack of another ping");
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       effects.drop(error.reason);
       effects.abort(exchange);
-      return this.#settle(attempt, "malformed", reports);
+      return this.#settle(attempt, "malformed");
     }
     effects.finish(exchange);
-    this.#settle(attempt, "answered", reports);
+    return this.#settle(attempt, "answered");
   }
 
-  #settle({ exchange, ping }: Attempt, result: TcpPingResult, reports: TcpPingReports): void {
-    this.#attempts.delete(exchange);
-    reports.tcpPinged(ping.seq, result);
+  #settle({ exchange, ping }: Attempt, result: TcpPingResult): TcpPinged {
+    this.attempts.delete(exchange);
+    return { seq: ping.seq, result };
   }
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { restoreState, saveState } from "../../kernel/index.ts";
 import type { Instant, PeerId, ProbeSeq } from "../../kernel/index.ts";
 import type { Member } from "../members/member.ts";
 import { memberNamed } from "../test/members.ts";
@@ -77,9 +78,11 @@ describe("datagrams that get lost", () => {
     rescue(b, 0);
     watch.handleTrial(b, SEQ);
     const other = watching();
-    other.watch.restore(watch.save([b, c]), () => b);
-    expect(other.watch.save([b, c])).toEqual(watch.save([b, c]));
+    const copy = { watch: other.watch, member: peerNamed("b", 1) };
+    const saved = saveState({ watch, member: b });
+    restoreState(copy, saved);
+    expect(saveState(copy)).toEqual(saved);
     expect(other.acked(SEQ, 1000)).toEqual(["packetsPass 1", "udpRestored b at 1000"]);
-    expect(other.rescue(b, 2000)).toEqual(["drop udpBlocked", "packetsLost 1"]);
+    expect(other.rescue(copy.member, 2000)).toEqual(["drop udpBlocked", "packetsLost 1"]);
   });
 });

@@ -11,10 +11,10 @@
  * @see docs/tcp-only.md
  * @module
  */
-import { later } from "../../kernel/index.ts";
+import { later, MINUTE_MS } from "../../kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, ProbeSeq, TenantEffects } from "../../kernel/index.ts";
 import { viewOf } from "../members/member.ts";
-import type { FindMember, Member, MemberView } from "../members/member.ts";
+import type { Member, MemberView } from "../members/member.ts";
 
 /** A member has answered a ping over TCP, but no UDP packet of the same probe came through. */
 export interface UdpBlockedEvent extends NodeEvent {
@@ -36,7 +36,7 @@ export interface UdpRestoredEvent extends NodeEvent {
  * Shortest time between two events `udpBlocked` about one member. A reminder that does not flood a
  * log.
  */
-export const UDP_BLOCKED_EVERY_MS = 600_000;
+export const UDP_BLOCKED_EVERY_MS: number = 10 * MINUTE_MS;
 
 export interface UdpWatchEffects extends Pick<TenantEffects, "signal" | "drop"> {
   notify(event: UdpBlockedEvent | UdpRestoredEvent): void;
@@ -53,51 +53,45 @@ interface Trial {
   readonly peer: PeerId;
 }
 
-export interface SavedUdpWatch {
-  /** By member name: when it may be reported again. */
-  readonly reportAgainAt: ReadonlyMap<string, Instant>;
-  readonly blocked: readonly { readonly name: string; readonly isReported: boolean }[];
-  readonly trial: Trial | undefined;
-}
-
 export class UdpWatch {
-  /** When to report a member again. Held weakly: forgotten members need no place here. */
-  readonly #reportAgainAt = new WeakMap<Member, Instant>();
+  /** When to report a member again. Each report removes the entries that have expired. */
+  private readonly reportAgainAt = new Map<Member, Instant>();
   /** Usually `undefined`, which is fast to check at each probe. */
-  #blocked: Map<PeerId, Blocked> | undefined;
+  private blocked: Map<PeerId, Blocked> | undefined;
   /** Only the latest is kept, because one probe runs at a time. */
-  #trial: Trial | undefined;
+  private trial: Trial | undefined;
 
   isBlocked({ peer }: Member): boolean {
-    return this.#blocked?.has(peer) === true;
+    return this.blocked?.has(peer) === true;
   }
 
   /** A probe of `member` has succeeded over a stream alone. */
   handleTcpOnlyAck(member: Member, now: Instant, effects: UdpWatchEffects): void {
     effects.drop("udpBlocked");
     const { peer } = member;
-    const known = this.#blocked?.get(peer) ?? { member, isReported: false };
-    this.#block(known);
+    const known = this.blocked?.get(peer) ?? { member, isReported: false };
+    (this.blocked ??= new Map()).set(peer, known);
     effects.signal({ type: "packetsLost", peer });
-    if (now < (this.#reportAgainAt.get(member) ?? now)) return;
-    this.#reportAgainAt.set(member, later(now, UDP_BLOCKED_EVERY_MS));
+    if (now < (this.reportAgainAt.get(member) ?? now)) return;
+    for (const [other, at] of this.reportAgainAt) if (at <= now) this.reportAgainAt.delete(other);
+    this.reportAgainAt.set(member, later(now, UDP_BLOCKED_EVERY_MS));
     known.isReported = true;
     effects.notify({ type: "udpBlocked", member: viewOf(member), at: now });
   }
 
   /** Records a test ping that is sent as a datagram to a blocked member. */
   handleTrial({ peer }: Member, seq: ProbeSeq): void {
-    this.#trial = { seq, peer };
+    this.trial = { seq, peer };
   }
 
   /** Returns whether the ack answers a ping of this part. */
   handleAck(seq: ProbeSeq, now: Instant, effects: UdpWatchEffects): boolean {
-    if (this.#trial?.seq !== seq) return false;
-    const { peer } = this.#trial;
-    this.#trial = undefined;
-    const blocked = this.#blocked?.get(peer);
+    if (this.trial?.seq !== seq) return false;
+    const { peer } = this.trial;
+    this.trial = undefined;
+    const blocked = this.blocked?.get(peer);
     if (blocked === undefined) return true;
-    this.#blocked?.delete(peer);
+    this.blocked?.delete(peer);
     effects.signal({ type: "packetsPass", peer });
     const { member, isReported } = blocked;
     if (isReported) effects.notify({ type: "udpRestored", member: viewOf(member), at: now });
@@ -106,29 +100,6 @@ export class UdpWatch {
 
   /** The member is gone or has moved, so its path is unknown again. */
   handleDown(peer: PeerId): void {
-    this.#blocked?.delete(peer);
-  }
-
-  save(members: readonly Member[]): SavedUdpWatch {
-    const reportAgainAt = new Map<string, Instant>();
-    for (const member of members) {
-      const at = this.#reportAgainAt.get(member);
-      if (at !== undefined) reportAgainAt.set(member.name, at);
-    }
-    const blocked = [...(this.#blocked?.values() ?? [])].map(({ member: { name }, isReported }) => {
-      return { name, isReported };
-    });
-    return { reportAgainAt, blocked, trial: this.#trial };
-  }
-
-  restore({ reportAgainAt, blocked, trial }: SavedUdpWatch, find: FindMember): void {
-    for (const [name, at] of reportAgainAt) this.#reportAgainAt.set(find(name), at);
-    for (const { name, isReported } of blocked) this.#block({ member: find(name), isReported });
-    this.#trial = trial;
-  }
-
-  #block(blocked: Blocked): void {
-    this.#blocked ??= new Map();
-    this.#blocked.set(blocked.member.peer, blocked);
+    this.blocked?.delete(peer);
   }
 }

@@ -7,25 +7,17 @@ import type {
   NodeSignal,
   ProbeSeq,
 } from "../../kernel/index.ts";
-import { AliveClaims } from "../claims/alive-claims.ts";
-import type { AliveClaimsEffects } from "../claims/alive-claims.ts";
-import { DeathClaims } from "../claims/death-claims.ts";
-import { Suspicions } from "../claims/suspicion.ts";
-import { Takeovers } from "../claims/takeovers.ts";
-import type { Takeover, TakeoversEffects } from "../claims/takeovers.ts";
-import { Transitions } from "../claims/transitions.ts";
+import { Claims } from "../claims/claims.ts";
 import { MEMBERSHIP_PRESETS } from "../config.ts";
+import { CurrentCall } from "../current-call.ts";
 import type { MembershipEvent } from "../events.ts";
 import type { MembershipHooks } from "../hooks.ts";
-import { Forgotten } from "../members/forgotten.ts";
-import { GoneMembers } from "../members/gone-members.ts";
-import { History } from "../members/history.ts";
 import { LocalMember } from "../members/local-member.ts";
-import { LostMembers } from "../members/lost-members.ts";
+import { aliveClaimAt } from "../members/member.ts";
 import { MemberTable } from "../members/member-table.ts";
-import { aliveClaimAt } from "../members/alive-claim.ts";
+import { Pinger } from "../probing/pinger.ts";
 import { OWN_VERSIONS } from "../versions.ts";
-import type { Alive, Dead, Suspect } from "../wire.ts";
+import type { Alive, Dead, MembershipMessage, Suspect } from "../wire.ts";
 import { TestPeers } from "./test-peers.ts";
 
 /** The address of a member, unless a test says otherwise: the number of its letter. */
@@ -45,24 +37,18 @@ export interface AliveDetails {
  * The rules at node `a`, incarnation 10, with three others told alive under incarnation 1. Calls return what
  * was done as lines: `spread` to all, `event` to the application, `signal` to other tenants.
  */
-export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
+export class ClaimsScene {
   readonly peers = new TestPeers();
   readonly table: MemberTable;
-  readonly suspicions: Suspicions;
   readonly local: LocalMember;
-  readonly forgotten = new Forgotten({ maxForgotten: 2, forgottenMs: 60_000 });
-  readonly lost = new LostMembers({ maxLost: 100, reconnectTimeoutMs: 60_000 });
-  readonly gone = new GoneMembers({ maxGone: 100, goneMs: 60_000 });
-  readonly history = new History({ historyEntries: 4, maxHistoryBytes: 10_000 });
-  readonly takeovers: Takeovers;
-  readonly transitions: Transitions;
-  readonly aliveClaims: AliveClaims;
-  readonly deathClaims: DeathClaims;
-  readonly rng = new Sfc32(1);
+  readonly claims: Claims;
+  readonly suspicions: Claims["suspicions"];
+  readonly forgotten: Claims["forgotten"];
+  readonly lost: Claims["lost"];
   /** Every event so far. */
   readonly events: MembershipEvent[] = [];
-  now = 0 as Instant;
-  #seq = 0;
+  readonly #call = new CurrentCall();
+  #lastPing = 0 as ProbeSeq;
   #lines: string[] = [];
 
   constructor(
@@ -71,51 +57,32 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     maxMembers = 100,
     admit?: MembershipHooks["admit"],
   ) {
-    this.table = new MemberTable(
-      { maxMembers, gossipToTheDeadMs: 30_000, gossipNodes: 3 },
-      this.peers,
-    );
-    const address = addressOf("a");
-    const aliveClaim = aliveClaimAt("a", address, 10 as Incarnation);
-    const self = this.table.addSelf(aliveClaim, address, { type: "started" }, this.now);
-    this.local = new LocalMember(self);
-    // Confirmations are the suspicions' affair: here they run for a fixed time.
-    this.suspicions = new Suspicions({
+    const config = {
       ...MEMBERSHIP_PRESETS.lan,
+      deadNodeReclaimMs,
+      maxMembers,
+      maxNameBytes: 16,
+      maxForgotten: 2,
+      forgottenMs: 60_000,
+      // Confirmations are the suspicions' affair: here they run for a fixed time.
       confirmations: false,
       lastCall: false,
-    });
-    const { table, suspicions, local, peers } = this;
-    this.transitions = new Transitions({
-      table,
-      suspicions,
-      local,
-      peers,
-      lost: this.lost,
-      gone: this.gone,
-      history: this.history,
-    });
-    this.takeovers = new Takeovers(MEMBERSHIP_PRESETS.lan, {
-      nextSeq: () => ++this.#seq as ProbeSeq,
-    });
-    const { transitions, forgotten, takeovers } = this;
-    const config = { deadNodeReclaimMs, maxNameBytes: 16, probeIntervalMs: 1000 };
-    const needs = {
-      table,
-      peers,
-      suspicions,
-      local,
-      transitions,
-      forgotten,
-      lost: this.lost,
-      gone: this.gone,
     };
-    this.aliveClaims = new AliveClaims(
-      { ...config, conflictIntervalMs: 60_000 },
-      { ...needs, takeovers, admit },
-    );
-    this.deathClaims = new DeathClaims(config, needs);
+    const { peers } = this;
+    const call = Object.assign(this.#call, { now: 0, rng: new Sfc32(1), effects: this });
+    const table = (this.table = new MemberTable(config, peers));
+    const address = addressOf("a");
+    const aliveClaim = aliveClaimAt("a", address, 10 as Incarnation);
+    this.local = new LocalMember(table.addSelf(aliveClaim, address, { type: "started" }, this.now));
+    const health = { change: () => this.#lines.push("refuted") };
+    const pinger = new Pinger(config, { peers }, call, table, this.local, () => {});
+    this.claims = new Claims(config, { peers, admit }, call, table, this.local, health, pinger);
+    ({ suspicions: this.suspicions, forgotten: this.forgotten, lost: this.lost } = this.claims);
     for (const name of others) this.alive(name, 1);
+  }
+
+  get now(): Instant {
+    return this.#call.now;
   }
 
   alive(node: string, incarnation: number, details: AliveDetails = {}): string[] {
@@ -149,47 +116,32 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
   rumour(node: string, incarnation: number, state: "suspect" | "dead"): string[] {
     const told = { via: "pushPull", address: addressOf("d") } as const;
     const claim = { node, incarnation: incarnation as Incarnation };
-    return this.#run(() => this.deathClaims.handleStateRow(claim, state, told, this.now, this));
+    return this.#run(() => this.claims.handleStateRow(claim, state, told));
   }
 
   /** The member that was pinged last answers. */
   answer(): string[] {
-    return this.#run(() => this.takeovers.handleAck(this.#seq as ProbeSeq, this));
+    return this.#run(() => this.claims.handleAck(this.#lastPing));
   }
 
   /** No member answers the pings for a name that is claimed at another address. */
   silence(): string[] {
     return this.#run(() => {
-      while (this.takeovers.deadline < NEVER) {
-        this.now = this.takeovers.deadline;
-        this.takeovers.handleTimeout(this.now, this);
+      while (this.claims.takeovers.deadline < NEVER) {
+        this.#call.now = this.claims.takeovers.deadline;
+        this.claims.handleTakeoverTimeout();
       }
     });
   }
 
-  pingAt(address: Address, name: string): void {
-    this.#lines.push(`ping ${name} at ${address}`);
-  }
-
-  verified(takeover: Takeover, answered: boolean): void {
-    this.aliveClaims.handleVerified(takeover, answered, this.now, this);
-  }
-
   /** Lets time pass. */
   wait(ms: number): string[] {
-    this.now = (this.now + ms) as Instant;
-    return this.#run(() =>
-      this.suspicions.handleTimeout(this.now, {
-        lastCall: () => {},
-        drop: (reason) => this.drop(reason),
-        expired: (member, suspicion) =>
-          this.deathClaims.handleExpired(member, suspicion, this.now, this),
-      }),
-    );
+    this.#call.now = (this.now + ms) as Instant;
+    return this.#run(() => this.suspicions.handleTimeout(this.now, this.claims));
   }
 
-  act(what: (claims: DeathClaims, transitions: Transitions) => void): string[] {
-    return this.#run(() => what(this.deathClaims, this.transitions));
+  act(what: (claims: Claims) => void): string[] {
+    return this.#run(() => what(this.claims));
   }
 
   /** `b suspect@2`, ordered by name. */
@@ -203,27 +155,31 @@ export class ClaimsScene implements AliveClaimsEffects, TakeoversEffects {
     const told = { via: "gossip", address: addressOf("c") } as const;
     switch (claim.type) {
       case "alive":
-        return this.aliveClaims.handleAlive(claim, told, this.now, this.rng, this);
+        return this.claims.handleAlive(claim, told);
       case "suspect":
-        return this.deathClaims.handleSuspect(claim, told, this.now, this);
+        return this.claims.handleSuspect(claim, told);
       case "dead":
-        return this.deathClaims.handleDead(claim, told, this.now, this);
+        return this.claims.handleDead(claim, told);
     }
   }
 
-  spread(claim: Alive | Suspect | Dead): void {
+  // The effects of the tenant.
+
+  sendTo(address: Address, message: MembershipMessage): void {
+    if (message.type === "ping") {
+      this.#lastPing = message.seq;
+      this.#lines.push(`ping ${message.node} at ${address}`);
+    } else {
+      const { type, node, incarnation } = message as Suspect;
+      this.#lines.push(`tell ${address} of ${type} ${node}@${incarnation}`);
+    }
+  }
+
+  offer(claim: Alive | Suspect | Dead): void {
     const { type, node, incarnation } = claim;
     const place = claim.type === "alive" ? ` at ${formatAddress(claim.addr, claim.port)}` : "";
     const by = claim.type === "alive" ? "" : ` by ${claim.from}`;
     this.#lines.push(`spread ${type} ${node}@${incarnation}${by}${place}`);
-  }
-
-  sendToAccused(address: Address, { node, incarnation }: Suspect): void {
-    this.#lines.push(`tell ${address} of suspect ${node}@${incarnation}`);
-  }
-
-  refuted(): void {
-    this.#lines.push("refuted");
   }
 
   notify(event: NodeEvent): void {

@@ -1,7 +1,6 @@
 import { NO_PEER } from "../../kernel/index.ts";
 import type { Address, Incarnation, Instant, ProbeSeq } from "../../kernel/index.ts";
-import { Member } from "../members/member.ts";
-import { aliveClaimAt } from "../members/alive-claim.ts";
+import { aliveClaimAt, Member } from "../members/member.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 
 /** A row for parts that look at little more than the name. */

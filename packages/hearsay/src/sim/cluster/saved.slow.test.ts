@@ -8,7 +8,7 @@ import type { Address, Incarnation, Saved } from "../../kernel/index.ts";
 import { readPlain, writePlain } from "../../recording/index.ts";
 import { Messaging } from "../../messaging/index.ts";
 import { ALIVE, SUSPECT } from "../../membership/index.ts";
-import { aliveClaimAt } from "../../membership/members/alive-claim.ts";
+import { aliveClaimAt } from "../../membership/members/member.ts";
 import { Toy } from "../../composition/test/toy.ts";
 import { Flood, Plumtree } from "../../broadcast/index.ts";
 import { HyParView } from "../../overlay/index.ts";
