@@ -9,53 +9,47 @@
  * was late.
  * @module
  */
-import { later } from "../kernel/index.ts";
-import type { Instant } from "../kernel/index.ts";
-
-export interface SavedAwakeClock {
-  readonly excusedMs: number;
-  readonly lateMs: number;
-}
+import { later, restoreState, saveState } from "../kernel/index.ts";
+import type { Instant, Saved } from "../kernel/index.ts";
 
 export class AwakeClock {
-  #excusedMs = 0;
+  private omittedMs = 0;
   /**
    * The lateness that was already counted for the current deadline. Several inputs may come before
    * the timeout.
    */
-  #lateMs = 0;
+  private lateMs = 0;
 
   /** Total time omitted so far. */
   get excusedMs(): number {
-    return this.#excusedMs;
+    return this.omittedMs;
   }
 
   /** The clock's time at an input, given the machine's `deadline`. */
   at(now: Instant, deadline: Instant): Instant {
     const lateMs = Math.max(0, now - deadline);
-    this.#excusedMs += Math.max(0, lateMs - this.#lateMs);
-    this.#lateMs = lateMs;
+    this.omittedMs += Math.max(0, lateMs - this.lateMs);
+    this.lateMs = lateMs;
     return this.read(now);
   }
 
   /** The clock's time between two inputs. */
   read(now: Instant): Instant {
-    return later(now, -this.#excusedMs);
+    return later(now, -this.omittedMs);
   }
 
   /** The machine has a new deadline. */
   rearmed(): void {
-    this.#lateMs = 0;
+    this.lateMs = 0;
   }
 
   /** The state as plain data. */
-  save(): SavedAwakeClock {
-    return { excusedMs: this.#excusedMs, lateMs: this.#lateMs };
+  save(): Saved {
+    return saveState(this);
   }
 
   /** Restores a saved state into a new object with the same options. */
-  restore({ excusedMs, lateMs }: SavedAwakeClock): void {
-    this.#excusedMs = excusedMs;
-    this.#lateMs = lateMs;
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 }

@@ -2,8 +2,9 @@
  * Options of detection by gossiped heartbeats.
  * @module
  */
-import { checkInteger, checkNames, optionError } from "../kernel/index.ts";
-import { resolvePhiConfig } from "./phi-config.ts";
+import { DAY_MS, HOUR_MS, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
+import { PHI_OPTIONS } from "./phi-config.ts";
 import type { PhiConfig } from "./phi-config.ts";
 
 /**
@@ -22,15 +23,15 @@ export interface DetectionConfig {
   readonly detector: DetectorName;
   /**
    * Ms of a round: a node raises its heartbeat, sends its table, and checks for silent members. The
-   * same on all nodes. Range 10..3,600,000. @default 1000
+   * same on all nodes. @default 1000
    */
   readonly intervalMs: number;
-  /** Peers that get the table in a round. Range 1..16. @default 1 */
+  /** Peers that get the table in a round. @default 1 */
   readonly fanout: number;
   /**
    * `heartbeat`, `gems`: ms of silence after which a member has failed, or is suspected (T_fail).
-   * With one peer a round, a living member exceeds 15 rounds about once in three million. Range
-   * 10..86,400,000. @default 15,000; of `gems`, where all must agree, 10,000
+   * With one peer a round, a living member exceeds 15 rounds about once in three million.
+   * @default 15,000; of `gems`, where all must agree, 10,000
    */
   readonly failMs: number;
   /**
@@ -40,11 +41,11 @@ export interface DetectionConfig {
   readonly majority: boolean;
   /** `phi`: how silences are judged. */
   readonly phi: PhiConfig;
-  /** Bytes of a message, which must fit into a datagram. Range 256..65,000. @default 1200 */
+  /** Bytes of a message, which must fit into a datagram. @default 1200 */
   readonly packetBytes: number;
   /**
    * Packets of heartbeats, and as many of suspicions, to a peer in a round. Other parts follow in
-   * later rounds. Range 1..64. @default 8
+   * later rounds. @default 8
    */
   readonly maxPackets: number;
 }
@@ -54,47 +55,36 @@ export type DetectionOptions = Partial<Omit<DetectionConfig, "phi">> & {
   readonly phi?: Partial<PhiConfig>;
 };
 
-const DETECTORS: ReadonlySet<unknown> = new Set<DetectorName>(["heartbeat", "phi", "gems"]);
-const OPTIONS: Readonly<Record<keyof DetectionConfig, true>> = {
-  detector: true,
-  intervalMs: true,
-  fanout: true,
-  failMs: true,
-  majority: true,
-  phi: true,
-  packetBytes: true,
-  maxPackets: true,
-};
-// Our choice, from simulation (docs/protocols/heartbeat.md): a living member is silent for 15
-// rounds about once in three million. GEMS can use less, because all members must agree.
-const FAIL_MS = 15_000;
+export const DETECTION_OPTIONS: OptionTable<DetectionConfig> = optionTable<DetectionConfig>({
+  detector: option.oneOf(["heartbeat", "phi", "gems"], "phi"),
+  // As long as SWIM's probe interval.
+  intervalMs: option.integer(10, HOUR_MS, 1000),
+  // One peer a round is the protocol of van Renesse et al.
+  fanout: option.integer(1, 16, 1),
+  // From simulation: see docs/protocols/heartbeat.md.
+  failMs: option.integer(10, DAY_MS, 15_000),
+  majority: option.boolean(true),
+  phi: option.table(PHI_OPTIONS),
+  // It fits IPv6's smallest MTU.
+  packetBytes: option.integer(256, 65_000, 1200),
+  maxPackets: option.integer(1, 64, 8),
+});
+
+/** GEMS can wait less than the other detectors, because all members must agree. */
 const GEMS_FAIL_MS = 10_000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveDetectionConfig(options: DetectionOptions = {}): DetectionConfig {
-  checkNames(options, OPTIONS);
-  const { detector = "phi", intervalMs = 1000 } = options;
-  if (!DETECTORS.has(detector)) throw optionError("detector", "heartbeat, phi or gems", detector);
-  // One peer a round is the protocol of van Renesse et al. A round as long as SWIM's probe
-  // interval, and packets that fit IPv6's smallest MTU. More packets spread large tables sooner.
-  const config: DetectionConfig = {
-    detector,
-    intervalMs,
-    fanout: options.fanout ?? 1,
-    failMs: options.failMs ?? (detector === "gems" ? GEMS_FAIL_MS : FAIL_MS),
-    majority: options.majority ?? true,
-    // News of a member comes about once a round.
-    phi: resolvePhiConfig({ initialIntervalMs: intervalMs, ...options.phi }),
-    packetBytes: options.packetBytes ?? 1200,
-    maxPackets: options.maxPackets ?? 8,
-  };
-  if (typeof config.majority !== "boolean") {
-    throw optionError("majority", "true or false", config.majority);
-  }
-  checkInteger("intervalMs", intervalMs, 10, 3_600_000);
-  checkInteger("fanout", config.fanout, 1, 16);
-  checkInteger("failMs", config.failMs, 10, 86_400_000);
-  checkInteger("packetBytes", config.packetBytes, 256, 65_000);
-  checkInteger("maxPackets", config.maxPackets, 1, 64);
-  return config;
+  // News of a member comes about once a round.
+  const phi = { initialIntervalMs: options.intervalMs, ...options.phi };
+  return DETECTION_OPTIONS.resolve({
+    ...options,
+    phi,
+    // For these options, `null` also means the default.
+    failMs: options.failMs ?? (options.detector === "gems" ? GEMS_FAIL_MS : undefined),
+    fanout: options.fanout ?? undefined,
+    majority: options.majority ?? undefined,
+    packetBytes: options.packetBytes ?? undefined,
+    maxPackets: options.maxPackets ?? undefined,
+  });
 }

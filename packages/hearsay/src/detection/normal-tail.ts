@@ -14,8 +14,8 @@ import { exp, ln } from "../kernel/index.ts";
 /** ln √(2π). */
 const LN_ROOT_TWO_PI = 0.918_938_533_204_672_8;
 /**
- * From here on the continued fraction converges faster than the series, which loses digits. Our
- * choice, like the limits of the two: enough terms for a double.
+ * From here on the continued fraction converges faster than the series, which loses digits. The
+ * limits below give both enough terms for a double.
  */
 const FAR = 2.5;
 const FRACTION_TERMS = 100;

@@ -16,9 +16,9 @@
  * @see Hayashibara, Défago, Yared, Katayama 2004, section 3; Cassandra's gms.FailureDetector
  * @module
  */
+import { restoreState, saveState } from "../kernel/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
 import { ArrivalWindow } from "./arrival-window.ts";
-import type { SavedWindow } from "./arrival-window.ts";
 import { normalTail } from "./normal-tail.ts";
 import { resolvePhiConfig } from "./phi-config.ts";
 import type { PhiConfig } from "./phi-config.ts";
@@ -62,11 +62,6 @@ export interface PhiStatistics {
   readonly deviationMs: number;
 }
 
-interface SavedPeer {
-  readonly heardAt: Instant;
-  readonly window: SavedWindow;
-}
-
 /**
  * Intervals up to this φ are always learned in full; otherwise a low threshold would shorten the
  * mean. It equals the default threshold.
@@ -90,7 +85,7 @@ const INITIAL_SPREAD = 0.25;
 /** Phi accrual over any arrivals; its level is φ. */
 export class PhiDetector implements SilenceDetector {
   readonly #config: PhiConfig;
-  readonly #peers = new Map<string, Peer>();
+  private readonly peers = new Map<string, Peer>();
   /**
    * φ of the longest interval that is learned in full, and its distance from the mean in
    * deviations.
@@ -114,11 +109,11 @@ export class PhiDetector implements SilenceDetector {
     const intervals = new ArrivalWindow(windowSize);
     intervals.add((1 - INITIAL_SPREAD) * initialIntervalMs);
     intervals.add((1 + INITIAL_SPREAD) * initialIntervalMs);
-    this.#peers.set(name, { intervals, heardAt: now });
+    this.peers.set(name, { intervals, heardAt: now });
   }
 
   heard(name: string, now: Instant): void {
-    const peer = this.#peers.get(name);
+    const peer = this.peers.get(name);
     if (peer === undefined) return;
     const silenceMs = now - peer.heardAt;
     // Heartbeats at the same instant count as one. Long intervals are capped, so that an outage of
@@ -129,12 +124,12 @@ export class PhiDetector implements SilenceDetector {
 
   /** Stops watching a member. */
   forget(name: string): void {
-    this.#peers.delete(name);
+    this.peers.delete(name);
   }
 
   /** φ: how likely its death is. */
   level(name: string, now: Instant): number {
-    const peer = this.#peers.get(name);
+    const peer = this.peers.get(name);
     if (peer === undefined) return 0;
     const silenceMs = Math.max(0, now - peer.heardAt);
     const { mean, deviation } = peer.intervals;
@@ -145,26 +140,20 @@ export class PhiDetector implements SilenceDetector {
 
   /** The known intervals of a member's heartbeats. */
   statistics(name: string): PhiStatistics | undefined {
-    const peer = this.#peers.get(name);
+    const peer = this.peers.get(name);
     if (peer === undefined) return undefined;
     const { count, mean, deviation } = peer.intervals;
     return { intervals: count, meanMs: mean, deviationMs: deviation };
   }
 
   /** The state as plain data. */
-  save(): ReadonlyMap<string, SavedPeer> {
-    const peers = [...this.#peers].map(([name, { heardAt, intervals }]) => {
-      return [name, { heardAt, window: intervals.save() }] as const;
-    });
-    return new Map(peers);
+  save(): Saved {
+    return saveState(this);
   }
 
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void {
-    for (const [name, { heardAt, window }] of saved as ReadonlyMap<string, SavedPeer>) {
-      const intervals = new ArrivalWindow(this.#config.windowSize);
-      intervals.restore(window);
-      this.#peers.set(name, { intervals, heardAt });
-    }
+    restoreState(this, saved);
   }
 
   /** The cap on a learned interval. */

@@ -11,6 +11,7 @@
  * time that has stood still meanwhile (`AwakeClock`).
  * @module
  */
+import { restoreState, saveState } from "../kernel/index.ts";
 import type { Instant, Saved } from "../kernel/index.ts";
 
 export interface SilenceDetector {
@@ -33,7 +34,7 @@ export interface SilenceDetector {
 /** The detector of van Renesse et al. 1998: its level is the silence in ms, its limit T_fail. */
 export class TimeoutDetector implements SilenceDetector {
   readonly limit: number;
-  readonly #heardAt = new Map<string, Instant>();
+  private readonly heardAt = new Map<string, Instant>();
 
   /** @param failMs T_fail */
   constructor(failMs: number) {
@@ -41,28 +42,29 @@ export class TimeoutDetector implements SilenceDetector {
   }
 
   watch(name: string, now: Instant): void {
-    this.#heardAt.set(name, now);
+    this.heardAt.set(name, now);
   }
 
   heard(name: string, now: Instant): void {
-    if (this.#heardAt.has(name)) this.#heardAt.set(name, now);
+    if (this.heardAt.has(name)) this.heardAt.set(name, now);
   }
 
   /** Stops watching a member. */
   forget(name: string): void {
-    this.#heardAt.delete(name);
+    this.heardAt.delete(name);
   }
 
   level(name: string, now: Instant): number {
-    return Math.max(0, now - (this.#heardAt.get(name) ?? now));
+    return Math.max(0, now - (this.heardAt.get(name) ?? now));
   }
 
   /** The state as plain data. */
-  save(): ReadonlyMap<string, Instant> {
-    return new Map(this.#heardAt);
+  save(): Saved {
+    return saveState(this);
   }
 
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void {
-    for (const [name, at] of saved as ReadonlyMap<string, Instant>) this.#heardAt.set(name, at);
+    restoreState(this, saved);
   }
 }

@@ -13,8 +13,7 @@
  */
 import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { rotate } from "./heartbeat-table.ts";
-import { MAX_SUSPECTS, MESSAGE_BYTES, partSize } from "./wire.ts";
+import { MAX_SUSPECTS, MESSAGE_BYTES, partSize, rotate } from "./wire.ts";
 import type { SuspectRow, SuspicionReport } from "./wire.ts";
 
 interface MatrixRow {
@@ -24,12 +23,8 @@ interface MatrixRow {
   sendUntil: Instant;
 }
 
-export interface SavedMatrix {
-  readonly rows: ReadonlyMap<string, MatrixRow>;
-}
-
 export class SuspectMatrix {
-  readonly #rows = new Map<string, MatrixRow>();
+  private readonly rows = new Map<string, MatrixRow>();
   readonly #keepMs: number;
 
   /** @param keepMs how long a row without suspicions is sent */
@@ -39,10 +34,10 @@ export class SuspectMatrix {
 
   /** Sets the current suspects of `by`. */
   set(by: string, stamp: number, suspects: ReadonlySet<string>, now: Instant): void {
-    const known = this.#rows.get(by);
+    const known = this.rows.get(by);
     if (known !== undefined && isSame(known.suspects, suspects)) return;
     if (known === undefined && suspects.size === 0) return;
-    this.#rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
+    this.rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
   }
 
   /**
@@ -54,7 +49,7 @@ export class SuspectMatrix {
     among: readonly (string | undefined)[],
     now: Instant,
   ): void {
-    const known = this.#rows.get(by);
+    const known = this.rows.get(by);
     if (known !== undefined && stamp < known.stamp) return;
     const suspects = new Set<string>();
     for (const [index, name] of among.entries()) {
@@ -63,7 +58,7 @@ export class SuspectMatrix {
     if (known === undefined) {
       if (suspects.size > 0) this.set(by, stamp, suspects, now);
     } else if (stamp > known.stamp) {
-      this.#rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
+      this.rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
     } else if (!isPart(suspects, known.suspects)) {
       known.suspects = new Set([...known.suspects, ...suspects]);
     }
@@ -72,20 +67,20 @@ export class SuspectMatrix {
   /** Whether each of them suspects `name`. */
   agree(name: string, voters: Iterable<string>): boolean {
     for (const voter of voters) {
-      if (this.#rows.get(voter)?.suspects.has(name) !== true) return false;
+      if (this.rows.get(voter)?.suspects.has(name) !== true) return false;
     }
     return true;
   }
 
   /** Removes the suspicions that `by` has. */
   removeVoter(by: string): void {
-    this.#rows.delete(by);
+    this.rows.delete(by);
   }
 
   /** Forgets its suspicions, and those against it. */
   forget(name: string): void {
     this.removeVoter(name);
-    for (const row of this.#rows.values()) {
+    for (const row of this.rows.values()) {
       if (!row.suspects.has(name)) continue;
       row.suspects = new Set([...row.suspects].filter((suspect) => suspect !== name));
     }
@@ -99,9 +94,9 @@ export class SuspectMatrix {
     round: number,
     now: Instant,
   ): SuspicionReport[] {
-    const toSend = [...this.#rows].filter(([by, row]) => {
+    const toSend = [...this.rows].filter(([by, row]) => {
       if (row.suspects.size > 0 || now < row.sendUntil) return true;
-      this.#rows.delete(by);
+      this.rows.delete(by);
       return false;
     });
     const all = [...new Set(toSend.flatMap(([, { suspects }]) => [...suspects]))];
@@ -123,15 +118,6 @@ export class SuspectMatrix {
       messages.push({ type: "suspicions", suspects: [], rows: [], decided: part } as const);
     }
     return [...rotate(messages, max, round)];
-  }
-
-  save(): SavedMatrix {
-    // The sets are replaced, never changed.
-    return { rows: new Map([...this.#rows].map(([by, row]) => [by, { ...row }])) };
-  }
-
-  restore({ rows }: SavedMatrix): void {
-    for (const [by, row] of rows) this.#rows.set(by, { ...row });
   }
 }
 

@@ -15,10 +15,9 @@ export const HEARTBEAT_CHANNEL: Channel = registeredChannel("detection");
 
 /** The largest heartbeat: 2^52, which leaves room within the safe integers. */
 export const LARGEST_HEARTBEAT: number = 4_503_599_627_370_496;
-// A row's bits then take at most 32 bytes.
 /**
  * Suspects in one message. Others go in further messages. A message with more is invalid
- * (`tooMany`).
+ * (`tooMany`). A row's bits take at most 32 bytes.
  */
 export const MAX_SUSPECTS = 256;
 /** Heartbeats in one message: more than fit into the largest datagram. */
@@ -82,3 +81,10 @@ export const HEARTBEAT_MESSAGES: readonly MessageType<HeartbeatMessage>[] = [
     decided: list(NAME, MAX_SUSPECTS),
   }),
 ];
+
+/** At most `max` parts, starting where the previous round has ended. */
+export function rotate<T>(parts: readonly T[], max: number, round: number): readonly T[] {
+  if (parts.length <= max) return parts;
+  const first = (round * max) % parts.length;
+  return [...parts.slice(first), ...parts.slice(0, first)].slice(0, max);
+}

@@ -8,18 +8,18 @@
  * A death does not show its cause. So a cure names the causes that the member's port leaves possible, and prefers none.
  * @module
  */
+import { MINUTE_MS } from "../kernel/index.ts";
 import type { Finding } from "./finding.ts";
 import { groupBy, isLiving, traitOf } from "./groups.ts";
 import { isUnanswered } from "./paths.ts";
 import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
-import { shellWord } from "./shell-word.ts";
-import { namesOf, time } from "./format.ts";
+import { namesOf, shellWord, time } from "./format.ts";
 
 /**
  * After this time, nodes that reach each other agree on which members are alive. Deaths further
  * apart have separate causes. Four state exchanges of `lan`.
  */
-const SETTLED_MS = 120_000;
+const SETTLED_MS = 2 * MINUTE_MS;
 
 interface Lost extends ReportedMember {
   /** 0 while it is not yet dead. */

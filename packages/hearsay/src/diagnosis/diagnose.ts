@@ -10,6 +10,7 @@
  * direction unless that end knows it.
  * @module
  */
+import { HOUR_MS } from "../kernel/index.ts";
 import { deaths } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
@@ -31,8 +32,7 @@ export interface DiagnoseOptions {
 /** The findings, notes last; none if everything observed is well. */
 export function diagnose(
   observations: Observations,
-  // What is an hour old rarely explains today's trouble.
-  { noteAfterMs = 3_600_000 }: DiagnoseOptions = {},
+  { noteAfterMs = HOUR_MS }: DiagnoseOptions = {},
 ): readonly Finding[] {
   const { silent } = observations;
   // Trials from or to a node that mostly stands still show nothing about the network.

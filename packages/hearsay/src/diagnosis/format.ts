@@ -1,7 +1,8 @@
 /**
- * Names and times in the sentences of findings.
+ * Names, times and shell words in the sentences of findings.
  * @module
  */
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "../kernel/index.ts";
 
 /** The first five, and how many more. */
 export function namesOf(all: readonly string[]): string {
@@ -17,13 +18,18 @@ export function seconds(ms: number): string {
 /** In the largest unit that fits: `3 hours`. */
 export function time(ms: number): string {
   const units = [
-    [86_400_000, "day"],
-    [3_600_000, "hour"],
-    [60_000, "minute"],
+    [DAY_MS, "day"],
+    [HOUR_MS, "hour"],
+    [MINUTE_MS, "minute"],
   ] as const;
   for (const [unit, word] of units) {
     const count = Math.floor(ms / unit);
     if (count > 0) return `${count} ${word}${count === 1 ? "" : "s"}`;
   }
   return seconds(ms);
+}
+
+/** The text as one word of a shell: in quotes unless it has letters, digits and harmless signs only. */
+export function shellWord(text: string): string {
+  return /^[\w.:@%+][\w.:@%+-]*$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -7,8 +7,7 @@
 import type { Finding } from "./finding.ts";
 import { groupBy, isLiving } from "./groups.ts";
 import type { NodeReport, ReportedHalt } from "./report.ts";
-import { shellWord } from "./shell-word.ts";
-import { namesOf, time } from "./format.ts";
+import { namesOf, shellWord, time } from "./format.ts";
 
 /** Halts with one cause; the first has the most detail. */
 type Alike = [ReportedHalt, ...ReportedHalt[]];

@@ -2,15 +2,16 @@
  * What it means if a node refuses packets of a sender.
  * @module
  */
+import { MINUTE_MS } from "../kernel/index.ts";
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
 import type { NodeReport, ReportedRefusal } from "./report.ts";
-import { isMisread } from "./reports-of-9fb040c.ts";
+import { isMisread } from "./reports-0.2.ts";
 import { namesOf, time } from "./format.ts";
 
 /** Older observations do not count. Time for an operator to react to an alert. */
-export const RECENT_MS = 600_000;
+export const RECENT_MS: number = 10 * MINUTE_MS;
 
 export interface RefusalDescription {
   readonly code: Extract<FindingCode, "label-differs" | "key-differs">;

@@ -30,17 +30,17 @@ export interface NodeReport {
   readonly refusals: readonly ReportedRefusal[];
   /** Times at which its own process stood still. */
   readonly pauses: readonly ReportedPause[];
-  /** Maps whose snapshots the node cannot read or write at present. Absent from c5a98ea. */
+  /** Maps whose snapshots the node cannot read or write at present. Absent in 0.1. */
   readonly snapshots?: readonly ReportedSnapshot[];
-  /** Living members that it talks to only through a third one. Absent up to 9fb040c. */
+  /** Living members that it talks to only through a third one. Absent before 0.3. */
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
-  /** Its own halts, and those of the members that it has asked. Absent up to 9fb040c. */
+  /** Its own halts, and those of the members that it has asked. Absent before 0.3. */
   readonly halts?: readonly ReportedHalt[];
-  /** Seeds that it has not been able to join, with the reasons. Absent up to 9fb040c. */
+  /** Seeds that it has not been able to join, with the reasons. Absent before 0.3. */
   readonly seeds?: readonly ReportedSeed[];
   /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
   readonly clockOffMs?: number;
-  /** How long its trials took. Absent up to 9fb040c. */
+  /** How long its trials took. Absent before 0.3. */
   readonly examinedMs?: number;
 }
 
@@ -85,7 +85,7 @@ export interface ReportedMember {
   readonly state: "alive" | "suspect" | "dead" | "left";
   /** Time in this state. */
   readonly agoMs?: number | undefined;
-  /** Absent up to 9fb040c. */
+  /** Absent before 0.3. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Of a member that has been dead too long for a trial of its path. */
   readonly port?: TriedPort | undefined;
@@ -129,7 +129,7 @@ export interface TriedPath {
   readonly stream: TriedStream;
   /** Whether any datagram of the member has come meanwhile. */
   readonly heard: boolean;
-  /** If large pings were lost: a size of packets that got through, or 0 if none did. Absent up to 9fb040c. */
+  /** If large pings were lost: a size of packets that got through, or 0 if none did. Absent before 0.3. */
   readonly fittingBytes?: number | undefined;
 }
 

@@ -11,7 +11,7 @@
  * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
  * @module
  */
-import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
+import { assertNever, earlier, later, NEVER, SECOND_MS } from "../kernel/index.ts";
 import type { Address, Instant, Rng } from "../kernel/index.ts";
 import { Candidates } from "./candidates.ts";
 import type { KnownMember } from "./candidates.ts";
@@ -51,18 +51,18 @@ export interface BootstrapOptions {
 
 /** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
 const MARGIN_MS = 5000;
-/** A provider that has not answered by then counts as failed. The same as the margin. */
-export const ANSWER_MS = 5000;
+/** A provider that has not answered by then counts as failed. */
+export const ANSWER_MS: number = MARGIN_MS;
 /**
  * Time between two questions: while the node starts, and later. A provider gets about five a second
- * from a large cluster. A fast start, and a bounded load on the provider.
+ * from a large cluster.
  */
 const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
 /**
  * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
  * lag for many seconds.
  */
-const STARTING_MS = 30_000;
+const STARTING_MS = 30 * SECOND_MS;
 /**
  * The lifetime of an entry in a registry, in intervals between questions. It outlasts two lost
  * ones.

@@ -1,5 +1,5 @@
 /**
- * Corrects the reports of agents of 9fb040c and c5a98ea.
+ * Corrects the reports of agents of 0.1 and 0.2.
  * @module
  */
 import type { ReportedRefusal } from "./report.ts";

@@ -1,5 +1,5 @@
 /**
- * The detector's events as programs of c5a98ea expect them. Each follows a `judgement`.
+ * The detector's events as programs written for 0.1 expect them. Each follows a `judgement`.
  * @module
  */
 import { assertNever } from "../kernel/index.ts";
@@ -15,7 +15,7 @@ export type DetectionEvent =
   | FormerEventOf<"failed", Silent | Consensus | Told>
   | FormerEventOf<"restored", Heard>;
 
-/** The event that c5a98ea emitted for the same change. */
+/** The event that 0.1 emitted for the same change. */
 export function formerEvent({
   detector,
   name,
