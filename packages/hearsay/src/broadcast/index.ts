@@ -18,6 +18,7 @@ export type { PlumtreeConfig } from "./plumtree/config.ts";
 export { Plumtree } from "./plumtree/plumtree.ts";
 export type { HeldPublication } from "./plumtree/payloads.ts";
 export type { PlumtreeOptions } from "./plumtree/plumtree.ts";
+export { PlumtreeRelay } from "./plumtree-of-0.3.ts";
 export { resolveRumorConfig, RUMOR_DEFAULTS } from "./rumor/config.ts";
 export type { RumorConfig, RumorExpiry } from "./rumor/config.ts";
 export { RumorMongering } from "./rumor/rumor-mongering.ts";

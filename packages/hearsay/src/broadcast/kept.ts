@@ -25,10 +25,10 @@ export class KeptPublications<P extends Kept> {
    * In the order in which they came. Allocated on first use: most nodes of a large experiment never
    * see one.
    */
-  #order: Fifo<KeptPublication<P>> | undefined;
+  private order: Fifo<KeptPublication<P>> | undefined;
   /** By origin and number. */
-  #byOrigin: Map<string, Map<number, KeptPublication<P>>> | undefined;
-  #bytes = 0;
+  private byOrigin: Map<string, Map<number, KeptPublication<P>>> | undefined;
+  private bytes = 0;
 
   constructor(maxCount: number, maxBytes: number) {
     this.#maxCount = maxCount;
@@ -36,38 +36,28 @@ export class KeptPublications<P extends Kept> {
   }
 
   get({ origin, epoch, number }: PublicationId): KeptPublication<P> | undefined {
-    const kept = this.#byOrigin?.get(origin)?.get(number);
+    const kept = this.byOrigin?.get(origin)?.get(number);
     return kept?.publication.epoch === epoch ? kept : undefined;
   }
 
   /** Keeps it, and evicts the oldest ones beyond the limits. */
   add(publication: P, since: Instant): void {
     const { origin, number } = publication;
-    const byOrigin = (this.#byOrigin ??= new Map<string, Map<number, KeptPublication<P>>>());
-    const order = (this.#order ??= new Fifo<KeptPublication<P>>());
+    const byOrigin = (this.byOrigin ??= new Map<string, Map<number, KeptPublication<P>>>());
+    const order = (this.order ??= new Fifo<KeptPublication<P>>());
     let byNumber = byOrigin.get(origin);
     if (byNumber === undefined)
       byOrigin.set(origin, (byNumber = new Map<number, KeptPublication<P>>()));
     const kept: KeptPublication<P> = { publication, since };
     byNumber.set(number, kept);
     order.push(kept);
-    this.#bytes += storedSizeOf(publication.payload);
-    while (order.size > this.#maxCount || this.#bytes > this.#maxBytes) {
+    this.bytes += storedSizeOf(publication.payload);
+    while (order.size > this.#maxCount || this.bytes > this.#maxBytes) {
       const oldest = order.shift();
       if (oldest === undefined) return;
-      this.#bytes -= storedSizeOf(oldest.publication.payload);
+      this.bytes -= storedSizeOf(oldest.publication.payload);
       this.#forget(byOrigin, oldest);
     }
-  }
-
-  /** Fills an empty one, oldest first. */
-  restore(all: readonly KeptPublication<P>[]): void {
-    for (const { publication, since } of all) this.add(publication, since);
-  }
-
-  /** All, oldest first. */
-  values(): Iterable<KeptPublication<P>> {
-    return this.#order ?? [];
   }
 
   #forget(byOrigin: Map<string, Map<number, KeptPublication<P>>>, kept: KeptPublication<P>): void {

@@ -10,8 +10,8 @@
  */
 import { bytes, text, uint16, uint32 } from "../codec/index.ts";
 import type { RecordTable } from "../codec/index.ts";
-import { MAX_NAME_BYTES, Slab } from "../kernel/index.ts";
-import type { Command, Instant, NodeEvent } from "../kernel/index.ts";
+import { MAX_NAME_BYTES, option, Slab } from "../kernel/index.ts";
+import type { Command, Instant, NodeEvent, OptionRow } from "../kernel/index.ts";
 
 /** Names one publication, the same at every node. */
 export interface PublicationId {
@@ -109,4 +109,14 @@ export function storedSizeOf(payload: Uint8Array | undefined): number {
 /** Rounded down: a message that was published after a topic was opened must not seem older. */
 export function ageSince(publishedAt: Instant, now: Instant): number {
   return Math.max(0, Math.floor(now - publishedAt));
+}
+
+/** An option that counts up to what a counter on the wire can hold, or has no limit. */
+export function countOrInfinity(byDefault: number): OptionRow<number> {
+  const { expected, parse } = option.integer<number>(1, 1_000_000, byDefault);
+  return option.parsed<number>(
+    `${expected}, or Infinity`,
+    (name, value) => (value === Infinity ? value : parse(name, value)),
+    byDefault,
+  );
 }

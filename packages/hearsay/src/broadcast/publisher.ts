@@ -3,7 +3,7 @@
  * @module
  */
 import { SeenOrigins } from "../kernel/index.ts";
-import type { Instant, NodeSignal, SavedSeenOrigins, Sighting } from "../kernel/index.ts";
+import type { Instant, NodeSignal, Sighting } from "../kernel/index.ts";
 import type { Publication, PublicationId, PublishCommand } from "./publication.ts";
 
 export interface PublisherOptions {
@@ -18,37 +18,31 @@ export interface PublisherOptions {
   readonly maxOrigins: number;
 }
 
-export interface SavedPublisher {
-  readonly epoch: number;
-  readonly seen: SavedSeenOrigins | undefined;
-  readonly published: number;
-}
-
 export class Publisher {
   readonly #name: string;
-  #epoch: number;
+  private epoch: number;
   readonly #maxOrigins: number;
   /** Made when the first publication comes: most nodes of a large experiment never see one. */
-  #seen: SeenOrigins | undefined;
-  #published = 0;
+  private seen: SeenOrigins | undefined;
+  private published = 0;
   /** Overrides the windows of seen numbers, which count all older numbers as seen. */
   isUndelivered: ((id: PublicationId) => boolean) | undefined;
 
   constructor({ name, epoch, maxOrigins }: PublisherOptions) {
     this.#name = name;
-    this.#epoch = epoch;
+    this.epoch = epoch;
     this.#maxOrigins = maxOrigins;
   }
 
   /** The name of the next publication. */
   get next(): PublicationId {
-    return { origin: this.#name, epoch: this.#epoch, number: this.#published + 1 };
+    return { origin: this.#name, epoch: this.epoch, number: this.published + 1 };
   }
 
   /** Names a publication, and remembers it. */
   publish({ topic, payload }: PublishCommand, now: Instant): Publication {
-    const number = ++this.#published;
-    const publication = { origin: this.#name, epoch: this.#epoch, number, topic, payload };
+    const number = ++this.published;
+    const publication = { origin: this.#name, epoch: this.epoch, number, topic, payload };
     this.see(publication, now);
     return publication;
   }
@@ -58,8 +52,8 @@ export class Publisher {
    * numbering continues after it. Reused numbers would look like duplicates.
    */
   resume({ origin, epoch, number }: PublicationId): void {
-    const isOurs = origin === this.#name && epoch === this.#epoch;
-    if (isOurs && this.#published === 0) this.#published = number;
+    const isOurs = origin === this.#name && epoch === this.epoch;
+    if (isOurs && this.published === 0) this.published = number;
   }
 
   /**
@@ -67,26 +61,14 @@ export class Publisher {
    * epoch.
    */
   onSignal(signal: NodeSignal): void {
-    if (signal.type !== "outdated" || signal.epoch <= this.#epoch) return;
-    this.#epoch = signal.epoch;
-    this.#published = 0;
-  }
-
-  save(): SavedPublisher {
-    return { epoch: this.#epoch, seen: this.#seen?.save(), published: this.#published };
-  }
-
-  restore({ epoch, seen, published }: SavedPublisher): void {
-    this.#epoch = epoch;
-    this.#published = published;
-    if (seen === undefined) return;
-    this.#seen = new SeenOrigins(this.#maxOrigins);
-    this.#seen.restore(seen);
+    if (signal.type !== "outdated" || signal.epoch <= this.epoch) return;
+    this.epoch = signal.epoch;
+    this.published = 0;
   }
 
   see(id: PublicationId, now: Instant): Sighting {
-    this.#seen ??= new SeenOrigins(this.#maxOrigins);
-    const sighting = this.#seen.see(id.origin, id.epoch, id.number, now);
+    this.seen ??= new SeenOrigins(this.#maxOrigins);
+    const sighting = this.seen.see(id.origin, id.epoch, id.number, now);
     return sighting === "repeated" && this.isUndelivered?.(id) === true ? "new" : sighting;
   }
 
@@ -96,7 +78,7 @@ export class Publisher {
 
   /** Like `hasSeen`, without an object for the id. */
   has(origin: string, epoch: number, number: number): boolean {
-    if (this.#seen?.has(origin, epoch, number) !== true) return false;
+    if (this.seen?.has(origin, epoch, number) !== true) return false;
     return this.isUndelivered?.({ origin, epoch, number }) !== true;
   }
 }

@@ -8,12 +8,6 @@ import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 import { UnlistedOf9fb040c } from "./members-of-9fb040c.ts";
 
-export interface SavedMemberRing {
-  readonly zone: string;
-  readonly zones: readonly (readonly [PeerId, string])[];
-  readonly of9fb040c: readonly PeerId[];
-}
-
 export class MemberRing implements MemberPlaces {
   zone = "";
   readonly of9fb040c: UnlistedOf9fb040c = new UnlistedOf9fb040c();
@@ -21,8 +15,8 @@ export class MemberRing implements MemberPlaces {
   readonly #place: number;
   readonly #peers: Peers;
   readonly #lookUpZone: (member: string) => string;
-  readonly #members = new Map<PeerId, { readonly distance: number; zone: string }>();
-  readonly #byName = new Map<string, PeerId>();
+  private readonly members = new Map<PeerId, { readonly distance: number; zone: string }>();
+  private readonly byName = new Map<string, PeerId>();
   #tree: MulticastTree | undefined;
 
   constructor(self: string, peers: Peers, lookUpZone: (member: string) => string) {
@@ -33,12 +27,12 @@ export class MemberRing implements MemberPlaces {
   }
 
   get size(): number {
-    return this.#members.size;
+    return this.members.size;
   }
 
   /** The tree over all members. */
   get tree(): MulticastTree {
-    return (this.#tree ??= new MulticastTree(this.#members.keys(), this));
+    return (this.#tree ??= new MulticastTree(this.members.keys(), this));
   }
 
   /** Whether members pass messages on: there are many, or several zones. */
@@ -47,19 +41,19 @@ export class MemberRing implements MemberPlaces {
   }
 
   has(peer: PeerId): boolean {
-    return this.#members.has(peer);
+    return this.members.has(peer);
   }
 
   named(name: string): PeerId | undefined {
-    return this.#byName.get(name);
+    return this.byName.get(name);
   }
 
   zoneOf(peer: PeerId): string {
-    return this.#members.get(peer)?.zone ?? "";
+    return this.members.get(peer)?.zone ?? "";
   }
 
   distanceTo(peer: PeerId): number {
-    return this.#members.get(peer)?.distance ?? 0;
+    return this.members.get(peer)?.distance ?? 0;
   }
 
   /** Takes note of a living member that is not listed. Returns whether it has a directory. */
@@ -73,8 +67,8 @@ export class MemberRing implements MemberPlaces {
 
   remove(peer: PeerId): void {
     this.of9fb040c.peers.delete(peer);
-    if (!this.#members.delete(peer)) return;
-    this.#byName.delete(this.#peers.nameOf(peer));
+    if (!this.members.delete(peer)) return;
+    this.byName.delete(this.#peers.nameOf(peer));
     this.#tree = undefined;
   }
 
@@ -83,7 +77,7 @@ export class MemberRing implements MemberPlaces {
     const own = this.#lookUpZone(this.#self);
     let hasChanged = own !== this.zone;
     this.zone = own;
-    for (const [peer, member] of this.#members) {
+    for (const [peer, member] of this.members) {
       const zone = this.#lookUpZone(this.#peers.nameOf(peer));
       hasChanged ||= zone !== member.zone;
       member.zone = zone;
@@ -92,22 +86,11 @@ export class MemberRing implements MemberPlaces {
     return hasChanged;
   }
 
-  save(): SavedMemberRing {
-    const zones = Array.from(this.#members, ([peer, { zone }]) => [peer, zone] as const);
-    return { zone: this.zone, zones, of9fb040c: [...this.of9fb040c.peers] };
-  }
-
-  restore({ zone, zones, of9fb040c }: SavedMemberRing): void {
-    this.zone = zone;
-    for (const [peer, its] of zones) this.#insert(peer, its);
-    for (const peer of of9fb040c) this.of9fb040c.peers.add(peer);
-  }
-
   #insert(peer: PeerId, zone: string): void {
     const name = this.#peers.nameOf(peer);
     const distance = (ringPlaceOf(name) - this.#place + WHOLE_RING) % WHOLE_RING;
-    this.#members.set(peer, { distance, zone });
-    this.#byName.set(name, peer);
+    this.members.set(peer, { distance, zone });
+    this.byName.set(name, peer);
     this.#tree = undefined;
   }
 }

@@ -6,23 +6,22 @@
  * gets the whole table on few connections, even if many join at once.
  * @module
  */
-import { Deadlines, later, NO_PEER } from "../kernel/index.ts";
+import { Deadlines, later, NO_PEER, RESPONSE_MS, ROUND_TRIP_MS } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { PacedPosts } from "./paced-posts.ts";
 import type { MemberRing } from "./member-ring.ts";
+import type { PacedPosts } from "./paced-posts.ts";
 import type { DirectoryTable } from "./table.ts";
-import type { DirectoryContext } from "./context.ts";
-import type { RowVersion } from "./wire.ts";
+import type { DirectoryContext, RowVersion } from "./wire.ts";
 
 /**
  * Time for a wave that is under way to arrive by itself. As long as a wave waits before it probes.
  */
-export const WAVE_GRACE_MS = 250;
+export const WAVE_GRACE_MS: number = ROUND_TRIP_MS;
 /**
  * A node that has not answered by then is not waited for, unless the row is its own. A dial between
  * continents fits.
  */
-const ANSWER_MS = 1000;
+const ANSWER_MS = RESPONSE_MS;
 /** The source may itself still wait for the row the first time. */
 const ATTEMPTS_AT_SOURCE = 2;
 
@@ -36,18 +35,13 @@ interface MissingRow {
   isAwaited: boolean;
 }
 
-export interface SavedMissingRows {
-  readonly rows: readonly (readonly [string, Readonly<MissingRow>])[];
-  readonly timers: readonly (readonly [string, Instant])[];
-}
-
 export class MissingRows {
   readonly #ring: MemberRing;
   readonly #table: DirectoryTable;
   readonly #posts: PacedPosts;
-  readonly #rows = new Map<string, MissingRow>();
-  readonly #timers = new Deadlines<string>();
-  #awaited = 0;
+  private readonly rows = new Map<string, MissingRow>();
+  private readonly timers = new Deadlines<string>();
+  private awaited = 0;
 
   constructor(ring: MemberRing, table: DirectoryTable, posts: PacedPosts) {
     this.#ring = ring;
@@ -56,36 +50,36 @@ export class MissingRows {
   }
 
   get deadline(): Instant {
-    return this.#timers.next;
+    return this.timers.next;
   }
 
   /** Whether a wave of this node waits for any row. */
   get areAwaited(): boolean {
-    return this.#awaited > 0;
+    return this.awaited > 0;
   }
 
   isAwaited(member: string): boolean {
-    return this.#rows.get(member)?.isAwaited === true;
+    return this.rows.get(member)?.isAwaited === true;
   }
 
   /** `source` may have this version. It is asked at `at`, if the row is still behind then. */
   note({ member, version }: RowVersion, source: PeerId, at: Instant, isAwaited = false): void {
     if (version <= this.#table.versionOf(member) || this.#ring.named(member) === undefined) return;
-    const known = this.#rows.get(member);
+    const known = this.rows.get(member);
     const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
     // A member that changes names all the time is always ahead, so an earlier goal stays.
     if (isAwaited && !row.isAwaited) {
       row.version = version;
       row.isAwaited = true;
-      this.#awaited++;
+      this.awaited++;
     }
-    this.#rows.set(member, row);
-    if (row.asked === NO_PEER && at < this.#timers.get(member)) this.#timers.set(member, at);
+    this.rows.set(member, row);
+    if (row.asked === NO_PEER && at < this.timers.get(member)) this.timers.set(member, at);
   }
 
   /** The row of this member has changed, or the member is gone. */
   review(member: string): void {
-    const row = this.#rows.get(member);
+    const row = this.rows.get(member);
     if (row === undefined) return;
     const isGone = this.#ring.named(member) === undefined;
     if (isGone || this.#table.versionOf(member) >= row.version) this.#delete(member, row);
@@ -96,11 +90,11 @@ export class MissingRows {
    * requested again.
    */
   onAnswered(peer: PeerId, isFinal: boolean, now: Instant): void {
-    for (const [member, row] of this.#rows) {
+    for (const [member, row] of this.rows) {
       if (row.asked !== peer) continue;
       row.asked = NO_PEER;
       if (isFinal && this.#ring.named(member) === peer) this.#delete(member, row);
-      else this.#timers.set(member, later(now, WAVE_GRACE_MS));
+      else this.timers.set(member, later(now, WAVE_GRACE_MS));
     }
   }
 
@@ -108,9 +102,9 @@ export class MissingRows {
     const wanted = new Map<PeerId, string[]>();
     let firstOwner: PeerId | undefined;
     for (;;) {
-      const member = this.#timers.takeDue(context.now);
+      const member = this.timers.takeDue(context.now);
       if (member === undefined) break;
-      const row = this.#rows.get(member) as MissingRow;
+      const row = this.rows.get(member) as MissingRow;
       const owner = this.#ring.named(member) as PeerId;
       const hasFailed = row.asked !== NO_PEER || row.attempts >= ATTEMPTS_AT_SOURCE;
       if (!hasFailed && this.#ring.has(row.source)) {
@@ -124,7 +118,7 @@ export class MissingRows {
         this.#delete(member, row);
         continue;
       }
-      if (row.asked !== owner) this.#timers.set(member, later(context.now, ANSWER_MS));
+      if (row.asked !== owner) this.timers.set(member, later(context.now, ANSWER_MS));
       const members = wanted.get(row.asked) ?? [];
       members.push(member);
       wanted.set(row.asked, members);
@@ -132,20 +126,9 @@ export class MissingRows {
     for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, context);
   }
 
-  save(): SavedMissingRows {
-    const rows = Array.from(this.#rows, ([member, row]) => [member, { ...row }] as const);
-    return { rows, timers: this.#timers.entries() };
-  }
-
-  restore({ rows, timers }: SavedMissingRows): void {
-    for (const [member, row] of rows) this.#rows.set(member, { ...row });
-    for (const [member, at] of timers) this.#timers.set(member, at);
-    this.#awaited = rows.filter(([, row]) => row.isAwaited).length;
-  }
-
   #delete(member: string, row: MissingRow): void {
-    this.#rows.delete(member);
-    this.#timers.delete(member);
-    if (row.isAwaited) this.#awaited--;
+    this.rows.delete(member);
+    this.timers.delete(member);
+    if (row.isAwaited) this.awaited--;
   }
 }

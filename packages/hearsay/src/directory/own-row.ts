@@ -17,14 +17,6 @@ import type { DirectoryRow, RowChanges } from "./wire.ts";
  */
 const VERSIONS_A_SECOND: number = 1 << 20;
 
-export interface SavedOwnRow {
-  readonly keys: readonly string[];
-  readonly waiting: readonly string[];
-  readonly underWay: readonly string[] | undefined;
-  readonly numbers: readonly [run: number, version: number, base: number];
-  readonly isComplete: boolean;
-}
-
 export class OwnRow {
   readonly member: string;
   /** 0 until this node has a row. */
@@ -32,12 +24,12 @@ export class OwnRow {
   /** Whether a survey has asked all members for their rows. */
   isComplete = false;
   readonly #epoch: number;
-  readonly #keys = new Set<string>();
-  #waiting = new Set<string>();
-  #underWay: ReadonlySet<string> | undefined;
-  #run = 0;
+  private readonly keys = new Set<string>();
+  private waiting = new Set<string>();
+  private underWay: ReadonlySet<string> | undefined;
+  private run = 0;
   /** The version of the latest wave; 0 if the next one is a survey. */
-  #base = 0;
+  private base = 0;
 
   constructor(member: string, epoch: number) {
     this.member = member;
@@ -46,88 +38,70 @@ export class OwnRow {
 
   /** Whether a wave can begin, and has something to say. */
   get isDue(): boolean {
-    return this.#underWay === undefined && this.version > this.#base;
+    return this.underWay === undefined && this.version > this.base;
   }
 
   get row(): DirectoryRow {
-    return { member: this.member, version: this.version, run: this.#run, keys: [...this.#keys] };
+    return { member: this.member, version: this.version, run: this.run, keys: [...this.keys] };
   }
 
   isSettled(key: string): boolean {
-    return this.isComplete && !this.#waiting.has(key) && this.#underWay?.has(key) !== true;
+    return this.isComplete && !this.waiting.has(key) && this.underWay?.has(key) !== true;
   }
 
   /** The version of this row that the origin of these changes must have before they count as settled; 0 if it needs none. */
   versionFor({ base, keys }: RowChanges, hasRelays: boolean): number {
-    if (base !== 0) return keys.some((key) => this.#keys.has(key)) ? this.version : 0;
-    if (this.#keys.size === 0) return 0;
+    if (base !== 0) return keys.some((key) => this.keys.has(key)) ? this.version : 0;
+    if (this.keys.size === 0) return 0;
     if (!hasRelays) return this.version;
     // Keys that were in no wave yet will reach the origin in their own. Otherwise nodes that start
     // together would all ask each other.
-    return this.#base > this.#run ? this.#base : 0;
+    return this.base > this.run ? this.base : 0;
   }
 
   /** Begins a run above a version that other nodes have, unless the present run has reached it. */
   raiseAbove(version: number, rng: Rng): void {
     if (this.version > 0 && this.version >= version) return;
     const min = Math.max(this.#epoch * VERSIONS_A_SECOND, version);
-    this.version = this.#run = min + 1 + rng.below(VERSIONS_A_SECOND / 2);
+    this.version = this.run = min + 1 + rng.below(VERSIONS_A_SECOND / 2);
     this.restartSurvey();
   }
 
   /** The next wave is a survey, and the one after it has the whole row. */
   restartSurvey(): void {
-    this.#base = 0;
+    this.base = 0;
     this.isComplete = false;
-    for (const key of this.#keys) this.#waiting.add(key);
-    if (this.#waiting.size > 0) this.version++;
+    for (const key of this.keys) this.waiting.add(key);
+    if (this.waiting.size > 0) this.version++;
   }
 
   declare(key: string, isOpen: boolean): void {
-    if (isOpen) this.#keys.add(key);
-    else if (!this.#keys.delete(key)) return;
-    this.#waiting.add(key);
+    if (isOpen) this.keys.add(key);
+    else if (!this.keys.delete(key)) return;
+    this.waiting.add(key);
     this.version++;
   }
 
   beginWave(hasRelays: boolean): RowChanges {
     const { member, version } = this;
-    const [base, run] = [this.#base, this.#run];
+    const [base, run] = [this.base, this.run];
     if (base === 0 && hasRelays) {
-      this.#underWay = new Set();
-      this.#base = run;
+      this.underWay = new Set();
+      this.base = run;
       return { member, version: run, run, keys: [], base, closed: [] };
     }
-    const changed = [...this.#waiting];
+    const changed = [...this.waiting];
     const isWhole = base === 0 || base === run;
-    const keys = isWhole ? [...this.#keys] : changed.filter((key) => this.#keys.has(key));
-    const closed = isWhole ? [] : changed.filter((key) => !this.#keys.has(key));
-    this.#underWay = this.#waiting;
-    this.#waiting = new Set();
-    this.#base = version;
+    const keys = isWhole ? [...this.keys] : changed.filter((key) => this.keys.has(key));
+    const closed = isWhole ? [] : changed.filter((key) => !this.keys.has(key));
+    this.underWay = this.waiting;
+    this.waiting = new Set();
+    this.base = version;
     return { member, version, run, keys, base, closed };
   }
 
   endWave(): void {
-    this.#underWay = undefined;
-    this.isComplete = this.#base !== 0;
-  }
-
-  save(): SavedOwnRow {
-    return {
-      keys: [...this.#keys],
-      waiting: [...this.#waiting],
-      underWay: this.#underWay && [...this.#underWay],
-      numbers: [this.#run, this.version, this.#base],
-      isComplete: this.isComplete,
-    };
-  }
-
-  restore({ keys, waiting, underWay, numbers, isComplete }: SavedOwnRow): void {
-    for (const key of keys) this.#keys.add(key);
-    this.#waiting = new Set(waiting);
-    this.#underWay = underWay && new Set(underWay);
-    [this.#run, this.version, this.#base] = numbers;
-    this.isComplete = isComplete;
+    this.underWay = undefined;
+    this.isComplete = this.base !== 0;
   }
 }

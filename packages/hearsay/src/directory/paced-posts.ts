@@ -5,8 +5,7 @@
  */
 import { later, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
-import type { DirectoryContext } from "./context.ts";
-import type { DirectoryMessage } from "./wire.ts";
+import type { DirectoryContext, DirectoryMessage } from "./wire.ts";
 
 /**
  * A node sends at most 250 frames a second for the directory, after a first burst of 50. A cap on
@@ -15,30 +14,23 @@ import type { DirectoryMessage } from "./wire.ts";
 const FRAME_MS = 4;
 const BURST_MS = 200;
 
-export interface SavedPacedPosts {
-  readonly waiting: readonly (readonly [PeerId, readonly DirectoryMessage[]])[];
-  readonly full: readonly PeerId[];
-  readonly freeAt: number;
-  readonly deadline: Instant;
-}
-
 export class PacedPosts {
   deadline: Instant = NEVER;
-  readonly #waiting = new Map<PeerId, DirectoryMessage[]>();
+  private readonly waiting = new Map<PeerId, DirectoryMessage[]>();
   /** Peers that do not read. They get what they have missed by a later check. */
   readonly full: Set<PeerId> = new Set();
-  #freeAt = -Infinity;
+  private freeAt = -Infinity;
 
   /** `peer` is a member, or the sender of the input at hand: `forget` it when it is gone. */
   add(peer: PeerId, message: DirectoryMessage, { now }: DirectoryContext): void {
-    const waiting = this.#waiting.get(peer);
-    if (waiting === undefined) this.#waiting.set(peer, [message]);
+    const waiting = this.waiting.get(peer);
+    if (waiting === undefined) this.waiting.set(peer, [message]);
     else waiting.push(message);
-    this.deadline = Math.max(now, this.#freeAt) as Instant;
+    this.deadline = Math.max(now, this.freeAt) as Instant;
   }
 
   forget(peer: PeerId): void {
-    this.#waiting.delete(peer);
+    this.waiting.delete(peer);
     this.full.delete(peer);
   }
 
@@ -46,23 +38,11 @@ export class PacedPosts {
   timeout({ now, effects }: DirectoryContext, exists: (peer: PeerId) => boolean): void {
     if (now < this.deadline) return;
     this.deadline = NEVER;
-    const since = Math.max(this.#freeAt, now - BURST_MS) as Instant;
-    this.#freeAt = later(since, FRAME_MS * this.#waiting.size);
-    for (const [peer, messages] of this.#waiting) {
+    const since = Math.max(this.freeAt, now - BURST_MS) as Instant;
+    this.freeAt = later(since, FRAME_MS * this.waiting.size);
+    for (const [peer, messages] of this.waiting) {
       if (exists(peer)) for (const message of messages) effects.post(peer, message);
     }
-    this.#waiting.clear();
-  }
-
-  save(): SavedPacedPosts {
-    const waiting = Array.from(this.#waiting, ([peer, all]) => [peer, [...all]] as const);
-    return { waiting, full: [...this.full], freeAt: this.#freeAt, deadline: this.deadline };
-  }
-
-  restore({ waiting, full, freeAt, deadline }: SavedPacedPosts): void {
-    for (const [peer, messages] of waiting) this.#waiting.set(peer, [...messages]);
-    for (const peer of full) this.full.add(peer);
-    this.#freeAt = freeAt;
-    this.deadline = deadline;
+    this.waiting.clear();
   }
 }

@@ -5,13 +5,11 @@
  * arrived before the news of the join, or its member may return.
  * @module
  */
-import { later, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId } from "../kernel/index.ts";
+import { later, NO_PEER, OUTAGE_MS } from "../kernel/index.ts";
+import type { DirectoryKind, Instant, PeerId } from "../kernel/index.ts";
 import { ringPlaceOf } from "../multicast/index.ts";
-import { DIRECTORY_KINDS, namesAmong } from "./keys.ts";
 import type { MemberRing } from "./member-ring.ts";
-import type { DirectoryContext } from "./context.ts";
-import type { DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
+import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /**
  * Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten.
@@ -21,7 +19,7 @@ const MAX_ABSENT_ROWS = 1024;
  * How long such a row is kept. A member that returns later costs one transfer of its row. It covers
  * a short partition.
  */
-const ABSENT_MS = 60_000;
+const ABSENT_MS = OUTAGE_MS;
 
 const NOBODY: readonly PeerId[] = [];
 
@@ -33,55 +31,45 @@ interface KeptRow {
   peer: PeerId;
 }
 
-export interface SavedDirectoryTable {
-  readonly rows: readonly (DirectoryRow & { readonly peer: PeerId })[];
-  readonly index: ReadonlyMap<string, readonly PeerId[]>;
-  readonly absent: ReadonlyMap<string, Instant>;
-}
-
 export class DirectoryTable {
   readonly #ring: MemberRing;
-  readonly #rows = new Map<string, KeptRow>();
-  readonly #index = new Map<string, readonly PeerId[]>();
+  private readonly rows = new Map<string, KeptRow>();
+  private readonly index = new Map<string, readonly PeerId[]>();
   /** When each such row is forgotten, the soonest first. */
-  readonly #absent = new Map<string, Instant>();
-  #sum = 0;
+  private readonly absent = new Map<string, Instant>();
+  /** The sum of `versions()`. */
+  sum = 0;
 
   constructor(ring: MemberRing) {
     this.#ring = ring;
   }
 
   get keys(): Iterable<string> {
-    return this.#index.keys();
-  }
-
-  /** The sum of `versions()`. */
-  get sum(): number {
-    return this.#sum;
+    return this.index.keys();
   }
 
   membersWith(key: string): readonly PeerId[] {
-    return this.#index.get(key) ?? NOBODY;
+    return this.index.get(key) ?? NOBODY;
   }
 
   /** 0 without a row. */
   versionOf(member: string): number {
-    return this.#rows.get(member)?.version ?? 0;
+    return this.rows.get(member)?.version ?? 0;
   }
 
   runOf(member: string): number {
-    return this.#rows.get(member)?.run ?? 0;
+    return this.rows.get(member)?.run ?? 0;
   }
 
   rowOf(member: string): DirectoryRow | undefined {
-    const row = this.#rows.get(member);
+    const row = this.rows.get(member);
     return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
   }
 
   /** Of the living members. */
   versions(): RowVersion[] {
     const versions: RowVersion[] = [];
-    for (const [member, { version, peer }] of this.#rows) {
+    for (const [member, { version, peer }] of this.rows) {
       if (peer !== NO_PEER) versions.push({ member, version });
     }
     return versions;
@@ -90,7 +78,7 @@ export class DirectoryTable {
   /** Returns false if earlier changes are missing. */
   apply(changes: RowChanges, context: DirectoryContext): boolean {
     const { member, run, base, version } = changes;
-    const row = this.#rows.get(member);
+    const row = this.rows.get(member);
     if (row !== undefined && version <= row.version) return true;
     if (base === 0 || base === run) return this.replace(changes, context);
     if (row?.run !== run || row.version < base) return false;
@@ -103,7 +91,7 @@ export class DirectoryTable {
   /** Returns whether the row is news. */
   replace({ member, run, version, keys }: DirectoryRow, context: DirectoryContext): boolean {
     if (version <= this.versionOf(member)) return false;
-    const row = this.#rows.get(member) ?? this.#add(member, context.now);
+    const row = this.rows.get(member) ?? this.#add(member, context.now);
     const kept = new Set(keys);
     const closed = [...row.keys].filter((key) => !kept.has(key));
     const opened = row.run === run ? keys.filter((key) => !row.keys.has(key)) : keys;
@@ -119,16 +107,16 @@ export class DirectoryTable {
 
   /** The member lives. */
   attach(member: string, peer: PeerId, context: DirectoryContext): void {
-    const row = this.#rows.get(member);
+    const row = this.rows.get(member);
     if (row === undefined) return;
-    this.#absent.delete(member);
+    this.absent.delete(member);
     this.#update(member, row, row.version, peer);
     this.#list(peer, [...row.keys], context);
   }
 
   /** The member is gone. */
   detach(member: string, context: DirectoryContext): void {
-    const row = this.#rows.get(member);
+    const row = this.rows.get(member);
     if (row === undefined) return;
     this.#unlist(row.peer, [...row.keys], context);
     this.#update(member, row, row.version, NO_PEER);
@@ -137,33 +125,17 @@ export class DirectoryTable {
 
   /** Forgets the rows of members that have been absent for long, or of too many. */
   sweep(now: Instant): void {
-    for (const [member, until] of this.#absent) {
-      if (until > now && this.#absent.size <= MAX_ABSENT_ROWS) return;
-      this.#absent.delete(member);
-      this.#rows.delete(member);
+    for (const [member, until] of this.absent) {
+      if (until > now && this.absent.size <= MAX_ABSENT_ROWS) return;
+      this.absent.delete(member);
+      this.rows.delete(member);
     }
-  }
-
-  save(): SavedDirectoryTable {
-    const rows = Array.from(this.#rows, ([member, { run, version, keys, peer }]) => {
-      return { member, run, version, keys: [...keys], peer };
-    });
-    return { rows, index: new Map(this.#index), absent: new Map(this.#absent) };
-  }
-
-  restore({ rows, index, absent }: SavedDirectoryTable): void {
-    for (const { member, run, version, keys, peer } of rows) {
-      this.#rows.set(member, { run, version, keys: new Set(keys), peer });
-    }
-    this.#sum = this.versions().reduce((sum, one) => (sum + versionHash(one)) >>> 0, 0);
-    for (const [key, peers] of index) this.#index.set(key, peers);
-    for (const [member, until] of absent) this.#absent.set(member, until);
   }
 
   #add(member: string, now: Instant): KeptRow {
     const peer = this.#ring.named(member) ?? NO_PEER;
     const row: KeptRow = { run: 0, version: 0, keys: new Set(), peer };
-    this.#rows.set(member, row);
+    this.rows.set(member, row);
     if (peer === NO_PEER) this.#setAbsent(member, now);
     return row;
   }
@@ -171,13 +143,13 @@ export class DirectoryTable {
   #update(member: string, row: KeptRow, version: number, peer: PeerId): void {
     const before = row.peer === NO_PEER ? 0 : versionHash({ member, version: row.version });
     const after = peer === NO_PEER ? 0 : versionHash({ member, version });
-    this.#sum = (this.#sum - before + after) >>> 0;
+    this.sum = (this.sum - before + after) >>> 0;
     row.version = version;
     row.peer = peer;
   }
 
   #setAbsent(member: string, now: Instant): void {
-    this.#absent.set(member, later(now, ABSENT_MS));
+    this.absent.set(member, later(now, ABSENT_MS));
     this.sweep(now);
   }
 
@@ -195,9 +167,9 @@ export class DirectoryTable {
     // Most keys have one member, and share this list.
     const alone = [peer];
     for (const key of keys) {
-      const others = this.#index.get(key);
-      if (others === undefined) this.#index.set(key, alone);
-      else if (!others.includes(peer)) this.#index.set(key, others.concat(peer));
+      const others = this.index.get(key);
+      if (others === undefined) this.index.set(key, alone);
+      else if (!others.includes(peer)) this.index.set(key, others.concat(peer));
     }
     report(peer, keys, true, context);
   }
@@ -207,8 +179,8 @@ export class DirectoryTable {
       const members = this.membersWith(key);
       const at = members.indexOf(peer);
       if (at < 0) continue;
-      if (members.length === 1) this.#index.delete(key);
-      else this.#index.set(key, members.toSpliced(at, 1));
+      if (members.length === 1) this.index.delete(key);
+      else this.index.set(key, members.toSpliced(at, 1));
     }
     report(peer, keys, false, context);
   }
@@ -231,4 +203,17 @@ function report(
     if (names.length === 0) continue;
     context.effects.signalDirectory({ type: "changed", kind, peer, names, isOpen });
   }
+}
+
+const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood"];
+
+/** The names of all kinds share one table. */
+export function directoryKey(kind: DirectoryKind, name: string): string {
+  return kind.charAt(0) + name;
+}
+
+/** The names of one kind among keys. */
+export function* namesAmong(keys: Iterable<string>, kind: DirectoryKind): Generator<string> {
+  const first = kind.charCodeAt(0);
+  for (const key of keys) if (key.charCodeAt(0) === first) yield key.slice(1);
 }

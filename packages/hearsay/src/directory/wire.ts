@@ -13,7 +13,7 @@
  */
 import { bool, channelMessage, int, list, record, text, uint32 } from "../codec/index.ts";
 import { MAX_NAME_BYTES, registeredChannel } from "../kernel/index.ts";
-import type { MessageType } from "../kernel/index.ts";
+import type { DirectoryEffects, Instant, MessageType, Rng, RouteEffects } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 
 /**
@@ -113,3 +113,10 @@ export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
     isLast: bool(),
   }),
 ];
+
+/** What the parts of the directory get with each input. */
+export interface DirectoryContext {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: DirectoryEffects<DirectoryMessage> & RouteEffects;
+}

@@ -10,8 +10,12 @@
  */
 import type { PeerId } from "./ids.ts";
 
-/** Topics and stores have separate namespaces. @internal */
-export type DirectoryKind = "topic" | "store";
+/**
+ * Each kind has its own namespace. A node that floods declares the empty name of the kind `flood`.
+ * 0.3 nodes store and forward that key, and otherwise ignore it.
+ * @internal
+ */
+export type DirectoryKind = "topic" | "store" | "flood";
 
 /** The zones and ring positions of members, relative to this node. @internal */
 export interface MemberPlaces {

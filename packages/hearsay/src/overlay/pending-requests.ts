@@ -30,17 +30,12 @@ export interface PendingRequestsConfig {
  */
 const MAX_PENDING_REQUESTS = 64;
 
-export interface SavedPendingRequests {
-  readonly waiting: readonly PendingRequest[];
-  readonly backedOff: readonly PeerId[];
-}
-
 export class PendingRequests {
   readonly #config: PendingRequestsConfig;
   readonly #peers: Peers;
   /** In the order in which they end: they all last equally long. */
-  #waiting: PendingRequest[] = [];
-  #backedOff: PeerId[] = [];
+  private waiting: PendingRequest[] = [];
+  private backedOff: PeerId[] = [];
 
   constructor(config: PendingRequestsConfig, peers: Peers) {
     this.#config = config;
@@ -48,29 +43,29 @@ export class PendingRequests {
   }
 
   get isWaiting(): boolean {
-    return this.#waiting.length > 0;
+    return this.waiting.length > 0;
   }
 
   get size(): number {
-    return this.#waiting.length;
+    return this.waiting.length;
   }
 
   /** Whether this peer has been asked, or has refused recently. */
   has(peer: PeerId): boolean {
-    return this.#backedOff.includes(peer) || this.#waiting.some((one) => one.peer === peer);
+    return this.backedOff.includes(peer) || this.waiting.some((one) => one.peer === peer);
   }
 
   get deadline(): Instant {
-    return this.#waiting[0]?.endsAt ?? NEVER;
+    return this.waiting[0]?.endsAt ?? NEVER;
   }
 
   /** False if there are too many. A peer is not asked twice. */
   begin(peer: PeerId, priority: number, now: Instant): boolean {
-    if (this.#waiting.some((one) => one.peer === peer)) return true;
-    if (this.#waiting.length >= MAX_PENDING_REQUESTS) return false;
+    if (this.waiting.some((one) => one.peer === peer)) return true;
+    if (this.waiting.length >= MAX_PENDING_REQUESTS) return false;
     this.#peers.retain(peer);
     const endsAt = later(now, this.#config.neighbourTimeoutMs);
-    this.#waiting.push({ peer, priority, endsAt, asked: false });
+    this.waiting.push({ peer, priority, endsAt, asked: false });
     return true;
   }
 
@@ -87,7 +82,7 @@ export class PendingRequests {
 
   /** The link is up. Returns the request's priority if it must be sent now. */
   linked(peer: PeerId): number | undefined {
-    const request = this.#waiting.find((one) => one.peer === peer);
+    const request = this.waiting.find((one) => one.peer === peer);
     if (request === undefined || request.asked) return undefined;
     request.asked = true;
     return request.priority;
@@ -95,48 +90,35 @@ export class PendingRequests {
 
   /** Ends a request. Returns false if there was none. */
   end(peer: PeerId): boolean {
-    const index = this.#waiting.findIndex((one) => one.peer === peer);
+    const index = this.waiting.findIndex((one) => one.peer === peer);
     if (index < 0) return false;
-    this.#waiting.splice(index, 1);
+    this.waiting.splice(index, 1);
     this.#peers.release(peer);
     return true;
   }
 
   /** Takes one whose time is over, or `NO_PEER`. */
   takeLate(now: Instant): PeerId {
-    const [first] = this.#waiting;
+    const [first] = this.waiting;
     if (first === undefined || first.endsAt > now) return NO_PEER;
     this.end(first.peer);
     return first.peer;
   }
 
-  save(): SavedPendingRequests {
-    return { waiting: this.#waiting.map(copyOf), backedOff: [...this.#backedOff] };
-  }
-
-  restore({ waiting, backedOff }: SavedPendingRequests): void {
-    this.#waiting = waiting.map(copyOf);
-    this.#backedOff = [...backedOff];
-  }
-
   backOff(peer: PeerId): void {
-    this.#backedOff.push(peer);
+    this.backedOff.push(peer);
   }
 
   clearBackoffs(): void {
-    if (this.#backedOff.length > 0) this.#backedOff = [];
+    if (this.backedOff.length > 0) this.backedOff = [];
   }
 
   /** A spare that has not refused recently, or `NO_PEER`. */
   choose(spares: readonly PeerId[], rng: Rng): PeerId {
     const open =
-      this.#backedOff.length === 0
+      this.backedOff.length === 0
         ? spares
-        : spares.filter((peer) => !this.#backedOff.includes(peer));
+        : spares.filter((peer) => !this.backedOff.includes(peer));
     return open.length === 0 ? NO_PEER : (open[rng.below(open.length)] as PeerId);
   }
-}
-
-function copyOf({ peer, priority, endsAt, asked }: PendingRequest): PendingRequest {
-  return { peer, priority, endsAt, asked };
 }

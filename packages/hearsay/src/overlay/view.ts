@@ -10,7 +10,7 @@ import type { PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
 export class View implements PeerSampler {
   readonly limit: number;
   readonly #peers: Peers;
-  readonly #members: PeerId[] = [];
+  readonly members: PeerId[] = [];
 
   constructor(limit: number, peers: Peers) {
     this.limit = limit;
@@ -18,48 +18,35 @@ export class View implements PeerSampler {
   }
 
   get size(): number {
-    return this.#members.length;
+    return this.members.length;
   }
 
   get isFull(): boolean {
-    return this.#members.length >= this.limit;
-  }
-
-  get members(): readonly PeerId[] {
-    return this.#members;
+    return this.members.length >= this.limit;
   }
 
   has(peer: PeerId): boolean {
-    return this.#members.includes(peer);
+    return this.members.includes(peer);
   }
 
   /** Adds a peer that is not in it; there must be room. */
   add(peer: PeerId): void {
     this.#peers.retain(peer);
-    this.#members.push(peer);
+    this.members.push(peer);
   }
 
   delete(peer: PeerId): boolean {
-    const index = this.#members.indexOf(peer);
+    const index = this.members.indexOf(peer);
     if (index < 0) return false;
-    const last = this.#members.pop() as PeerId;
-    if (last !== peer) this.#members[index] = last;
+    const last = this.members.pop() as PeerId;
+    if (last !== peer) this.members[index] = last;
     this.#peers.release(peer);
     return true;
   }
 
-  save(): readonly PeerId[] {
-    return [...this.#members];
-  }
-
-  /** Call it only on an empty view. The restored table of peers retains the members already. */
-  restore(members: readonly PeerId[]): void {
-    this.#members.push(...members);
-  }
-
   /** One at random that is not `except`, or `NO_PEER`. */
   pick(except: PeerId, rng: Rng): PeerId {
-    const members = this.#members;
+    const members = this.members;
     const skipped = members.indexOf(except);
     const count = members.length - (skipped < 0 ? 0 : 1);
     if (count === 0) return NO_PEER;
@@ -68,7 +55,7 @@ export class View implements PeerSampler {
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
-    return sampleOf(this.#members, count, except, rng);
+    return sampleOf(this.members, count, except, rng);
   }
 }
 

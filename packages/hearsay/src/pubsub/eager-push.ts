@@ -9,11 +9,10 @@ import type { Instant, PeerId } from "../kernel/index.ts";
 import { EVERY_ZONE } from "../multicast/index.ts";
 import type { Branch } from "../multicast/index.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
-import { ageOf, streamEndOf, isRelay, runAt } from "./stream.ts";
+import { ageOf, isRelay, runAt, streamEndOf } from "./stream.ts";
 import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext } from "./context.ts";
-import type { RunMessage } from "./wire.ts";
+import type { PubSubContext, RunMessage } from "./wire.ts";
 
 /** Hops that a message counts. After more, the count stays. The field on the wire has 16 bits. */
 const MAX_HOPS = 0xffff;

@@ -1,9 +1,9 @@
-import { expect, test } from "vitest";
 import { NEVER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../kernel/index.ts";
-import type { PubSubContext } from "./context.ts";
 import { Grafts } from "./grafts.ts";
 import { TopicStreams } from "./streams.ts";
+import type { PubSubContext } from "./wire.ts";
+import { expect, test } from "vitest";
 
 const NAMES = ["publisher", "b", "c"];
 const [PUBLISHER, B, C] = [0, 1, 2] as [PeerId, PeerId, PeerId];

@@ -8,19 +8,27 @@
  * It is given up whole if they lack it too, and no new source announces the stream in time.
  * @module
  */
-import { Deadlines, earlier, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import {
+  CONVERGENCE_MS,
+  Deadlines,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  OUTAGE_MS,
+  RESPONSE_MS,
+} from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../kernel/index.ts";
 import { MAX_DIRECT } from "../multicast/index.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext } from "./context.ts";
-import type { GapEnd, StreamHead } from "./wire.ts";
+import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
 
 /**
  * A source that has sent nothing for this time is passed over, if there is another. A dial between
  * continents fits.
  */
-const NEXT_SOURCE_MS = 1000;
+const NEXT_SOURCE_MS = RESPONSE_MS;
 /**
  * Nodes that are remembered as having a stream, beside its publisher. Further ones replace the one
  * that is least ahead. The publisher remains as the last resort.
@@ -30,12 +38,12 @@ const MAX_STREAM_SOURCES = 4;
  * How long a gap without sources waits for one after its publisher has ended. The announcement of
  * another subscriber has time to come round the ring.
  */
-const PUBLISHER_ENDED_MS = 5000;
+const PUBLISHER_ENDED_MS = CONVERGENCE_MS;
 /**
  * The same if the publisher may only be cut off. A short partition loses nothing, and the loss of a
  * machine is still reported.
  */
-const PUBLISHER_UNREACHABLE_MS = 60_000;
+const PUBLISHER_UNREACHABLE_MS = OUTAGE_MS;
 
 interface Source {
   readonly peer: PeerId;
@@ -65,17 +73,12 @@ interface Gap {
   hasAskedAround: boolean;
 }
 
-export interface SavedGrafts {
-  readonly gaps: readonly (readonly [number, Readonly<Gap>])[];
-  readonly timers: readonly (readonly [number, Instant])[];
-}
-
 export class Grafts {
   readonly #streams: TopicStreams;
   readonly #peers: Peers;
   readonly #directory: DirectoryView;
-  readonly #gaps = new Map<number, Gap>();
-  readonly #timers = new Deadlines<number>();
+  private readonly gaps = new Map<number, Gap>();
+  private readonly timers = new Deadlines<number>();
 
   constructor(streams: TopicStreams, peers: Peers, directory: DirectoryView) {
     this.#streams = streams;
@@ -84,12 +87,12 @@ export class Grafts {
   }
 
   get deadline(): Instant {
-    return this.#timers.next;
+    return this.timers.next;
   }
 
   /** Whether the stream with this id has a gap. */
   has(id: number): boolean {
-    return this.#gaps.has(id);
+    return this.gaps.has(id);
   }
 
   /** `peer` has the stream up to `head`. It is asked after `waitMs`, unless the stream goes on meanwhile. */
@@ -102,8 +105,8 @@ export class Grafts {
   ): void {
     if (head <= stream.head) return;
     const { id } = stream.name;
-    const gap = this.#gaps.get(id) ?? newGap(waitMs);
-    this.#gaps.set(id, gap);
+    const gap = this.gaps.get(id) ?? newGap(waitMs);
+    this.gaps.set(id, gap);
     const publishedAt = now - ageMs;
     if (head > gap.head) Object.assign(gap, { head, number, publishedAt });
     if (publishedAt < this.#streams.topicOf(stream).readyAt) {
@@ -123,25 +126,25 @@ export class Grafts {
 
   /** The position up to which a stream is taken, or is known to be history, which is no loss. */
   historyOf({ name, head }: TopicStream): number {
-    return Math.max(head, this.#gaps.get(name.id)?.history ?? 0);
+    return Math.max(head, this.gaps.get(name.id)?.history ?? 0);
   }
 
   /** The stream has gone on. */
   onProgress({ name: { id }, head }: TopicStream, now: Instant): void {
-    const gap = this.#gaps.size === 0 ? undefined : this.#gaps.get(id);
+    const gap = this.gaps.size === 0 ? undefined : this.gaps.get(id);
     if (gap === undefined) return;
     if (head >= gap.head) return this.forget(id);
     for (const source of gap.sources) if (source.head <= head) dropSource(gap, source.peer);
     gap.sourcelessAt = NEVER;
     gap.hasAskedAround = false;
-    this.#timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
+    this.timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
   }
 
   /** A source lacks the messages up to `position`. Returns whether they must be given up: no other source has more of them. */
   onLacking(stream: TopicStream, peer: PeerId, end: GapEnd, context: PubSubContext): boolean {
     const { position, number, ageMs } = end;
     this.onAnnounced(stream, { head: position, number, ageMs }, peer, 0, context.now);
-    const gap = this.#gaps.get(stream.name.id) as Gap;
+    const gap = this.gaps.get(stream.name.id) as Gap;
     const known = sourceOf(gap, peer) as Source;
     const wasKnown = known.floor > stream.head;
     updateSource(gap, peer, { floor: position });
@@ -157,8 +160,8 @@ export class Grafts {
 
   /** The peer will not answer about the stream with the id `only`. Without `only`, that holds for all streams. */
   onSourceLost(peer: PeerId, now: Instant, only?: number): void {
-    for (const id of only === undefined ? this.#gaps.keys() : [only]) {
-      const gap = this.#gaps.get(id);
+    for (const id of only === undefined ? this.gaps.keys() : [only]) {
+      const gap = this.gaps.get(id);
       if (gap === undefined || sourceOf(gap, peer) === undefined) continue;
       const wasAsked = gap.asked === peer;
       dropSource(gap, peer);
@@ -174,7 +177,7 @@ export class Grafts {
   onEnded(peer: PeerId, now: Instant): void {
     if (!this.#peers.has(peer)) return;
     const name = this.#peers.nameOf(peer);
-    for (const [id, gap] of this.#gaps) {
+    for (const [id, gap] of this.gaps) {
       const isPublisher = this.#streams.get(id)?.name.origin === name;
       gap.hasPublisherEnded ||= isPublisher;
       if (!isPublisher && gap.asked !== peer) continue;
@@ -189,7 +192,7 @@ export class Grafts {
     if (grafted === NO_PEER) return;
     if (this.#peers.has(grafted)) effects.post(grafted, { type: "pruneStream", id: name.id });
     stream.grafted = NO_PEER;
-    const gap = this.#gaps.get(name.id);
+    const gap = this.gaps.get(name.id);
     if (gap?.asked !== grafted) return;
     // Its answer may never come now, and nothing else need follow.
     gap.asked = NO_PEER;
@@ -197,16 +200,16 @@ export class Grafts {
   }
 
   forget(id: number): void {
-    this.#gaps.delete(id);
-    this.#timers.delete(id);
+    this.gaps.delete(id);
+    this.timers.delete(id);
   }
 
   /** Returns the gaps that must be given up. */
   timeout(context: PubSubContext): [TopicStream, GapEnd][] {
     const lost: [TopicStream, GapEnd][] = [];
-    for (let id; (id = this.#timers.takeDue(context.now)) !== undefined;) {
+    for (let id; (id = this.timers.takeDue(context.now)) !== undefined;) {
       const stream = this.#streams.get(id);
-      const gap = this.#gaps.get(id) as Gap;
+      const gap = this.gaps.get(id) as Gap;
       if (stream === undefined) this.forget(id);
       else if (!this.#askNext(stream, gap, context)) {
         const { head: position, number, publishedAt } = gap;
@@ -216,18 +219,8 @@ export class Grafts {
     return lost;
   }
 
-  save(): SavedGrafts {
-    const gaps = Array.from(this.#gaps, ([id, gap]) => [id, { ...gap }] as const);
-    return { gaps, timers: this.#timers.entries() };
-  }
-
-  restore({ gaps, timers }: SavedGrafts): void {
-    for (const [id, gap] of gaps) this.#gaps.set(id, { ...gap });
-    for (const [id, at] of timers) this.#timers.set(id, at);
-  }
-
   #checkWithin(id: number, ms: number, now: Instant): void {
-    if (later(now, ms) < this.#timers.get(id)) this.#timers.set(id, later(now, ms));
+    if (later(now, ms) < this.timers.get(id)) this.timers.set(id, later(now, ms));
   }
 
   /** Forgets the source that is least ahead. One that lacks the start of the gap stays, or it would be asked again. */
@@ -257,7 +250,7 @@ export class Grafts {
       const waitMs = gap.hasPublisherEnded ? PUBLISHER_ENDED_MS : PUBLISHER_UNREACHABLE_MS;
       const giveUpAt = later(gap.sourcelessAt, waitMs);
       if (context.now >= giveUpAt) return false;
-      this.#timers.set(stream.name.id, giveUpAt);
+      this.timers.set(stream.name.id, giveUpAt);
     }
     this.#ask(stream, gap, this.#nextSource(stream, gap), context);
     return true;
@@ -295,7 +288,7 @@ export class Grafts {
     }
     gap.asked = stream.grafted = peer;
     context.effects.post(peer, { type: "graftStream", id, position: stream.head + 1 });
-    this.#timers.set(id, later(context.now, NEXT_SOURCE_MS));
+    this.timers.set(id, later(context.now, NEXT_SOURCE_MS));
   }
 }
 

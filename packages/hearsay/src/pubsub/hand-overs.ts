@@ -7,41 +7,34 @@
  * and fetches what it lacks while the publisher is still there.
  * @module
  */
-import { NO_PEER } from "../kernel/index.ts";
+import { NO_PEER, OUTAGE_MS } from "../kernel/index.ts";
 import type { DirectoryView, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, Waves } from "../multicast/index.ts";
-import type { SavedWaves, WaveSource } from "../multicast/index.ts";
-import type { PubSubContext } from "./context.ts";
+import type { WaveSource } from "../multicast/index.ts";
 import type { StreamsHandedOver } from "./events.ts";
 import type { Grafts } from "./grafts.ts";
-import { streamEndOf, isRelay } from "./stream.ts";
+import { isRelay, streamEndOf } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { StreamEnd } from "./wire.ts";
+import type { PubSubContext, StreamEnd } from "./wire.ts";
 
 /**
  * A stream that has not grown for this time gets no wave. Its gaps have long been filled, and a
  * node with many quiet topics ends at once.
  */
-const QUIET_STREAM_MS = 60_000;
+const QUIET_STREAM_MS = OUTAGE_MS;
 
 /** The waves that wait until this node has a stream up to a position. */
 type AwaitedHeads = readonly (readonly [wave: number, head: number])[];
-
-export interface SavedStreamHandOvers {
-  readonly waves: SavedWaves<StreamEnd, never>;
-  readonly awaited: readonly (readonly [number, AwaitedHeads])[];
-  readonly tickets: readonly (readonly [number, number])[];
-}
 
 export class StreamHandOvers {
   readonly waves: Waves<StreamEnd, never, PubSubContext>;
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
   /** By the id of the stream. */
-  readonly #awaited = new Map<number, AwaitedHeads>();
+  private readonly awaited = new Map<number, AwaitedHeads>();
   /** How many waves of each command are under way. */
-  readonly #tickets = new Map<number, number>();
+  private readonly tickets = new Map<number, number>();
 
   constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
     this.#grafts = grafts;
@@ -67,7 +60,7 @@ export class StreamHandOvers {
       .filter((stream) => stream.wasAnnounced || stream.feeds.some(isRelay))
       .map((stream) => streamEndOf(stream, context.now))
       .filter(({ ageMs }) => ageMs < QUIET_STREAM_MS);
-    this.#tickets.set(ticket, ends.length + 1);
+    this.tickets.set(ticket, ends.length + 1);
     const source = { peer: NO_PEER, id: ticket, reach: EVERY_ZONE };
     for (const end of ends) this.onWave(source, end, context);
     this.#countDown(ticket, context);
@@ -76,40 +69,30 @@ export class StreamHandOvers {
   onWave(source: WaveSource, end: StreamEnd, context: PubSubContext): void {
     const { id } = end.stream;
     const wave = this.waves.begin(source, end, context);
-    this.#awaited.set(id, [...(this.#awaited.get(id) ?? []), [wave, end.head]]);
+    this.awaited.set(id, [...(this.awaited.get(id) ?? []), [wave, end.head]]);
     this.review(id, context);
   }
 
   /** A stream may have grown, or be wanted no longer. */
   review(id: number, context: PubSubContext): void {
-    const awaited = this.#awaited.size === 0 ? undefined : this.#awaited.get(id);
+    const awaited = this.awaited.size === 0 ? undefined : this.awaited.get(id);
     if (awaited === undefined) return;
     const stream = this.#streams.get(id);
     const reached = stream !== undefined && this.#grafts.has(id) ? stream.head : Infinity;
     const rest = awaited.filter(([, head]) => head > reached);
-    if (rest.length > 0) this.#awaited.set(id, rest);
-    else this.#awaited.delete(id);
+    if (rest.length > 0) this.awaited.set(id, rest);
+    else this.awaited.delete(id);
     for (const [wave, head] of awaited) if (head <= reached) this.waves.finish(wave, [], context);
   }
 
   reviewAll(context: PubSubContext): void {
-    for (const id of this.#awaited.keys()) this.review(id, context);
-  }
-
-  save(): SavedStreamHandOvers {
-    return { waves: this.waves.save(), awaited: [...this.#awaited], tickets: [...this.#tickets] };
-  }
-
-  restore({ waves, awaited, tickets }: SavedStreamHandOvers): void {
-    this.waves.restore(waves);
-    for (const [id, heads] of awaited) this.#awaited.set(id, heads);
-    for (const [ticket, count] of tickets) this.#tickets.set(ticket, count);
+    for (const id of this.awaited.keys()) this.review(id, context);
   }
 
   #countDown(ticket: number, { effects }: PubSubContext): void {
-    const count = (this.#tickets.get(ticket) as number) - 1;
-    if (count > 0) return void this.#tickets.set(ticket, count);
-    this.#tickets.delete(ticket);
+    const count = (this.tickets.get(ticket) as number) - 1;
+    if (count > 0) return void this.tickets.set(ticket, count);
+    this.tickets.delete(ticket);
     effects.notify<StreamsHandedOver>({ type: "streamsHandedOver", ticket });
   }
 }

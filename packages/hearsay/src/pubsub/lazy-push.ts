@@ -11,12 +11,12 @@
  */
 import { earlier, later, NEVER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
-import type { EagerPush } from "./eager-push.ts";
 import { feedOf } from "./eager-push.ts";
+import type { EagerPush } from "./eager-push.ts";
 import { isRelay, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
-import type { PubSubContext } from "./context.ts";
+import type { PubSubContext } from "./wire.ts";
 
 /**
  * A stream that has not grown between two checks has paused. A shorter time repairs sooner, and
@@ -31,23 +31,17 @@ export interface LazyPushConfig {
   readonly graftAfterMs: number;
 }
 
-export interface SavedLazyPush {
-  readonly grown: readonly number[];
-  readonly watched: readonly (readonly [id: number, head: number, checks: number])[];
-  readonly times: readonly [announceAt: Instant, checkAt: Instant];
-}
-
 export class LazyPush {
   readonly #streams: TopicStreams;
   readonly #directory: DirectoryView;
   readonly #eager: EagerPush;
   readonly #config: LazyPushConfig;
   /** Ids of streams that have grown since their last announcement to substitutes. */
-  readonly #grown = new Set<number>();
+  private readonly grown = new Set<number>();
   /** The same for successors, each with its head at the latest check. */
-  readonly #watched = new Map<number, { head: number; checks: number }>();
-  #announceAt: Instant = NEVER;
-  #checkAt: Instant = NEVER;
+  private readonly watched = new Map<number, { head: number; checks: number }>();
+  private announceAt: Instant = NEVER;
+  private checkAt: Instant = NEVER;
 
   constructor(
     streams: TopicStreams,
@@ -62,7 +56,7 @@ export class LazyPush {
   }
 
   get deadline(): Instant {
-    return earlier(this.#announceAt, this.#checkAt);
+    return earlier(this.announceAt, this.checkAt);
   }
 
   /** How long others wait for the tree to bring this stream. */
@@ -74,16 +68,16 @@ export class LazyPush {
   note(stream: TopicStream, { now, effects }: PubSubContext): void {
     const { id } = stream.name;
     if (stream.feeds.some(isRelay)) {
-      this.#grown.add(id);
-      if (this.#announceAt === NEVER) this.#announceAt = later(now, this.#config.announceEveryMs);
+      this.grown.add(id);
+      if (this.announceAt === NEVER) this.announceAt = later(now, this.#config.announceEveryMs);
     }
-    if (stream.isOwn || this.#watched.has(id)) return;
+    if (stream.isOwn || this.watched.has(id)) return;
     if (this.#streams.topicOf(stream).successor === undefined) return;
-    this.#watched.set(id, { head: -1, checks: 0 });
+    this.watched.set(id, { head: -1, checks: 0 });
     // Keeps the link, so that the end of the publisher's process is noticed at once.
     const publisher = this.#directPublisher(stream);
     if (publisher !== undefined) effects.expect(publisher, true);
-    if (this.#checkAt === NEVER) this.#checkAt = later(now, CHECK_MS);
+    if (this.checkAt === NEVER) this.checkAt = later(now, CHECK_MS);
   }
 
   toSubstitutes(stream: TopicStream, waitMs: number, context: PubSubContext): void {
@@ -106,28 +100,14 @@ export class LazyPush {
   }
 
   timeout(context: PubSubContext): void {
-    if (context.now >= this.#checkAt) this.#check(context);
-    if (context.now < this.#announceAt) return;
-    for (const id of this.#grown) {
+    if (context.now >= this.checkAt) this.#check(context);
+    if (context.now < this.announceAt) return;
+    for (const id of this.grown) {
       const stream = this.#streams.get(id);
       if (stream !== undefined) this.toSubstitutes(stream, this.waitOf(stream), context);
     }
-    this.#grown.clear();
-    this.#announceAt = NEVER;
-  }
-
-  save(): SavedLazyPush {
-    return {
-      grown: [...this.#grown],
-      watched: Array.from(this.#watched, ([id, { head, checks }]) => [id, head, checks]),
-      times: [this.#announceAt, this.#checkAt],
-    };
-  }
-
-  restore({ grown, watched, times }: SavedLazyPush): void {
-    for (const id of grown) this.#grown.add(id);
-    for (const [id, head, checks] of watched) this.#watched.set(id, { head, checks });
-    [this.#announceAt, this.#checkAt] = times;
+    this.grown.clear();
+    this.announceAt = NEVER;
   }
 
   /** The publisher of a stream, if it lives and sends to all subscribers itself. */
@@ -139,12 +119,12 @@ export class LazyPush {
   }
 
   #check(context: PubSubContext): void {
-    for (const [id, watched] of this.#watched) {
+    for (const [id, watched] of this.watched) {
       const stream = this.#streams.get(id);
       const hasPaused = stream?.head === watched.head;
       watched.head = stream?.head ?? 0;
       if (!hasPaused && ++watched.checks < MAX_CHECKS) continue;
-      this.#watched.delete(id);
+      this.watched.delete(id);
       if (stream === undefined) continue;
       const publisher = this.#directPublisher(stream);
       if (publisher !== undefined) {
@@ -158,6 +138,6 @@ export class LazyPush {
         context,
       );
     }
-    this.#checkAt = this.#watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
+    this.checkAt = this.watched.size === 0 ? NEVER : later(context.now, CHECK_MS);
   }
 }

@@ -4,10 +4,9 @@
  * Waiting messages stay in the log: a slow peer costs one position for each stream, and no copy.
  * @module
  */
-import { Deadlines, later, NEVER } from "../kernel/index.ts";
+import { Deadlines, later, NEVER, RESPONSE_MS } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../kernel/index.ts";
-import type { PubSubContext } from "./context.ts";
-import type { PubSubMessage } from "./wire.ts";
+import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
 /** Unacknowledged bytes of topics for one peer, from which on streams wait: two of the steps in which a session acknowledges. */
 export const SEND_QUEUE_BYTES: number = 256 << 10;
@@ -15,7 +14,7 @@ export const SEND_QUEUE_BYTES: number = 256 << 10;
  * Publishers wait so long for a subscriber that reads nothing, while others read. A short pause
  * loses nothing, and a hung member stalls a topic only once.
  */
-const SLOW_TIMEOUT_MS = 1000;
+const SLOW_TIMEOUT_MS = RESPONSE_MS;
 /**
  * A subscriber whose address refuses connections is tried again after this time, until it is known
  * to be dead. No busy loop of dials.
@@ -36,38 +35,33 @@ interface TopicSendQueue {
   input: number;
 }
 
-export interface SavedSendQueues {
-  readonly queues: readonly (readonly [PeerId, SendQueueState, readonly number[]])[];
-  readonly timers: readonly (readonly [PeerId, Instant])[];
-}
-
 export class TopicSendQueues {
   readonly #peers: Peers;
-  readonly #queues = new Map<PeerId, TopicSendQueue>();
-  readonly #timers = new Deadlines<PeerId>();
-  #input = 0;
+  private readonly queues = new Map<PeerId, TopicSendQueue>();
+  private readonly timers = new Deadlines<PeerId>();
+  private input = 0;
 
   constructor(peers: Peers) {
     this.#peers = peers;
   }
 
   get deadline(): Instant {
-    return this.#timers.next;
+    return this.timers.next;
   }
 
   nextInput(): void {
-    this.#input++;
+    this.input++;
   }
 
   stateOf(peer: PeerId): SendQueueState {
-    return this.#queues.get(peer)?.state ?? "free";
+    return this.queues.get(peer)?.state ?? "free";
   }
 
   /** If not, the stream waits for `release`. */
   hasRoom(peer: PeerId, stream: number): boolean {
-    const queue = this.#queues.get(peer);
+    const queue = this.queues.get(peer);
     if (queue === undefined) return this.#peers.has(peer);
-    if (queue.state === "free" && (queue.input !== this.#input || queue.bytes < SEND_QUEUE_BYTES)) {
+    if (queue.state === "free" && (queue.input !== this.input || queue.bytes < SEND_QUEUE_BYTES)) {
       return true;
     }
     queue.waiting.add(stream);
@@ -77,70 +71,56 @@ export class TopicSendQueues {
   /** Posts to a member, with or without room. */
   post(peer: PeerId, message: PubSubMessage, bytes: number, { effects }: PubSubContext): void {
     const queue = this.#queueOf(peer);
-    queue.bytes = (queue.input === this.#input ? queue.bytes : 0) + MESSAGE_BYTES + bytes;
-    queue.input = this.#input;
+    queue.bytes = (queue.input === this.input ? queue.bytes : 0) + MESSAGE_BYTES + bytes;
+    queue.input = this.input;
     effects.post(peer, message);
   }
 
   onFull(peer: PeerId, now: Instant): void {
-    const queue = this.#queues.get(peer);
+    const queue = this.queues.get(peer);
     if (queue?.state !== "free") return;
     queue.state = "slow";
-    this.#timers.set(peer, later(now, SLOW_TIMEOUT_MS));
+    this.timers.set(peer, later(now, SLOW_TIMEOUT_MS));
   }
 
   /** The session has ended, and these streams may have lost messages with it. */
   onDown(peer: PeerId, isReachable: boolean, streams: Iterable<number>, now: Instant): void {
-    const queue = this.#queues.get(peer);
+    const queue = this.queues.get(peer);
     if (queue === undefined) return;
     queue.state = "down";
     for (const id of streams) queue.waiting.add(id);
-    this.#timers.set(peer, later(now, isReachable ? 0 : RETRY_MS));
+    this.timers.set(peer, later(now, isReachable ? 0 : RETRY_MS));
   }
 
   /** The queue has room again. Returns the streams that have waited. */
   release(peer: PeerId): readonly number[] {
-    const queue = this.#queues.get(peer);
+    const queue = this.queues.get(peer);
     if (queue === undefined) return [];
     const waiting = [...queue.waiting];
     queue.waiting.clear();
     queue.state = "free";
-    this.#timers.delete(peer);
+    this.timers.delete(peer);
     return waiting;
   }
 
   /** The next peer whose timer is due: it is `stuck` now, or `down` and to be released. */
   takeDue(now: Instant): PeerId | undefined {
-    const peer = this.#timers.next === NEVER ? undefined : this.#timers.takeDue(now);
-    const queue = peer === undefined ? undefined : this.#queues.get(peer);
+    const peer = this.timers.next === NEVER ? undefined : this.timers.takeDue(now);
+    const queue = peer === undefined ? undefined : this.queues.get(peer);
     if (queue?.state === "slow") queue.state = "stuck";
     return peer;
   }
 
   forget(peer: PeerId): void {
-    this.#queues.delete(peer);
-    this.#timers.delete(peer);
-  }
-
-  save(): SavedSendQueues {
-    const queues = Array.from(this.#queues, ([peer, { state, waiting }]) => {
-      return [peer, state, [...waiting]] as const;
-    });
-    return { queues, timers: this.#timers.entries() };
-  }
-
-  restore({ queues, timers }: SavedSendQueues): void {
-    for (const [peer, state, waiting] of queues) {
-      this.#queues.set(peer, { state, waiting: new Set(waiting), bytes: 0, input: -1 });
-    }
-    for (const [peer, at] of timers) this.#timers.set(peer, at);
+    this.queues.delete(peer);
+    this.timers.delete(peer);
   }
 
   #queueOf(peer: PeerId): TopicSendQueue {
-    let queue = this.#queues.get(peer);
+    let queue = this.queues.get(peer);
     if (queue === undefined) {
       queue = { state: "free", waiting: new Set(), bytes: 0, input: -1 };
-      this.#queues.set(peer, queue);
+      this.queues.set(peer, queue);
     }
     return queue;
   }

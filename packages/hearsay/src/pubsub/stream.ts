@@ -71,16 +71,6 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
   };
 }
 
-export function copyOfStream(stream: TopicStream): TopicStream {
-  const feeds = stream.feeds.map(({ peer, next, reach, isTree }) => ({
-    peer,
-    next,
-    reach,
-    isTree,
-  }));
-  return { ...stream, runs: stream.runs.slice(stream.firstRun), firstRun: 0, feeds };
-}
-
 /** The run with this position, which is above `floor` and at most `head`. */
 export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRun {
   let high = runs.length - 1;

@@ -9,7 +9,7 @@
 import { Fifo, NEVER } from "../kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../kernel/index.ts";
 import { MulticastTree } from "../multicast/index.ts";
-import { copyOfStream, newStream } from "./stream.ts";
+import { newStream } from "./stream.ts";
 import type { KeptRun, TopicStream } from "./stream.ts";
 import type { GapEnd, StreamName } from "./wire.ts";
 
@@ -26,7 +26,7 @@ export interface LogLimits {
   readonly maxBytes: number;
 }
 
-interface TopicState {
+export interface TopicRow {
   readonly name: string;
   isSubscribed: boolean;
   /** Since when a message that does not come is a loss; `NEVER` until the subscription is settled. */
@@ -37,19 +37,8 @@ interface TopicState {
   successor: PeerId | undefined;
   /** Whether the subscribers are so few, and in one zone, that a publisher there sends to each. */
   isFlat: boolean;
-}
-
-export interface TopicRow extends TopicState {
   streams: Set<TopicStream> | undefined;
   own: TopicStream | undefined;
-  tree: MulticastTree | undefined;
-}
-
-export interface SavedTopicStreams {
-  readonly topics: readonly TopicState[];
-  readonly streams: readonly TopicStream[];
-  readonly log: readonly (readonly [id: number, position: number])[];
-  readonly idle: readonly number[];
 }
 
 interface LogEntry {
@@ -60,14 +49,15 @@ interface LogEntry {
 export class TopicStreams {
   readonly #directory: DirectoryView;
   readonly #limits: LogLimits;
-  readonly #topics = new Map<string, TopicRow>();
-  readonly #streams = new Map<number, TopicStream>();
+  readonly #trees = new Map<string, MulticastTree>();
+  private readonly rows = new Map<string, TopicRow>();
+  private readonly streams = new Map<number, TopicStream>();
   /** Some entries are of runs that a gap has taken out already. */
-  readonly #log = new Fifo<LogEntry>();
+  private readonly log = new Fifo<LogEntry>();
   /** Streams without runs, the oldest first. */
-  readonly #idle = new Set<TopicStream>();
-  #count = 0;
-  #bytes = 0;
+  private readonly idle = new Set<TopicStream>();
+  private count = 0;
+  private bytes = 0;
 
   constructor(directory: DirectoryView, limits: LogLimits) {
     this.#directory = directory;
@@ -75,61 +65,79 @@ export class TopicStreams {
   }
 
   get topics(): Iterable<TopicRow> {
-    return this.#topics.values();
+    return this.rows.values();
   }
 
   get all(): Iterable<TopicStream> {
-    return this.#streams.values();
+    return this.streams.values();
   }
 
   topic(name: string): TopicRow | undefined {
-    return this.#topics.get(name);
+    return this.rows.get(name);
   }
 
   topicOf({ name }: TopicStream): TopicRow {
-    return this.#topics.get(name.topic) as TopicRow;
+    return this.rows.get(name.topic) as TopicRow;
   }
 
   get(id: number): TopicStream | undefined {
-    return this.#streams.get(id);
+    return this.streams.get(id);
   }
 
-  /** The tree over the other subscribers. Set `tree` to `undefined` when they change. */
-  treeOf(topic: TopicRow): MulticastTree {
-    const directory = this.#directory;
-    return (topic.tree ??= new MulticastTree(
-      directory.membersWith("topic", topic.name),
-      directory,
-    ));
+  /** The tree over the other subscribers. */
+  treeOf({ name }: TopicRow): MulticastTree {
+    let tree = this.#trees.get(name);
+    if (tree === undefined) {
+      tree = new MulticastTree(this.#directory.membersWith("topic", name), this.#directory);
+      this.#trees.set(name, tree);
+    }
+    return tree;
+  }
+
+  /** The subscribers of the topic, or their zones, have changed. */
+  forgetTree(name: string): void {
+    this.#trees.delete(name);
   }
 
   openTopic(name: string): TopicRow {
-    const state = { isSubscribed: false, readyAt: NEVER, forgottenAt: -Infinity };
-    return (
-      this.#topics.get(name) ??
-      this.#addTopic({ name, ...state, successor: undefined, isFlat: true })
-    );
+    const topic = this.rows.get(name) ?? {
+      name,
+      isSubscribed: false,
+      readyAt: NEVER,
+      forgottenAt: -Infinity,
+      successor: undefined,
+      isFlat: true,
+      streams: undefined,
+      own: undefined,
+    };
+    this.rows.set(name, topic);
+    return topic;
   }
 
   /** Forgets a topic of which nothing is left. */
   tidy({ name, isSubscribed, streams }: TopicRow): void {
-    if (!isSubscribed && (streams?.size ?? 0) === 0) this.#topics.delete(name);
+    if (isSubscribed || (streams?.size ?? 0) > 0) return;
+    this.rows.delete(name);
+    this.#trees.delete(name);
   }
 
   add(name: StreamName, isOwn: boolean): TopicStream {
     const stream = newStream(name, isOwn);
-    this.#insert(stream);
-    this.#idle.add(stream);
+    const topic = this.openTopic(name.topic);
+    this.streams.set(name.id, stream);
+    (topic.streams ??= new Set()).add(stream);
+    if (isOwn) topic.own = stream;
+    this.idle.add(stream);
     return stream;
   }
 
   append(stream: TopicStream, run: KeptRun): void {
-    if (stream.floor === stream.head) this.#idle.delete(stream);
+    if (stream.floor === stream.head) this.idle.delete(stream);
     stream.runs.push(run);
     stream.head += run.count;
-    this.#log.push({ stream, position: run.position });
-    this.#count += run.count;
-    this.#bytes += sizeOf(run);
+    this.log.push({ stream, position: run.position });
+    this.count += run.count;
+    this.bytes += sizeOf(run);
   }
 
   /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
@@ -143,71 +151,21 @@ export class TopicStreams {
   /** Keeps the limits. Call it when the latest runs have been sent. */
   trim(): void {
     const { maxCount, maxBytes } = this.#limits;
-    for (let entry = this.#log.first; entry !== undefined; entry = this.#log.first) {
+    for (let entry = this.log.first; entry !== undefined; entry = this.log.first) {
       const { stream, position } = entry;
       if (position > stream.floor) {
         const { count } = stream.runs[stream.firstRun] as KeptRun;
-        if (this.#count - count < maxCount && this.#bytes <= maxBytes) break;
+        if (this.count - count < maxCount && this.bytes <= maxBytes) break;
         this.#dropFirst(stream);
       }
-      this.#log.shift();
+      this.log.shift();
     }
-    if (this.#idle.size <= MAX_IDLE_STREAMS) return;
+    if (this.idle.size <= MAX_IDLE_STREAMS) return;
     // Many at once: a set is slow to find its first entry after deletions.
-    for (const stream of this.#idle) {
-      if (this.#idle.size <= MAX_IDLE_STREAMS - 256) return;
+    for (const stream of this.idle) {
+      if (this.idle.size <= MAX_IDLE_STREAMS - 256) return;
       this.#forget(stream);
     }
-  }
-
-  save(): SavedTopicStreams {
-    const topics = Array.from(this.#topics.values(), (topic) => {
-      const { name, isSubscribed, readyAt, forgottenAt, successor, isFlat } = topic;
-      return { name, isSubscribed, readyAt, forgottenAt, successor, isFlat };
-    });
-    const kept = [...this.#log].filter(({ stream, position }) => position > stream.floor);
-    return {
-      topics,
-      streams: Array.from(this.#streams.values(), copyOfStream),
-      log: kept.map(({ stream, position }) => [stream.name.id, position]),
-      idle: Array.from(this.#idle, ({ name }) => name.id),
-    };
-  }
-
-  restore({ topics, streams, log, idle }: SavedTopicStreams): void {
-    const named = (id: number): TopicStream => this.#streams.get(id) as TopicStream;
-    for (const state of topics) this.#addTopic(state);
-    for (const stream of streams) {
-      this.#insert(copyOfStream(stream));
-      this.#count += stream.head - stream.floor;
-      for (const run of stream.runs) this.#bytes += sizeOf(run as KeptRun);
-    }
-    for (const [id, position] of log) this.#log.push({ stream: named(id), position });
-    for (const id of idle) this.#idle.add(named(id));
-  }
-
-  #addTopic(state: TopicState): TopicRow {
-    const { name, isSubscribed, readyAt, forgottenAt, successor, isFlat } = state;
-    const topic: TopicRow = {
-      name,
-      isSubscribed,
-      readyAt,
-      forgottenAt,
-      successor,
-      isFlat,
-      streams: undefined,
-      own: undefined,
-      tree: undefined,
-    };
-    this.#topics.set(name, topic);
-    return topic;
-  }
-
-  #insert(stream: TopicStream): void {
-    const topic = this.openTopic(stream.name.topic);
-    this.#streams.set(stream.name.id, stream);
-    (topic.streams ??= new Set()).add(stream);
-    if (stream.isOwn) topic.own = stream;
   }
 
   #dropFirst(stream: TopicStream): void {
@@ -216,18 +174,18 @@ export class TopicStreams {
     stream.floor += run.count;
     stream.floorNumber = run.number + run.count - 1;
     stream.floorAt = run.publishedAt;
-    this.#count -= run.count;
-    this.#bytes -= sizeOf(run);
+    this.count -= run.count;
+    this.bytes -= sizeOf(run);
     if (2 * stream.firstRun < stream.runs.length) return;
     stream.runs = stream.runs.slice(stream.firstRun);
     stream.firstRun = 0;
-    if (stream.runs.length === 0) this.#idle.add(stream);
+    if (stream.runs.length === 0) this.idle.add(stream);
   }
 
   #forget(stream: TopicStream): void {
     const topic = this.topicOf(stream);
-    this.#idle.delete(stream);
-    this.#streams.delete(stream.name.id);
+    this.idle.delete(stream);
+    this.streams.delete(stream.name.id);
     topic.streams?.delete(stream);
     if (topic.own === stream) topic.own = undefined;
     // A second copy of its last message would seem younger by its travel time. Allow one second.

@@ -14,7 +14,7 @@
  */
 import { bool, bytes, channelMessage, int, record, text, uint16, uint32 } from "../codec/index.ts";
 import { BURST_SLAB_BYTES, MAX_NAME_BYTES, registeredChannel, Slab } from "../kernel/index.ts";
-import type { MessageType } from "../kernel/index.ts";
+import type { DirectoryEffects, Instant, MessageType } from "../kernel/index.ts";
 import { WHOLE_RING } from "../multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
 import { MAX_RUN_MESSAGES } from "./payloads.ts";
@@ -160,3 +160,9 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
   }),
   channelMessage<StreamEchoMessage>(CHANNEL, 70, "streamEcho", { id: count }),
 ];
+
+/** What the parts of `PubSub` get with each input. */
+export interface PubSubContext {
+  readonly now: Instant;
+  readonly effects: DirectoryEffects<PubSubMessage>;
+}

@@ -6,7 +6,14 @@
  * @module
  */
 import { channelMessage } from "../../codec/index.ts";
-import { NEVER, NO_PEER, registeredChannel } from "../../kernel/index.ts";
+import {
+  NEVER,
+  NO_PEER,
+  registeredChannel,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   Message,
@@ -22,7 +29,6 @@ import { Neighbours } from "../neighbours.ts";
 import { delivered, MAX_HOPS, PUBLICATION_FIELDS } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
-import type { SavedPublisher } from "../publisher.ts";
 
 /** Options of `Flood`. */
 export interface FloodOptions {
@@ -46,32 +52,25 @@ const FLOOD = channelMessage<FloodMessage>(FLOOD_CHANNEL, 1, "flood", PUBLICATIO
 
 const WIRE: TenantWire<FloodMessage> = { channel: FLOOD_CHANNEL, messages: [FLOOD] };
 
-interface SavedFlood {
-  readonly publisher: SavedPublisher;
-  readonly neighbours: readonly PeerId[];
-}
-
 export class Flood implements Broadcaster<FloodMessage> {
   readonly name = "flood";
-  readonly wire: TenantWire<FloodMessage> = WIRE;
+  readonly wire: TenantWire<FloodMessage> = wiring(WIRE);
   readonly deadline: Instant = NEVER;
-  readonly #publisher: Publisher;
-  readonly #neighbours: Neighbours;
+  private readonly publisher: Publisher;
+  private readonly neighbours: Neighbours;
 
   // The default of `maxOrigins` is Plumtree's.
   constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096 }: FloodOptions) {
-    this.#publisher = new Publisher({ name, epoch, maxOrigins });
-    this.#neighbours = new Neighbours(overlay);
+    this.publisher = new Publisher({ name, epoch, maxOrigins });
+    this.neighbours = new Neighbours(overlay);
   }
 
-  save(): SavedFlood {
-    return { publisher: this.#publisher.save(), neighbours: [...this.#neighbours.members] };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { publisher, neighbours } = saved as SavedFlood;
-    this.#publisher.restore(publisher);
-    this.#neighbours.restore(neighbours);
+    restoreState(this, saved);
   }
 
   handle(
@@ -86,10 +85,10 @@ export class Flood implements Broadcaster<FloodMessage> {
         return this.#receive(message, message.hops, peer, now, effects);
       }
       case "command":
-        return this.#spread(this.#publisher.publish(input.command, now), 0, NO_PEER, effects);
+        return this.#spread(this.publisher.publish(input.command, now), 0, NO_PEER, effects);
       case "signal":
-        this.#neighbours.onSignal(input.signal);
-        this.#publisher.onSignal(input.signal);
+        this.neighbours.onSignal(input.signal);
+        this.publisher.onSignal(input.signal);
         return;
       default:
         return;
@@ -103,7 +102,7 @@ export class Flood implements Broadcaster<FloodMessage> {
     effects: TenantEffects<FloodMessage>,
   ): boolean {
     this.#receive(publication, hops, NO_PEER, now, effects);
-    return this.#publisher.hasSeen(publication);
+    return this.publisher.hasSeen(publication);
   }
 
   #receive(
@@ -114,7 +113,7 @@ export class Flood implements Broadcaster<FloodMessage> {
     effects: TenantEffects<FloodMessage>,
   ): void {
     const publication = { topic, origin, epoch, number, payload };
-    const sighting = this.#publisher.see(publication, now);
+    const sighting = this.publisher.see(publication, now);
     if (sighting !== "new") return effects.drop(sighting);
     this.#spread(publication, Math.min(hops, MAX_HOPS - 1) + 1, from, effects);
   }
@@ -127,7 +126,7 @@ export class Flood implements Broadcaster<FloodMessage> {
   ): void {
     effects.notify(delivered(publication, hops));
     const message: FloodMessage = { ...publication, type: "flood", hops };
-    for (const peer of this.#neighbours.members) {
+    for (const peer of this.neighbours.members) {
       if (peer !== from) effects.sendLinked(peer, message);
     }
   }

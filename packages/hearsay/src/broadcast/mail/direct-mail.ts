@@ -13,7 +13,14 @@
  */
 import { channelMessage } from "../../codec/index.ts";
 import type { WireMessage } from "../../codec/index.ts";
-import { NEVER, NO_PEER, registeredChannel } from "../../kernel/index.ts";
+import {
+  NEVER,
+  NO_PEER,
+  registeredChannel,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Channel,
   Instant,
@@ -29,11 +36,9 @@ import type { Broadcaster } from "../broadcaster.ts";
 import { delivered, PUBLICATION_FIELDS } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
-import type { SavedPublisher } from "../publisher.ts";
 import { resolveMailConfig } from "./config.ts";
 import type { MailConfig } from "./config.ts";
 import { PacedSender } from "./paced-sender.ts";
-import type { SavedPacedSender } from "./paced-sender.ts";
 
 /** Options of `DirectMail`. */
 export interface MailOptions {
@@ -60,37 +65,30 @@ export const MAIL_CHANNEL: Channel = registeredChannel("mail");
 const MAIL: WireMessage<Mail> = channelMessage<Mail>(MAIL_CHANNEL, 1, "mail", PUBLICATION_FIELDS);
 const WIRE: TenantWire<Mail> = { channel: MAIL_CHANNEL, messages: [MAIL] };
 
-interface SavedMail {
-  readonly publisher: SavedPublisher;
-  readonly sender: SavedPacedSender<Mail> | undefined;
-}
-
 export class DirectMail implements Broadcaster<Mail> {
   readonly name: string = "mail";
-  readonly wire: TenantWire<Mail> = WIRE;
+  readonly wire: TenantWire<Mail> = wiring(WIRE);
   readonly #config: MailConfig;
   readonly #sampler: PeerSampler;
-  readonly #publisher: Publisher;
-  #sender: PacedSender<Mail> | undefined;
+  private readonly publisher: Publisher;
+  private sender: PacedSender<Mail> | undefined;
 
   constructor({ name, epoch, sampler, config }: MailOptions) {
     this.#config = resolveMailConfig(config);
     this.#sampler = sampler;
-    this.#publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
+    this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
   }
 
   get deadline(): Instant {
-    return this.#sender?.deadline ?? NEVER;
+    return this.sender?.deadline ?? NEVER;
   }
 
-  save(): SavedMail {
-    return { publisher: this.#publisher.save(), sender: this.#sender?.save() };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { publisher, sender } = saved as SavedMail;
-    this.#publisher.restore(publisher);
-    if (sender !== undefined) (this.#sender = new PacedSender(this.#config)).restore(sender);
+    restoreState(this, saved);
   }
 
   handle(
@@ -104,11 +102,11 @@ export class DirectMail implements Broadcaster<Mail> {
         this.takeUp(input.message, input.message.hops, now, effects);
         return;
       case "timeout":
-        return this.#sender?.onTimeout(now, effects);
+        return this.sender?.onTimeout(now, effects);
       case "command":
         return this.#publish(input.command, now, rng, effects);
       case "signal":
-        return this.#publisher.onSignal(input.signal);
+        return this.publisher.onSignal(input.signal);
       default:
         return;
     }
@@ -121,7 +119,7 @@ export class DirectMail implements Broadcaster<Mail> {
     now: Instant,
     effects: TenantEffects<Mail>,
   ): boolean {
-    const sighting = this.#publisher.see(publication, now);
+    const sighting = this.publisher.see(publication, now);
     if (sighting === "new") effects.notify(delivered(publication, hops));
     else effects.drop(sighting);
     return sighting !== "tooManyOrigins";
@@ -129,12 +127,12 @@ export class DirectMail implements Broadcaster<Mail> {
 
   #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Mail>): void {
     const { topic, payload } = command;
-    const mail: Mail = { ...this.#publisher.next, type: "mail", topic, payload, hops: 1 };
+    const mail: Mail = { ...this.publisher.next, type: "mail", topic, payload, hops: 1 };
     if (MAIL.sizeOf(mail) > this.#config.packetBytes) return effects.drop("mailTooLarge");
-    this.#sender ??= new PacedSender(this.#config);
-    if (this.#sender.isFull) return effects.drop("tooMuchMail");
-    effects.notify(delivered(this.#publisher.publish(command, now), 0));
+    this.sender ??= new PacedSender(this.#config);
+    if (this.sender.isFull) return effects.drop("tooMuchMail");
+    effects.notify(delivered(this.publisher.publish(command, now), 0));
     const everybody = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
-    this.#sender.post(mail, everybody, now, effects);
+    this.sender.post(mail, everybody, now, effects);
   }
 }

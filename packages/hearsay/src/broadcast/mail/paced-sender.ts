@@ -3,7 +3,7 @@
  * socket's buffer.
  * @module
  */
-import { later, NEVER } from "../../kernel/index.ts";
+import { later, NEVER, stateClass } from "../../kernel/index.ts";
 import type { Instant, Message, PeerId, TenantEffects } from "../../kernel/index.ts";
 
 export interface PacingLimits {
@@ -20,52 +20,39 @@ interface Mailing<M> {
   sent: number;
 }
 
-export interface SavedPacedSender<M> {
-  readonly mailings: readonly Mailing<M>[];
-  readonly deadline: Instant;
-}
-
 /** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
 const MAX_MAILINGS = 256;
 
 export class PacedSender<M extends Message> {
-  readonly #limits: PacingLimits;
-  #mailings: Mailing<M>[] | undefined;
+  static {
+    stateClass("PacedSender", this);
+  }
+
+  private readonly limits: PacingLimits;
+  private mailings: Mailing<M>[] | undefined;
   deadline: Instant = NEVER;
 
   constructor(limits: PacingLimits) {
-    this.#limits = limits;
+    this.limits = limits;
   }
 
   get isFull(): boolean {
-    return (this.#mailings?.length ?? 0) >= MAX_MAILINGS;
+    return (this.mailings?.length ?? 0) >= MAX_MAILINGS;
   }
 
   /** Sends the first burst at once, unless earlier messages still wait. */
   post(message: M, to: readonly PeerId[], now: Instant, effects: TenantEffects<M>): void {
-    (this.#mailings ??= []).push({ message, to, sent: 0 });
-    if (this.deadline === NEVER) this.#deliver(now, effects);
+    (this.mailings ??= []).push({ message, to, sent: 0 });
+    if (this.deadline === NEVER) this.deliver(now, effects);
   }
 
   onTimeout(now: Instant, effects: TenantEffects<M>): void {
-    if (now >= this.deadline) this.#deliver(now, effects);
+    if (now >= this.deadline) this.deliver(now, effects);
   }
 
-  save(): SavedPacedSender<M> {
-    const mailings: Mailing<M>[] = [];
-    for (const mailing of this.#mailings ?? []) mailings.push({ ...mailing });
-    return { mailings, deadline: this.deadline };
-  }
-
-  restore({ mailings, deadline }: SavedPacedSender<M>): void {
-    this.#mailings = [];
-    for (const mailing of mailings) this.#mailings.push({ ...mailing });
-    this.deadline = deadline;
-  }
-
-  #deliver(now: Instant, effects: TenantEffects<M>): void {
-    const mailings = this.#mailings ?? [];
-    let left = this.#limits.burst;
+  private deliver(now: Instant, effects: TenantEffects<M>): void {
+    const mailings = this.mailings ?? [];
+    let left = this.limits.burst;
     while (left > 0) {
       const [mailing] = mailings;
       if (mailing === undefined) break;
@@ -75,6 +62,6 @@ export class PacedSender<M extends Message> {
       }
       if (mailing.sent >= to.length) mailings.shift();
     }
-    this.deadline = mailings.length > 0 ? later(now, this.#limits.burstMs) : NEVER;
+    this.deadline = mailings.length > 0 ? later(now, this.limits.burstMs) : NEVER;
   }
 }

@@ -17,7 +17,16 @@
  * It wraps any broadcast protocol, and sends no messages of its own.
  * @module
  */
-import { Deadlines, earlier, later, NEVER, ORIGIN_SILENT_MS } from "../../kernel/index.ts";
+import {
+  Deadlines,
+  earlier,
+  later,
+  NEVER,
+  ORIGIN_SILENT_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Command,
   Instant,
@@ -52,22 +61,9 @@ export interface Skipped extends NodeEvent {
   readonly epoch: number;
   readonly from: number;
   readonly to: number;
-  /** The topic, and how many of these numbers were on it. Beside nodes of 9fb040c, both are unknown. */
+  /** The topic, and how many of these numbers were on it. Topics of a node report both; `Ordered` knows neither. */
   readonly topic?: string;
   readonly count?: number;
-}
-
-interface SavedOrdered {
-  readonly inner: Saved;
-  readonly buffers: readonly {
-    readonly origin: string;
-    readonly epoch: number;
-    readonly next: number;
-    readonly at: Instant;
-    readonly held: readonly (readonly [number: number, event: Delivered | undefined])[];
-  }[];
-  readonly named: ReadonlyMap<string, boolean>;
-  readonly deadlines: readonly (readonly [origin: string, at: Instant])[];
 }
 
 /** The publications of one origin that wait for an earlier one. */
@@ -91,56 +87,44 @@ const HISTORY_WAIT_MS = 2500;
 export class Ordered<M extends Message> implements Broadcaster<M> {
   readonly name: string;
   readonly wire: TenantWire<M>;
-  readonly #inner: Broadcaster<M>;
+  private readonly inner: Broadcaster<M>;
   readonly #options: Required<OrderOptions>;
   /** The origin that has been silent longest first. */
-  readonly #buffers = new Map<string, OriginBuffer>();
+  private readonly buffers = new Map<string, OriginBuffer>();
   /** The topics that are ordered, if not all are, and whether their history is wanted. */
-  readonly #named = new Map<string, boolean>();
+  private readonly named = new Map<string, boolean>();
   /** When the gap of an origin is given up, the longest waited for first. */
-  readonly #gaps = new Deadlines<string>();
+  private readonly gaps = new Deadlines<string>();
   readonly #intercepted: InterceptedEffects<M>;
-  #held = 0;
-  #heldBytes = 0;
+  private heldCount = 0;
+  private heldBytes = 0;
   /** Set for the current input. */
   #now = 0 as Instant;
   #effects: TenantEffects<M> | undefined;
 
   constructor(inner: Broadcaster<M>, options: OrderOptions = {}) {
     this.name = inner.name;
-    this.wire = inner.wire;
-    this.#inner = inner;
+    this.wire = wiring(inner.wire);
+    this.inner = inner;
     this.#options = resolveOrderOptions(options);
     this.#intercepted = new InterceptedEffects<M>((event) => this.#onEvent(event));
   }
 
   get deadline(): Instant {
-    return earlier(this.#inner.deadline, this.#gaps.next);
+    return earlier(this.inner.deadline, this.gaps.next);
   }
 
   /** Publications that wait for others before them. */
   get held(): number {
-    return this.#held;
+    return this.heldCount;
   }
 
-  save(): SavedOrdered {
-    const buffers = [...this.#buffers].map(([origin, { epoch, next, at, held }]) => {
-      return { origin, epoch, next, at, held: [...held] };
-    });
-    const named = new Map(this.#named);
-    return { inner: this.#inner.save?.(), buffers, deadlines: this.#gaps.entries(), named };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { inner, buffers, deadlines, named } = saved as SavedOrdered;
-    for (const [topic, history] of named) this.#named.set(topic, history);
-    this.#inner.restore?.(inner);
-    for (const { origin, epoch, next, at, held } of buffers) {
-      const buffer: OriginBuffer = { epoch, next, at, held: new Map() };
-      this.#buffers.set(origin, buffer);
-      for (const [number, event] of held) this.#hold(buffer, number, event);
-    }
-    for (const [origin, at] of deadlines) this.#gaps.set(origin, at);
+    restoreState(this, saved);
   }
 
   takeUp(
@@ -149,7 +133,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     now: Instant,
     effects: TenantEffects<M>,
   ): boolean {
-    return this.#inner.takeUp(publication, hops, now, this.#intercept(now, effects));
+    return this.inner.takeUp(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(
@@ -161,7 +145,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     if (input.type === "command" && input.command.type === "order") {
       return this.#order(input.command);
     }
-    this.#inner.handle(
+    this.inner.handle(
       input as TenantInput<M, PublishCommand>,
       now,
       rng,
@@ -169,8 +153,8 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     );
     if (input.type !== "timeout") return;
     for (;;) {
-      const origin = this.#gaps.takeDue(now);
-      const buffer = origin === undefined ? undefined : this.#buffers.get(origin);
+      const origin = this.gaps.takeDue(now);
+      const buffer = origin === undefined ? undefined : this.buffers.get(origin);
       if (origin === undefined || buffer === undefined) return;
       this.#skip(origin, buffer);
     }
@@ -188,14 +172,14 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   }
 
   #order({ topic, isOrdered, history }: OrderCommand): void {
-    if (isOrdered) this.#named.set(topic, history);
-    else this.#named.delete(topic);
+    if (isOrdered) this.named.set(topic, history);
+    else this.named.delete(topic);
   }
 
   #onDelivered(event: Delivered): void {
     const isNamed = this.#options.topics === "named";
-    if (isNamed && this.#named.size === 0) return this.#effects?.notify(event);
-    const isOrdered = !isNamed || this.#named.has(event.topic);
+    if (isNamed && this.named.size === 0) return this.#effects?.notify(event);
+    const isOrdered = !isNamed || this.named.has(event.topic);
     if (!isOrdered) this.#effects?.notify(event);
     this.#take(event, isOrdered);
   }
@@ -209,7 +193,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     const refuse = (reason: string): void => {
       if (isOrdered) this.#effects?.drop(reason);
     };
-    if (epoch < (this.#buffers.get(origin)?.epoch ?? 0)) return refuse("tooLate");
+    if (epoch < (this.buffers.get(origin)?.epoch ?? 0)) return refuse("tooLate");
     const buffer = this.#bufferOf(origin, epoch);
     if (buffer === undefined) return refuse("tooManyOrigins");
     if (number < buffer.next) return refuse("tooLate");
@@ -225,17 +209,17 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
 
   /** The buffer for one run of an origin. A new run ends the buffer of the previous one. */
   #bufferOf(origin: string, epoch: number): OriginBuffer | undefined {
-    const known = this.#buffers.get(origin);
+    const known = this.buffers.get(origin);
     if (known?.epoch === epoch) {
       known.at = this.#now;
-      this.#buffers.delete(origin);
-      this.#buffers.set(origin, known);
+      this.buffers.delete(origin);
+      this.buffers.set(origin, known);
       return known;
     }
     if (known !== undefined) this.#end(origin, known);
     else if (!this.#evictOrigin()) return undefined;
     const buffer: OriginBuffer = { epoch, next: 1, at: this.#now, held: new Map() };
-    this.#buffers.set(origin, buffer);
+    this.buffers.set(origin, buffer);
     return buffer;
   }
 
@@ -244,10 +228,10 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
    * and nothing of it waits.
    */
   #evictOrigin(): boolean {
-    if (this.#buffers.size < this.#options.maxOrigins) return true;
-    for (const [origin, { at, held }] of this.#buffers) {
+    if (this.buffers.size < this.#options.maxOrigins) return true;
+    for (const [origin, { at, held }] of this.buffers) {
       if (this.#now - at < ORIGIN_SILENT_MS || held.size > 0) return false;
-      this.#buffers.delete(origin);
+      this.buffers.delete(origin);
       return true;
     }
     return false;
@@ -256,20 +240,20 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   /** An origin has restarted: delivers its waiting publications in order, and reports the gaps. */
   #end(origin: string, buffer: OriginBuffer): void {
     while (buffer.held.size > 0) this.#skip(origin, buffer);
-    this.#buffers.delete(origin);
+    this.buffers.delete(origin);
   }
 
   #hold(buffer: OriginBuffer, number: number, event: Delivered | undefined): void {
     buffer.held.set(number, event);
-    this.#held++;
-    this.#heldBytes += storedSizeOf(event?.payload);
+    this.heldCount++;
+    this.heldBytes += storedSizeOf(event?.payload);
   }
 
   #makeRoom(): void {
     const { maxHeld, maxHeldBytes } = this.#options;
-    while (this.#held > maxHeld || this.#heldBytes > maxHeldBytes) {
-      const origin = this.#gaps.takeDue(NEVER);
-      const buffer = origin === undefined ? undefined : this.#buffers.get(origin);
+    while (this.heldCount > maxHeld || this.heldBytes > maxHeldBytes) {
+      const origin = this.gaps.takeDue(NEVER);
+      const buffer = origin === undefined ? undefined : this.buffers.get(origin);
       if (origin === undefined || buffer === undefined) return;
       this.#skip(origin, buffer);
     }
@@ -294,18 +278,18 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     while (buffer.held.has(buffer.next)) {
       const event = buffer.held.get(buffer.next);
       buffer.held.delete(buffer.next++);
-      this.#held--;
-      this.#heldBytes -= storedSizeOf(event?.payload);
+      this.heldCount--;
+      this.heldBytes -= storedSizeOf(event?.payload);
       if (event !== undefined) this.#effects?.notify(event);
     }
-    if (buffer.held.size === 0) this.#gaps.delete(origin);
-    else if (buffer.next > next || this.#gaps.get(origin) === NEVER) this.#wait(origin, buffer);
+    if (buffer.held.size === 0) this.gaps.delete(origin);
+    else if (buffer.next > next || this.gaps.get(origin) === NEVER) this.#wait(origin, buffer);
   }
 
   #wait(origin: string, buffer: OriginBuffer): void {
     const { waitMs, topics } = this.#options;
     const isFirst = topics === "named" && buffer.next === 1;
-    const first = [...this.#named.values()].includes(true) ? HISTORY_WAIT_MS : FIRST_WAIT_MS;
-    this.#gaps.set(origin, later(this.#now, isFirst ? Math.min(first, waitMs) : waitMs));
+    const first = [...this.named.values()].includes(true) ? HISTORY_WAIT_MS : FIRST_WAIT_MS;
+    this.gaps.set(origin, later(this.#now, isFirst ? Math.min(first, waitMs) : waitMs));
   }
 }

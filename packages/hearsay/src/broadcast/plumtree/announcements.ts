@@ -15,17 +15,12 @@ type Effects = TenantEffects<PlumtreeMessage>;
 /** An announcement that grows while it waits. */
 type Run = { -readonly [Field in keyof Announcement]: Announcement[Field] };
 
-export interface SavedAnnouncements {
-  readonly waiting: ReadonlyMap<PeerId, readonly Announcement[]>;
-  readonly flushAt: Instant;
-}
-
 export class Announcements {
   readonly #everyMs: number;
   readonly #readsRuns: (peer: PeerId) => boolean;
   /** The waiting announcements for each peer that got one recently. Allocated on first use. */
-  #waiting: Map<PeerId, Run[]> | undefined;
-  #flushAt: Instant = NEVER;
+  private waiting: Map<PeerId, Run[]> | undefined;
+  private flushAt: Instant = NEVER;
 
   constructor(everyMs: number, readsRuns: (peer: PeerId) => boolean) {
     this.#everyMs = everyMs;
@@ -33,7 +28,7 @@ export class Announcements {
   }
 
   get deadline(): Instant {
-    return this.#flushAt;
+    return this.flushAt;
   }
 
   /** @param isLate whether the publication does not travel on the tree */
@@ -50,14 +45,14 @@ export class Announcements {
     }
     const run = announcementOf(message, isLate);
     if (this.#everyMs === 0) return send(peer, [run], effects);
-    this.#waiting ??= new Map();
-    const waiting = this.#waiting.get(peer);
+    this.waiting ??= new Map();
+    const waiting = this.waiting.get(peer);
     if (waiting === undefined) {
-      this.#waiting.set(peer, []);
-      if (this.#flushAt === NEVER) this.#flushAt = later(now, this.#everyMs);
+      this.waiting.set(peer, []);
+      if (this.flushAt === NEVER) this.flushAt = later(now, this.#everyMs);
       return send(peer, [run], effects);
     }
-    if (isLate) this.#flushAt = now;
+    if (isLate) this.flushAt = now;
     const last = waiting.at(-1);
     if (last !== undefined && follows(last, run) && this.#readsRuns(peer)) {
       last.more += 1 + run.more;
@@ -68,37 +63,17 @@ export class Announcements {
   }
 
   flush(now: Instant, effects: Effects): void {
-    if (now < this.#flushAt || this.#waiting === undefined) return;
-    for (const [peer, waiting] of this.#waiting) {
-      if (waiting.length === 0) this.#waiting.delete(peer);
+    if (now < this.flushAt || this.waiting === undefined) return;
+    for (const [peer, waiting] of this.waiting) {
+      if (waiting.length === 0) this.waiting.delete(peer);
       else send(peer, waiting.splice(0), effects);
     }
-    this.#flushAt = this.#waiting.size === 0 ? NEVER : later(now, this.#everyMs);
-  }
-
-  save(): SavedAnnouncements {
-    return { waiting: copyOf(this.#waiting ?? new Map()), flushAt: this.#flushAt };
-  }
-
-  restore({ waiting, flushAt }: SavedAnnouncements): void {
-    this.#waiting = copyOf(waiting);
-    this.#flushAt = flushAt;
+    this.flushAt = this.waiting.size === 0 ? NEVER : later(now, this.#everyMs);
   }
 
   forget(peer: PeerId): void {
-    this.#waiting?.delete(peer);
+    this.waiting?.delete(peer);
   }
-}
-
-/** Runs grow, so the saved state has copies. */
-function copyOf(waiting: ReadonlyMap<PeerId, readonly Announcement[]>): Map<PeerId, Run[]> {
-  const copy = new Map<PeerId, Run[]>();
-  for (const [peer, runs] of waiting) {
-    const own: Run[] = [];
-    for (const run of runs) own.push({ ...run });
-    copy.set(peer, own);
-  }
-  return copy;
 }
 
 function announcementOf(message: Gossip | Batch, isLate: boolean): Run {

@@ -2,7 +2,14 @@
  * Options of Plumtree.
  * @module
  */
-import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import {
+  option,
+  optionError,
+  optionTable,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../kernel/index.ts";
 
 export interface PlumtreeConfig {
   /**
@@ -12,20 +19,17 @@ export interface PlumtreeConfig {
   readonly trees: "one" | "each";
   /**
    * Ms to wait for an announced message before the node requests it: longer than a message takes
-   * through the tree. Range 1..600,000. @default 1000
+   * through the tree. @default 1000
    */
   readonly graftAfterMs: number;
-  /**
-   * Ms to wait before the node requests it from the next announcer. Range 1..600,000. @default 250
-   */
+  /** Ms to wait before the node requests it from the next announcer. @default 250 */
   readonly graftAgainMs: number;
   /**
-   * Ms in which further announcements to a peer are collected; 0 sends each at once. Range
-   * 0..60,000. @default 0
+   * Ms in which further announcements to a peer are collected; 0 sends each at once. @default 0
    */
   readonly announceEveryMs: number;
   /**
-   * Hops that an announcement must be nearer to replace the parent; 0 is never. Range 0..1000.
+   * Hops that an announcement must be nearer to replace the parent; 0 is never.
    * @default 7
    */
   readonly optimizeHops: number;
@@ -34,67 +38,52 @@ export interface PlumtreeConfig {
    * waits for announcements, as in the paper. @default false
    */
   readonly replaceParent: boolean;
-  /** Payloads kept for requests. Range 1..1,048,576. @default 1024 */
+  /** Payloads kept for requests. @default 1024 */
   readonly maxKept: number;
-  /** Bytes of the payloads kept for requests. Range 1024..1,073,741,824. @default 16 MiB */
+  /** Bytes of the payloads kept for requests. @default 16 MiB */
   readonly maxKeptBytes: number;
   /**
-   * Announced messages that have not arrived. One neighbour may announce a quarter of them. Range
-   * 1..1,048,576. @default 4096
+   * Announced messages that have not arrived. One neighbour may announce a quarter of them. @default 4096
    */
   readonly maxMissing: number;
   /**
-   * Senders that are remembered. Others are ignored (`tooManyOrigins`). Range 1..1,048,576.
+   * Senders that are remembered. Others are ignored (`tooManyOrigins`).
    * @default 4096
    */
   readonly maxOrigins: number;
 }
 
-/** The defaults of `PlumtreeConfig`. */
-export const PLUMTREE_DEFAULTS: PlumtreeConfig = {
-  trees: "one",
-  // The paper gives no values: the first timeout must exceed the way through the tree, and the
-  // second a round trip.
-  graftAfterMs: 1000,
-  graftAgainMs: 250,
-  announceEveryMs: 0,
-  // The paper's threshold for several senders (Leitão et al. 2007, section 4).
-  optimizeHops: 7,
-  replaceParent: false,
-  // `maxKept` is as large as `SEEN_WINDOW`.
-  maxKept: 1024,
-  maxKeptBytes: 16 << 20,
-  maxMissing: 4096,
-  maxOrigins: 4096,
-};
+export const PLUMTREE_OPTIONS: OptionTable<PlumtreeConfig> = optionTable<PlumtreeConfig>(
+  {
+    trees: option.oneOf(["one", "each"], "one"),
+    // The paper gives no values: the first timeout must exceed the way through the tree, and the
+    // second a round trip.
+    graftAfterMs: option.integer(1, 600_000, RESPONSE_MS),
+    graftAgainMs: option.integer(1, 600_000, ROUND_TRIP_MS),
+    announceEveryMs: option.integer(0, 60_000, 0),
+    // The paper's threshold for several senders (Leitão et al. 2007, section 4).
+    optimizeHops: option.integer(0, 1000, 7),
+    replaceParent: option.boolean(false),
+    // As large as `SEEN_WINDOW`.
+    maxKept: option.integer(1, 1 << 20, 1024),
+    maxKeptBytes: option.integer(1024, 1 << 30, 16 << 20),
+    maxMissing: option.integer(1, 1 << 20, 4096),
+    maxOrigins: option.integer(1, 1 << 20, 4096),
+  },
+  {
+    isShared: true,
+    check: ({ announceEveryMs, graftAfterMs }) => {
+      if (announceEveryMs < graftAfterMs) return;
+      const rule = "less than graftAfterMs: announcements that wait longer come too late";
+      throw optionError("announceEveryMs", rule, announceEveryMs);
+    },
+  },
+);
 
-/** Configurations that are checked already. The nodes of an experiment share one. */
-const RESOLVED = new WeakSet<object>([PLUMTREE_DEFAULTS]);
+/** The defaults of `PlumtreeConfig`. */
+export const PLUMTREE_DEFAULTS: PlumtreeConfig = PLUMTREE_OPTIONS.defaults;
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolvePlumtreeConfig(
-  partial: Partial<PlumtreeConfig> = PLUMTREE_DEFAULTS,
-): PlumtreeConfig {
-  if (RESOLVED.has(partial)) return partial as PlumtreeConfig;
-  const config = withDefaults(PLUMTREE_DEFAULTS, partial);
-  checkInteger("graftAfterMs", config.graftAfterMs, 1, 600_000);
-  checkInteger("graftAgainMs", config.graftAgainMs, 1, 600_000);
-  checkInteger("announceEveryMs", config.announceEveryMs, 0, 60_000);
-  checkInteger("optimizeHops", config.optimizeHops, 0, 1000);
-  if (config.trees !== "one" && config.trees !== "each") {
-    throw optionError("trees", "one or each", config.trees);
-  }
-  if (typeof config.replaceParent !== "boolean") {
-    throw optionError("replaceParent", "true or false", config.replaceParent);
-  }
-  checkInteger("maxKept", config.maxKept, 1, 1 << 20);
-  checkInteger("maxKeptBytes", config.maxKeptBytes, 1024, 1 << 30);
-  checkInteger("maxMissing", config.maxMissing, 1, 1 << 20);
-  checkInteger("maxOrigins", config.maxOrigins, 1, 1 << 20);
-  if (config.announceEveryMs >= config.graftAfterMs) {
-    const rule = "less than graftAfterMs: announcements that wait longer come too late";
-    throw optionError("announceEveryMs", rule, config.announceEveryMs);
-  }
-  RESOLVED.add(config);
-  return config;
+export function resolvePlumtreeConfig(partial?: Partial<PlumtreeConfig>): PlumtreeConfig {
+  return PLUMTREE_OPTIONS.resolve(partial);
 }

@@ -38,11 +38,6 @@ export interface Request {
   readonly peer: PeerId;
 }
 
-export interface SavedMissing {
-  readonly missing: readonly Missing[];
-  readonly deadlines: readonly (readonly [key: string, at: Instant])[];
-}
-
 /**
  * One neighbour may fill one of so many shares of the table, so that false announcements cannot
  * fill it all. A quarter.
@@ -52,17 +47,17 @@ const NEIGHBOUR_SHARES = 4;
 export class MissingPublications {
   readonly #config: PlumtreeConfig;
   /** How many each neighbour has announced first. */
-  #owned: Map<PeerId, number> | undefined;
+  private owned: Map<PeerId, number> | undefined;
   /** Both are allocated with the first announcement of an unknown message. */
-  #missing: Map<string, Missing> | undefined;
-  #deadlines: Deadlines<string> | undefined;
+  private missing: Map<string, Missing> | undefined;
+  private deadlines: Deadlines<string> | undefined;
 
   constructor(config: PlumtreeConfig) {
     this.#config = config;
   }
 
   get deadline(): Instant {
-    return this.#deadlines?.next ?? NEVER;
+    return this.deadlines?.next ?? NEVER;
   }
 
   /**
@@ -77,41 +72,41 @@ export class MissingPublications {
     isUrgent: boolean,
     now: Instant,
   ): boolean {
-    this.#missing ??= new Map();
+    this.missing ??= new Map();
     const id = { origin, epoch, number };
     const key = keyOf(id);
-    const known = this.#missing.get(key);
+    const known = this.missing.get(key);
     if (known !== undefined) {
       if (!known.announcers.some((one) => one.peer === peer)) known.announcers.push({ peer, hops });
-      if (isUrgent && !known.isAsked) this.#deadlines?.set(key, now);
+      if (isUrgent && !known.isAsked) this.deadlines?.set(key, now);
       return true;
     }
     const { maxMissing } = this.#config;
-    const owned = this.#owned?.get(peer) ?? 0;
-    if (this.#missing.size >= maxMissing || owned >= Math.ceil(maxMissing / NEIGHBOUR_SHARES))
+    const owned = this.owned?.get(peer) ?? 0;
+    if (this.missing.size >= maxMissing || owned >= Math.ceil(maxMissing / NEIGHBOUR_SHARES))
       return false;
-    (this.#owned ??= new Map()).set(peer, owned + 1);
+    (this.owned ??= new Map()).set(peer, owned + 1);
     const announcers = [{ peer, hops }];
-    this.#missing.set(key, { id, tree, owner: peer, announcers, isAsked: false });
-    this.#deadlines ??= new Deadlines();
-    this.#deadlines.set(key, isUrgent ? now : later(now, askAfterMs || this.#config.graftAfterMs));
+    this.missing.set(key, { id, tree, owner: peer, announcers, isAsked: false });
+    this.deadlines ??= new Deadlines();
+    this.deadlines.set(key, isUrgent ? now : later(now, askAfterMs || this.#config.graftAfterMs));
     return true;
   }
 
   /** Asks for all that is missing without a further wait: the tree is broken. */
   requestAllNow(now: Instant): void {
-    for (const [key, { isAsked }] of this.#missing ?? [])
-      if (!isAsked) this.#deadlines?.set(key, now);
+    for (const [key, { isAsked }] of this.missing ?? [])
+      if (!isAsked) this.deadlines?.set(key, now);
   }
 
   /** The message has arrived. Returns its announcers in order. */
   onArrived(id: PublicationId): readonly Announcer[] {
-    if (this.#missing === undefined || this.#missing.size === 0) return NOBODY;
+    if (this.missing === undefined || this.missing.size === 0) return NOBODY;
     const key = keyOf(id);
-    const missing = this.#missing.get(key);
+    const missing = this.missing.get(key);
     if (missing === undefined) return NOBODY;
     this.#delete(key, missing);
-    this.#deadlines?.delete(key);
+    this.deadlines?.delete(key);
     return missing.announcers;
   }
 
@@ -120,51 +115,33 @@ export class MissingPublications {
    */
   takeDue(now: Instant): Request | undefined {
     for (;;) {
-      const key = this.#deadlines?.takeDue(now);
-      const missing = key === undefined ? undefined : this.#missing?.get(key);
+      const key = this.deadlines?.takeDue(now);
+      const missing = key === undefined ? undefined : this.missing?.get(key);
       if (key === undefined || missing === undefined) return undefined;
       const next = missing.announcers.shift();
       if (next === undefined) this.#delete(key, missing);
       else {
         missing.isAsked = true;
-        this.#deadlines?.set(key, later(now, this.#config.graftAgainMs));
+        this.deadlines?.set(key, later(now, this.#config.graftAgainMs));
         return { id: missing.id, tree: missing.tree, peer: next.peer };
       }
     }
   }
 
-  save(): SavedMissing {
-    const missing = [...(this.#missing?.values() ?? [])].map(copyOf);
-    return { missing, deadlines: this.#deadlines?.entries() ?? [] };
-  }
-
-  restore({ missing, deadlines }: SavedMissing): void {
-    if (missing.length === 0) return;
-    this.#missing = new Map(missing.map((one) => [keyOf(one.id), copyOf(one)]));
-    this.#deadlines = new Deadlines();
-    for (const [key, at] of deadlines) this.#deadlines.set(key, at);
-    this.#owned = new Map();
-    for (const { owner } of missing) this.#owned.set(owner, (this.#owned.get(owner) ?? 0) + 1);
-  }
-
   /** Forgets the announcements of a neighbour that is gone. */
   forget(peer: PeerId): void {
-    for (const { announcers } of this.#missing?.values() ?? []) {
+    for (const { announcers } of this.missing?.values() ?? []) {
       const index = announcers.findIndex((one) => one.peer === peer);
       if (index >= 0) announcers.splice(index, 1);
     }
   }
 
   #delete(key: string, { owner }: Missing): void {
-    this.#missing?.delete(key);
-    const left = (this.#owned?.get(owner) ?? 0) - 1;
-    if (left > 0) this.#owned?.set(owner, left);
-    else this.#owned?.delete(owner);
+    this.missing?.delete(key);
+    const left = (this.owned?.get(owner) ?? 0) - 1;
+    if (left > 0) this.owned?.set(owner, left);
+    else this.owned?.delete(owner);
   }
 }
 
 const NOBODY: readonly Announcer[] = [];
-
-function copyOf(missing: Missing): Missing {
-  return { ...missing, announcers: [...missing.announcers] };
-}

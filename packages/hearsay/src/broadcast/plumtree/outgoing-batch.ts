@@ -35,65 +35,48 @@ const MAX_BURST = 64;
 
 type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
 
-export interface SavedOutgoingBatch {
-  readonly batch: Batch | undefined;
-  readonly deadline: Instant;
-  readonly burstUntil: Instant;
-}
-
 export class OutgoingBatch {
   /** When the waiting batch is sent. */
   deadline: Instant = NEVER;
   readonly #send: Send;
-  #batch: Growing | undefined;
-  #bytes = 0;
-  #burstUntil = 0 as Instant;
+  private batch: Growing | undefined;
+  private bytes = 0;
+  private burstUntil = 0 as Instant;
 
   constructor(send: Send) {
     this.#send = send;
   }
 
   add(gossip: Gossip, now: Instant, effects: Effects): void {
-    const isBurst = now < this.#burstUntil;
-    if (!isBurst) this.#burstUntil = later(now, BURST_MS);
+    const isBurst = now < this.burstUntil;
+    if (!isBurst) this.burstUntil = later(now, BURST_MS);
     const size = gossip.payload?.length ?? 0;
-    if (this.#batch !== undefined && !this.#fits(this.#batch, gossip, size)) {
+    if (this.batch !== undefined && !this.#fits(this.batch, gossip, size)) {
       this.release(now, effects);
     }
-    if (this.#batch !== undefined) this.#batch.payloads.push(gossip.payload);
+    if (this.batch !== undefined) this.batch.payloads.push(gossip.payload);
     else if (isBurst && size <= MAX_BATCH_BYTES) this.#begin(gossip, now);
     else return this.#send(gossip, now, effects);
-    this.#bytes += size;
+    this.bytes += size;
   }
 
   /** Sends what waits. */
   release(now: Instant, effects: Effects): void {
-    const batch = this.#batch;
+    const batch = this.batch;
     if (batch === undefined) return;
-    this.#batch = undefined;
-    this.#bytes = 0;
+    this.batch = undefined;
+    this.bytes = 0;
     this.deadline = NEVER;
     const isOne = batch.payloads.length === 1;
-    this.#burstUntil = later(now, isOne ? BURST_MS : NEXT_BURST_MS);
+    this.burstUntil = later(now, isOne ? BURST_MS : NEXT_BURST_MS);
     const [first] = isOne ? singlesOf(batch) : [];
     this.#send(first ?? batch, now, effects);
-  }
-
-  save(): SavedOutgoingBatch {
-    return { batch: copyOf(this.#batch), deadline: this.deadline, burstUntil: this.#burstUntil };
-  }
-
-  restore({ batch, deadline, burstUntil }: SavedOutgoingBatch): void {
-    this.#batch = copyOf(batch);
-    for (const payload of batch?.payloads ?? []) this.#bytes += payload?.length ?? 0;
-    this.deadline = deadline;
-    this.#burstUntil = burstUntil;
   }
 
   #begin(gossip: Gossip, now: Instant): void {
     const { origin, epoch, number, topic, hops, tree, askAfterMs, payload } = gossip;
     const payloads = [payload];
-    this.#batch = { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
+    this.batch = { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
     this.deadline = now;
   }
 
@@ -104,7 +87,7 @@ export class OutgoingBatch {
   ): boolean {
     return (
       payloads.length < MAX_BURST &&
-      this.#bytes + size <= MAX_BATCH_BYTES &&
+      this.bytes + size <= MAX_BATCH_BYTES &&
       number + payloads.length === gossip.number &&
       epoch === gossip.epoch &&
       topic === gossip.topic &&
@@ -112,8 +95,4 @@ export class OutgoingBatch {
       askAfterMs === gossip.askAfterMs
     );
   }
-}
-
-function copyOf(batch: Batch | undefined): Growing | undefined {
-  return batch && { ...batch, payloads: [...batch.payloads] };
 }

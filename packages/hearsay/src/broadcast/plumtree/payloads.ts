@@ -6,7 +6,6 @@
 import { later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { KeptPublications } from "../kept.ts";
-import type { KeptPublication } from "../kept.ts";
 import { ageSince } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
@@ -21,7 +20,7 @@ export interface HeldPublication extends Publication {
 }
 
 export class Payloads {
-  readonly #kept: KeptPublications<Gossip>;
+  private readonly kept: KeptPublications<Gossip>;
   readonly #held: ((id: PublicationId) => HeldPublication | undefined) | undefined;
 
   /** @param held looks up payloads in a wrapper's log instead */
@@ -29,7 +28,7 @@ export class Payloads {
     { maxKept, maxKeptBytes }: PlumtreeConfig,
     held: ((id: PublicationId) => HeldPublication | undefined) | undefined,
   ) {
-    this.#kept = new KeptPublications(maxKept, maxKeptBytes);
+    this.kept = new KeptPublications(maxKept, maxKeptBytes);
     this.#held = held;
   }
 
@@ -39,7 +38,7 @@ export class Payloads {
   }
 
   keep(gossip: Gossip, now: Instant): void {
-    if (this.isKeptHere) this.#kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
+    if (this.isKeptHere) this.kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
   }
 
   /** A payload that was asked for, with its age. */
@@ -48,18 +47,10 @@ export class Payloads {
       const held = this.#held(wanted);
       return held && gossipOf(held, held.hops + 1, "", 0, ageSince(held.since, now));
     }
-    const kept = this.#kept.get(wanted);
+    const kept = this.kept.get(wanted);
     if (kept === undefined) return undefined;
     const { hops, tree, askAfterMs } = kept.publication;
     return gossipOf(kept.publication, hops, tree, askAfterMs, ageSince(kept.since, now));
-  }
-
-  save(): readonly KeptPublication<Gossip>[] {
-    return [...this.#kept.values()];
-  }
-
-  restore(kept: readonly KeptPublication<Gossip>[]): void {
-    this.#kept.restore(kept);
   }
 }
 

@@ -14,7 +14,7 @@ import type { PlumtreeConfig } from "./config.ts";
 import { Plumtree } from "./plumtree.ts";
 import { GOSSIP, PLUMTREE_MESSAGES } from "./wire.ts";
 import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
-import { PLUMTREE_RUNS } from "./peers-of-c5a98ea.ts";
+import { PLUMTREE_RUNS } from "./wire.ts";
 
 /** One node called `self` with neighbours by letter, and what it does. */
 class Bench {

@@ -9,12 +9,11 @@
  * The paper's single tree has no such parent: there each second copy prunes a link.
  * @module
  */
-import { NO_PEER } from "../../kernel/index.ts";
+import { later, NO_PEER } from "../../kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../kernel/index.ts";
 import type { Neighbours } from "../neighbours.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import type { Announcer } from "./missing.ts";
-import { TreeChoice } from "./tree-choice.ts";
 import { ALL_TREES } from "./trees.ts";
 import type { Tree, Trees } from "./trees.ts";
 import type { Gossip, PlumtreeMessage, Prune } from "./wire.ts";
@@ -24,8 +23,23 @@ type Effects = TenantEffects<PlumtreeMessage>;
 /** The fields of a received payload that shape the tree; in a batch, those of the last. */
 type Arrived = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
 
+/**
+ * Publications on others' trees before a node grows its own. An own tree costs one flood, and
+ * shortens all later paths (decision 0019).
+ */
+const BORROWED_PUBLICATIONS = 8;
+/**
+ * A tree can be borrowed for so long after its owner's last publication. Only publications repair a
+ * tree, so a quiet one decays.
+ */
+const BORROW_WITHIN_MS = 10_000;
+
 export class TreeShaper {
-  readonly choice: TreeChoice = new TreeChoice();
+  /** Publications that may still travel on others' trees. */
+  private borrowsLeft = BORROWED_PUBLICATIONS;
+  /** The node that has published last on its own tree, and until when that tree can be borrowed. */
+  private lender = "";
+  private lentUntil = 0 as Instant;
   /** The name of this node. Its own tree has no parent here. */
   readonly #self: string;
   readonly #trees: Trees;
@@ -42,10 +56,15 @@ export class TreeShaper {
     this.#hasParents = config.trees === "each";
   }
 
-  /** The tree on which this node publishes next, as messages name it. */
+  /**
+   * The tree on which this node publishes next, as messages name it. A node that publishes rarely
+   * borrows the tree of a recent publisher, so that nothing floods.
+   */
   treeFor(self: string, now: Instant): string {
-    const owner = this.#hasParents ? this.choice.next(self, now) : self;
-    return owner === self ? "" : owner;
+    if (!this.#hasParents || this.lender === "" || now >= this.lentUntil) this.borrowsLeft = 0;
+    if (this.borrowsLeft === 0) return "";
+    this.borrowsLeft--;
+    return this.lender === self ? "" : this.lender;
   }
 
   isParent(tree: Tree, peer: PeerId): boolean {
@@ -65,7 +84,8 @@ export class TreeShaper {
     const wasLazy = tree.makeEager(from);
     if (this.#hasParents) {
       tree.broughtBy(from, message);
-      this.choice.onPublished(message.origin, now);
+      this.lender = message.origin;
+      this.lentUntil = later(now, BORROW_WITHIN_MS);
       // The peer sent it before it received this node's prune.
       if (wasLazy) this.#graft(tree, from, effects);
     } else tree.parent = from;

@@ -9,30 +9,26 @@
  * alone. With a tree for each origin that cannot happen: see decision 0019.
  * @module
  */
-import { NO_PEER } from "../../kernel/index.ts";
+import { NO_PEER, stateClass } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import type { PublicationId } from "../publication.ts";
 
 /** The name of the paper's tree. In a `graft` or `prune` it means all trees. */
 export const ALL_TREES = "";
 
-export interface SavedTree {
-  readonly name: string;
-  readonly lazy: readonly PeerId[];
-  readonly parent: PeerId;
-  readonly epoch: number;
-  readonly number: number;
-}
-
 export class Tree {
+  static {
+    stateClass("Tree", this);
+  }
+
   readonly name: string;
   /** Neighbours that get announcements instead of payloads. */
   readonly lazy: PeerId[] = [];
   /** The neighbour that was first to bring the latest publication. */
   parent: PeerId = NO_PEER;
   /** That publication's boot and number. */
-  #epoch = 0;
-  #number = 0;
+  private epoch = 0;
+  private number = 0;
 
   constructor(name: string) {
     this.name = name;
@@ -55,24 +51,10 @@ export class Tree {
 
   /** `peer` was first to bring this publication of the owner. Publications may overtake each other: the latest counts. */
   broughtBy(peer: PeerId, { epoch, number }: PublicationId): void {
-    if (epoch < this.#epoch || (epoch === this.#epoch && number < this.#number)) return;
+    if (epoch < this.epoch || (epoch === this.epoch && number < this.number)) return;
     this.parent = peer;
-    this.#epoch = epoch;
-    this.#number = number;
-  }
-
-  save(): SavedTree {
-    const { name, parent } = this;
-    return { name, lazy: [...this.lazy], parent, epoch: this.#epoch, number: this.#number };
-  }
-
-  static restored({ name, lazy, parent, epoch, number }: SavedTree): Tree {
-    const tree = new Tree(name);
-    tree.lazy.push(...lazy);
-    tree.parent = parent;
-    tree.#epoch = epoch;
-    tree.#number = number;
-    return tree;
+    this.epoch = epoch;
+    this.number = number;
   }
 }
 
@@ -80,9 +62,9 @@ export class Trees {
   readonly #kind: "one" | "each";
   readonly #max: number;
   /** The one that was used longest ago first. */
-  readonly #byName = new Map<string, Tree>();
+  private readonly byName = new Map<string, Tree>();
   /** The one that was used last, which is often used again. */
-  #last: Tree | undefined;
+  private last: Tree | undefined;
 
   constructor(kind: "one" | "each", max: number) {
     this.#kind = kind;
@@ -90,7 +72,7 @@ export class Trees {
   }
 
   get all(): IterableIterator<Tree> {
-    return this.#byName.values();
+    return this.byName.values();
   }
 
   /** The tree that a publication travels on. */
@@ -101,14 +83,14 @@ export class Trees {
   /** The tree of this owner. A new one has no lazy neighbours: its first publication floods. */
   get(owner: string): Tree {
     const name = this.#kind === "one" ? ALL_TREES : owner;
-    if (this.#last?.name === name) return this.#last;
-    const tree = this.#byName.get(name) ?? new Tree(name);
-    this.#byName.delete(name);
-    this.#byName.set(name, tree);
-    this.#last = tree;
-    if (this.#byName.size > this.#max) {
-      const [oldest] = this.#byName.keys();
-      if (oldest !== undefined) this.#byName.delete(oldest);
+    if (this.last?.name === name) return this.last;
+    const tree = this.byName.get(name) ?? new Tree(name);
+    this.byName.delete(name);
+    this.byName.set(name, tree);
+    this.last = tree;
+    if (this.byName.size > this.#max) {
+      const [oldest] = this.byName.keys();
+      if (oldest !== undefined) this.byName.delete(oldest);
     }
     return tree;
   }
@@ -120,28 +102,20 @@ export class Trees {
 
   /** Whether no payload travels to this neighbour. */
   isLazy(peer: PeerId): boolean {
-    if (this.#byName.size === 0) return false;
-    for (const tree of this.#byName.values()) if (!tree.isLazy(peer)) return false;
+    if (this.byName.size === 0) return false;
+    for (const tree of this.byName.values()) if (!tree.isLazy(peer)) return false;
     return true;
   }
 
   /** A neighbour is gone. Returns the trees in which it was the parent. */
   forget(peer: PeerId): readonly Tree[] {
     const orphaned: Tree[] = [];
-    for (const tree of this.#byName.values()) {
+    for (const tree of this.byName.values()) {
       tree.makeEager(peer);
       if (tree.parent !== peer) continue;
       tree.parent = NO_PEER;
       orphaned.push(tree);
     }
     return orphaned;
-  }
-
-  save(): readonly SavedTree[] {
-    return [...this.#byName.values()].map((tree) => tree.save());
-  }
-
-  restore(trees: readonly SavedTree[]): void {
-    for (const saved of trees) this.#byName.set(saved.name, Tree.restored(saved));
   }
 }

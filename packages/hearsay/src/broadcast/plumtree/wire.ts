@@ -9,7 +9,7 @@
  *
  * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's
  * origin, and in `graft` and `prune` for all trees. The payloads of a `batch` have the numbers
- * from `number` on. `peers-of-c5a98ea.ts` says what nodes of that version read.
+ * from `number` on.
  *
  * @module
  */
@@ -37,6 +37,8 @@ export type { Batch } from "./batch.ts";
 export type { Gossip } from "./gossip.ts";
 
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
+/** The capability of nodes that read batches and announcements of runs. */
+export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
 
 /**
  * Announcements in one message. Others go in another message. It bounds the work for one message.

@@ -16,9 +16,6 @@ import type { Kept, OriginDigest, RecentLog } from "./recent-log.ts";
 import { repairedSize, MAX_DIGESTED } from "./wire.ts";
 import type { RepairedPublication, RepairDigest, RepairMessage } from "./wire.ts";
 
-/** Publications that wait for a link, by peer. */
-export type SavedDeltaSender = ReadonlyMap<PeerId, readonly PublicationId[]>;
-
 type Effects = TenantEffects<RepairMessage>;
 
 interface Packed {
@@ -30,7 +27,7 @@ interface Packed {
 }
 
 /** A younger publication may still be in flight in the inner protocol. One round of repair. */
-const IN_FLIGHT_MS = 2000;
+export const IN_FLIGHT_MS = 2000;
 /**
  * Packets that answer one digest. More goes on a link. Small repairs need no connection, and a
  * digest causes little UDP traffic.
@@ -68,7 +65,7 @@ export class DeltaSender {
   readonly #log: RecentLog;
   /** Bytes of the publications in one packet. */
   readonly #room: number;
-  readonly #queued = new Map<PeerId, readonly PublicationId[]>();
+  private readonly queued = new Map<PeerId, readonly PublicationId[]>();
 
   constructor(log: RecentLog, packetBytes: number) {
     this.#log = log;
@@ -102,8 +99,8 @@ export class DeltaSender {
 
   /** Sends what a digest lacks: in datagrams if a few are enough, or else on a link. */
   sendMissing(digest: RepairDigest, to: PeerId, now: Instant, effects: Effects): void {
-    const queued = this.#queued.get(to);
-    if (queued !== undefined) return void this.#queued.set(to, stillWanted(queued, digest));
+    const queued = this.queued.get(to);
+    if (queued !== undefined) return void this.queued.set(to, stillWanted(queued, digest));
     const missed: PublicationId[] = [];
     this.#log.delta(digest, later(now, -IN_FLIGHT_MS), ({ origin, epoch, number }) => {
       missed.push({ origin, epoch, number });
@@ -111,8 +108,8 @@ export class DeltaSender {
     });
     const packed = this.#pack(missed, now, MAX_PACKETS);
     const fits = packed.count === missed.length && !packed.hasLarge;
-    if (!fits && this.#queued.size < MAX_REPAIR_QUEUES) {
-      this.#queued.set(to, missed);
+    if (!fits && this.queued.size < MAX_REPAIR_QUEUES) {
+      this.queued.set(to, missed);
       return effects.link(to);
     }
     if (!fits) effects.drop("tooManyRepairs");
@@ -121,11 +118,11 @@ export class DeltaSender {
 
   /** The link is up, or has drained: sends the next publications. */
   sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
-    const queued = this.#queued.get(peer);
+    const queued = this.queued.get(peer);
     if (queued === undefined) return;
     const { deltas, count } = this.#pack(queued, now);
-    if (count < queued.length) this.#queued.set(peer, queued.slice(count));
-    else this.#queued.delete(peer);
+    if (count < queued.length) this.queued.set(peer, queued.slice(count));
+    else this.queued.delete(peer);
     for (const publications of deltas) {
       effects.sendLinked(peer, { type: "delta", more: false, publications });
     }
@@ -135,18 +132,10 @@ export class DeltaSender {
 
   /** Without a link, what fits a packet still gets through. */
   linkDown(peer: PeerId, now: Instant, effects: Effects): void {
-    const queued = this.#queued.get(peer);
+    const queued = this.queued.get(peer);
     if (queued === undefined) return;
-    this.#queued.delete(peer);
+    this.queued.delete(peer);
     this.#sendPackets(queued, peer, now, effects);
-  }
-
-  save(): SavedDeltaSender {
-    return new Map(this.#queued);
-  }
-
-  restore(queued: SavedDeltaSender): void {
-    for (const [peer, publications] of queued) this.#queued.set(peer, publications);
   }
 
   /** Sends the first publications that fit a packet, and says whether there are more of them. */

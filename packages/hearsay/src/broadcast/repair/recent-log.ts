@@ -8,8 +8,8 @@
  * floor of its origin rises above it.
  * @module
  */
-import type { Instant } from "../../kernel/index.ts";
-import { Fifo } from "../../kernel/index.ts";
+import type { Instant, Saved } from "../../kernel/index.ts";
+import { Fifo, restoreState, saveState, stateClass } from "../../kernel/index.ts";
 import { NumberTable } from "../number-table.ts";
 import { storedSizeOf } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
@@ -64,13 +64,6 @@ export interface LogDigest {
   readonly origins: readonly OriginDigest[];
 }
 
-export interface SavedRecentLog {
-  /** The oldest first, each with when it came. */
-  readonly kept: readonly Kept[];
-  readonly floors: readonly (readonly [origin: string, epoch: number, floor: number])[];
-  readonly next: number;
-}
-
 /**
  * Ranges of numbers of one origin in a digest. Lower ones are not requested. A digest with more is
  * invalid (`tooMany`). One origin fills at most a third of a packet.
@@ -84,10 +77,14 @@ const ORIGIN_BYTES = 16;
 const RUN_BYTES = 10;
 /** Numbers above the floor that `lowest` tries before it scans all. Most gaps are shorter. */
 const LINEAR_STEPS = 64;
-/** Below this size, `#order` is not compacted. It would save little memory. */
+/** Below this size, `order` is not compacted. It would save little memory. */
 const MIN_ORDER = 1024;
 
 class OriginLog {
+  static {
+    stateClass("OriginLog", this);
+  }
+
   readonly epoch: number;
   floor = 0;
   readonly kept = new NumberTable<Kept>();
@@ -126,20 +123,20 @@ class OriginLog {
 export class RecentLog implements Reconcilable<LogDigest, Kept> {
   readonly #limits: RecentLogLimits;
   /** The origin that has been silent longest first. */
-  readonly #origins = new Map<string, OriginLog>();
+  private readonly origins = new Map<string, OriginLog>();
   /**
    * The previous run of each origin. An origin may restart while peers still lack its last
    * publications.
    */
-  readonly #former = new Map<string, OriginLog>();
+  private readonly former = new Map<string, OriginLog>();
   /** In the order of arrival. Some entries are evicted already. */
-  readonly #order = new Fifo<Kept>();
-  #size = 0;
-  #bytes = 0;
-  /** The last entry of `#origins`, if it is known. */
-  #latest: OriginLog | undefined;
+  private readonly order = new Fifo<Kept>();
+  private count = 0;
+  private byteCount = 0;
+  /** The last entry of `origins`, if it is known. */
+  private latest: OriginLog | undefined;
   /** Where the next digest begins, if they cannot hold all origins. */
-  #next = 0;
+  private next = 0;
 
   constructor(limits: RecentLogLimits) {
     this.#limits = limits;
@@ -147,12 +144,12 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   /** Publications that the log holds. */
   get size(): number {
-    return this.#size;
+    return this.count;
   }
 
   /** Bytes of their payloads. */
   get bytes(): number {
-    return this.#bytes;
+    return this.byteCount;
   }
 
   /** Whether the log holds this publication. */
@@ -164,7 +161,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   lacks(id: PublicationId): boolean {
     const { maxOrigins, maxCount } = this.#limits;
     // With fewer origins than publications, it can have forgotten an origin whose publications other logs still hold.
-    if (this.#origins.size >= maxOrigins && maxOrigins < maxCount) return false;
+    if (this.origins.size >= maxOrigins && maxOrigins < maxCount) return false;
     return this.#logOf(id)?.wants(id.number) ?? false;
   }
 
@@ -179,47 +176,47 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     if (log === undefined || !log.wants(number)) return;
     const kept: Kept = { topic, origin, epoch, number, payload, hops, since, at: now };
     log.kept.set(kept);
-    this.#order.push(kept);
-    this.#size++;
-    this.#bytes += storedSizeOf(kept.payload);
+    this.order.push(kept);
+    this.count++;
+    this.byteCount += storedSizeOf(kept.payload);
     const { maxCount, maxBytes } = this.#limits;
-    while (this.#size > maxCount || this.#bytes > maxBytes) {
-      const oldest = this.#order.first;
+    while (this.count > maxCount || this.byteCount > maxBytes) {
+      const oldest = this.order.first;
       if (oldest === undefined) return;
       const its = this.#logOf(oldest);
-      if (its?.kept.get(oldest.number) !== oldest) this.#order.shift();
+      if (its?.kept.get(oldest.number) !== oldest) this.order.shift();
       // The lowest number of its origin is removed, whenever it came: the floor must not rise above
       // remaining ones.
       else this.#drop(its, its.lowest() ?? oldest);
     }
-    if (this.#order.size > 2 * (this.#size + MIN_ORDER)) {
-      this.#order.retain((one) => this.#isKept(one));
+    if (this.order.size > 2 * (this.count + MIN_ORDER)) {
+      this.order.retain((one) => this.#isKept(one));
     }
   }
 
   digest(maxBytes: number): LogDigest {
-    const logs = [...this.#origins];
+    const logs = [...this.origins];
     const origins: OriginDigest[] = [];
     let room = maxBytes;
     for (let i = 0; i < logs.length; i++) {
-      const [origin, log] = logs[(this.#next + i) % logs.length] as [string, OriginLog];
+      const [origin, log] = logs[(this.next + i) % logs.length] as [string, OriginLog];
       const ranges = log.runs();
       room -= 3 * origin.length + ORIGIN_BYTES + (ranges.length / 2) * RUN_BYTES;
       if (room < 0 && i > 0) {
-        this.#next = (this.#next + i) % logs.length;
+        this.next = (this.next + i) % logs.length;
         return { complete: false, origins };
       }
       const lowest = ranges.length < 2 * MAX_RUNS ? 0 : (ranges[0] as number) - 1;
       const floor = Math.max(log.floor, lowest);
       origins.push({ origin, epoch: log.epoch, floor, ranges });
     }
-    this.#next = 0;
+    this.next = 0;
     return { complete: true, origins };
   }
 
   delta({ complete, origins }: LogDigest, until: Instant, take: (kept: Kept) => boolean): boolean {
     const theirs = new Map(origins.map((one) => [one.origin, one]));
-    for (const kept of this.#order) {
+    for (const kept of this.order) {
       if (kept.at > until) return true;
       if (!this.#isKept(kept)) continue;
       const row = theirs.get(kept.origin);
@@ -231,7 +228,7 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   isBehind({ origins }: LogDigest): boolean {
     return origins.some(({ origin, epoch, ranges }) => {
-      const log = this.#origins.get(origin);
+      const log = this.origins.get(origin);
       if (log === undefined || log.epoch < epoch) return ranges.length > 0;
       if (log.epoch > epoch) return false;
       for (let i = 0; i + 1 < ranges.length; i += 2) {
@@ -242,28 +239,12 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   /** The state, for a recording. */
-  save(): SavedRecentLog {
-    const floors = [...this.#former, ...this.#origins].map(([origin, { epoch, floor }]) => {
-      return [origin, epoch, floor] as const;
-    });
-    const kept = [...this.#order].filter((one) => this.#isKept(one));
-    return { kept, floors, next: this.#next };
+  save(): Saved {
+    return saveState(this);
   }
 
-  /** Call it only on an empty one. */
-  restore({ kept, floors, next }: SavedRecentLog): void {
-    for (const [origin, epoch, floor] of floors) {
-      const log = new OriginLog(epoch);
-      log.floor = floor;
-      this.#begin(origin, log);
-    }
-    for (const one of kept) {
-      this.#logOf(one)?.kept.set(one);
-      this.#order.push(one);
-      this.#size++;
-      this.#bytes += storedSizeOf(one.payload);
-    }
-    this.#next = next;
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
   #isKept(kept: Kept): boolean {
@@ -271,9 +252,9 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   #logOf({ origin, epoch }: PublicationId): OriginLog | undefined {
-    const log = this.#origins.get(origin);
+    const log = this.origins.get(origin);
     if (log === undefined || log.epoch === epoch) return log;
-    const former = this.#former.get(origin);
+    const former = this.former.get(origin);
     return former?.epoch === epoch ? former : undefined;
   }
 
@@ -289,28 +270,28 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   /** The log of a run, created if needed; `undefined` for runs before the last two. */
   #open(origin: string, epoch: number): OriginLog | undefined {
-    const known = this.#origins.get(origin);
+    const known = this.origins.get(origin);
     if (known !== undefined && known.epoch > epoch) return this.#openFormer(origin, epoch);
     if (known?.epoch === epoch) {
-      if (this.#latest !== known) {
-        this.#origins.delete(origin);
-        this.#origins.set(origin, known);
-        this.#latest = known;
+      if (this.latest !== known) {
+        this.origins.delete(origin);
+        this.origins.set(origin, known);
+        this.latest = known;
       }
       return known;
     }
-    if (known === undefined && this.#origins.size >= this.#limits.maxOrigins) {
-      const [silent] = this.#origins.keys();
+    if (known === undefined && this.origins.size >= this.#limits.maxOrigins) {
+      const [silent] = this.origins.keys();
       if (silent !== undefined) this.#close(silent);
     }
     const log = new OriginLog(epoch);
     this.#begin(origin, log);
-    this.#latest = log;
+    this.latest = log;
     return log;
   }
 
   #openFormer(origin: string, epoch: number): OriginLog | undefined {
-    const former = this.#former.get(origin);
+    const former = this.former.get(origin);
     if (former !== undefined && former.epoch >= epoch)
       return former.epoch === epoch ? former : undefined;
     const log = new OriginLog(epoch);
@@ -320,22 +301,22 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   /** A new run of an origin: the present one is the one before. */
   #begin(origin: string, log: OriginLog): void {
-    const known = this.#origins.get(origin);
+    const known = this.origins.get(origin);
     if (known !== undefined) this.#replaceFormer(origin, known);
-    this.#origins.delete(origin);
-    this.#origins.set(origin, log);
+    this.origins.delete(origin);
+    this.origins.set(origin, log);
   }
 
   #replaceFormer(origin: string, log: OriginLog): void {
-    this.#empty(this.#former.get(origin));
-    this.#former.set(origin, log);
+    this.#empty(this.former.get(origin));
+    this.former.set(origin, log);
   }
 
   #close(origin: string): void {
-    this.#empty(this.#origins.get(origin));
-    this.#empty(this.#former.get(origin));
-    this.#origins.delete(origin);
-    this.#former.delete(origin);
+    this.#empty(this.origins.get(origin));
+    this.#empty(this.former.get(origin));
+    this.origins.delete(origin);
+    this.former.delete(origin);
   }
 
   #empty(log: OriginLog | undefined): void {
@@ -346,8 +327,8 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   #drop(log: OriginLog, kept: Kept): void {
     log.kept.delete(kept.number);
     log.floor = Math.max(log.floor, kept.number);
-    this.#size--;
-    this.#bytes -= storedSizeOf(kept.payload);
+    this.count--;
+    this.byteCount -= storedSizeOf(kept.payload);
   }
 }
 

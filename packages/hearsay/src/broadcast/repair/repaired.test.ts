@@ -121,7 +121,7 @@ test("without a link, small publications come in packets", () => {
   expect(bob.delivered).toEqual(upTo(501).slice(1));
 });
 
-test("a publication that comes without its age is taken for as young as c5a98ea hands any over", () => {
+test("a publication that comes without its age counts as the youngest that a comparison repairs", () => {
   const side = new Side("new");
   const id = { topic: "t", origin: "old", epoch: 1, number: 1 };
   const publications = [{ ...id, payload: new Uint8Array(1), hops: 0 }];

@@ -20,7 +20,16 @@
  * updates
  * @module
  */
-import { earlier, invariant, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import {
+  earlier,
+  invariant,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   Message,
@@ -40,23 +49,11 @@ import { InterceptedEffects } from "../intercepted-effects.ts";
 import type { Delivered, FetchedPublication, PublishCommand } from "../publication.ts";
 import { resolveRepairConfig } from "./config.ts";
 import type { RepairOptions } from "./config.ts";
-import { DeltaSender, OVERHEAD_BYTES } from "./delta-sender.ts";
-import type { SavedDeltaSender } from "./delta-sender.ts";
+import { DeltaSender, IN_FLIGHT_MS, OVERHEAD_BYTES } from "./delta-sender.ts";
 import { RecentLog } from "./recent-log.ts";
-import type { LogDigest, SavedRecentLog } from "./recent-log.ts";
+import type { LogDigest } from "./recent-log.ts";
 import { MAX_DIGESTED, repairWire } from "./wire.ts";
 import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
-import { HANDSHAKE_TIMEOUT_MS, UNKNOWN_AGE_MS } from "./peers-of-c5a98ea.ts";
-
-interface SavedRepaired {
-  readonly inner: Saved;
-  readonly log: SavedRecentLog;
-  readonly at: Instant;
-  readonly answers: number;
-  readonly queued: SavedDeltaSender;
-  readonly handshakeEndsAt: Instant;
-  readonly isGreeted: boolean;
-}
 
 /**
  * Digests answered between two of this node's own. More are not answered (`tooManyDigests`). One
@@ -65,25 +62,29 @@ interface SavedRepaired {
 const MAX_DIGESTS = 16;
 /** Bytes of a digest on a link. About as much as `MAX_DIGESTED` origins take. */
 const LINKED_DIGEST_BYTES: number = 16 << 10;
+/** How long a node waits for the digest of its first neighbour, which sends none without the option `overlay`. */
+const HANDSHAKE_TIMEOUT_MS = 100;
+
 export class Repaired<M extends Message> implements Broadcaster<M | RepairMessage> {
   readonly name: string;
   readonly wire: TenantWire<M | RepairMessage>;
-  readonly #inner: Broadcaster<M>;
+  private readonly inner: Broadcaster<M>;
   readonly #sampler: PeerSampler;
   readonly #overlay: string | undefined;
   readonly #intervalMs: number;
   readonly #packetBytes: number;
-  readonly #log: RecentLog;
+  /** The latest delivered publications. */
+  readonly log: RecentLog;
   readonly #intercepted: InterceptedEffects<M>;
   /** Set for the current input. */
   #effects: TenantEffects<M | RepairMessage> | undefined;
   #now: Instant = NEVER;
-  #at: Instant = NEVER;
-  #answers = 0;
+  private at: Instant = NEVER;
+  private answers = 0;
   /** When the wait for the first neighbour's digest ends. */
-  #handshakeEndsAt: Instant = NEVER;
-  #hasHandshake = false;
-  readonly #deltas: DeltaSender;
+  private handshakeEndsAt: Instant = NEVER;
+  private hasHandshake = false;
+  private readonly deltas: DeltaSender;
 
   constructor(inner: Broadcaster<M>, options: RepairOptions) {
     const { sampler, overlay, ...config } = options;
@@ -93,50 +94,34 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     const { digest, delta } = repairWire(channel);
     const all = [...messages, digest, delta] as readonly MessageType<M | RepairMessage>[];
     this.name = inner.name;
-    this.wire = { ...inner.wire, messages: all };
-    this.#inner = inner;
+    this.wire = wiring({ ...inner.wire, messages: all });
+    this.inner = inner;
     this.#sampler = sampler;
     this.#overlay = overlay;
     this.#intervalMs = intervalMs;
     this.#packetBytes = packetBytes;
-    this.#log = new RecentLog(limits);
-    inner.consult?.((id) => this.#log.lacks(id));
-    this.#deltas = new DeltaSender(this.#log, packetBytes);
+    this.log = new RecentLog(limits);
+    inner.consult?.((id) => this.log.lacks(id));
+    this.deltas = new DeltaSender(this.log, packetBytes);
     this.#intercepted = new InterceptedEffects<M>((event) => this.#onEvent(event));
   }
 
   get deadline(): Instant {
-    const handshakeEndsAt = this.#hasHandshake ? NEVER : this.#handshakeEndsAt;
-    return earlier(this.#inner.deadline, earlier(this.#at, handshakeEndsAt));
+    const handshakeEndsAt = this.hasHandshake ? NEVER : this.handshakeEndsAt;
+    return earlier(this.inner.deadline, earlier(this.at, handshakeEndsAt));
   }
 
   /** Whether the node knows which numbers an earlier run of it has used: it publishes from then on. */
   get isGreeted(): boolean {
-    return this.#hasHandshake;
+    return this.hasHandshake;
   }
 
-  /** The latest delivered publications. */
-  get log(): RecentLog {
-    return this.#log;
-  }
-
-  save(): SavedRepaired {
-    const inner = this.#inner.save?.();
-    const queued = this.#deltas.save();
-    const handshake = { handshakeEndsAt: this.#handshakeEndsAt, isGreeted: this.#hasHandshake };
-    const log = this.#log.save();
-    return { inner, log, at: this.#at, answers: this.#answers, queued, ...handshake };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { inner, log, at, answers, queued, ...handshake } = saved as SavedRepaired;
-    this.#handshakeEndsAt = handshake.handshakeEndsAt;
-    this.#hasHandshake = handshake.isGreeted;
-    this.#inner.restore?.(inner);
-    this.#log.restore(log);
-    this.#at = at;
-    this.#answers = answers;
-    this.#deltas.restore(queued);
+    restoreState(this, saved);
   }
 
   takeUp(
@@ -145,7 +130,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     now: Instant,
     effects: TenantEffects<M | RepairMessage>,
   ): boolean {
-    return this.#inner.takeUp(publication, hops, now, this.#intercept(now, effects));
+    return this.inner.takeUp(publication, hops, now, this.#intercept(now, effects));
   }
 
   handle(
@@ -158,10 +143,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       return this.#onRepair(input.message, input.peer, now, effects);
     }
     const inner = input as TenantInput<M, PublishCommand>;
-    this.#inner.handle(inner, now, rng, this.#intercept(now, effects));
+    this.inner.handle(inner, now, rng, this.#intercept(now, effects));
     // Without peers to compare with, the machine has no timer.
-    if (this.#at === NEVER && this.#sampler.size > 0) {
-      this.#at = later(now, 1 + rng.below(this.#intervalMs));
+    if (this.at === NEVER && this.#sampler.size > 0) {
+      this.at = later(now, 1 + rng.below(this.#intervalMs));
     }
     switch (input.type) {
       case "timeout":
@@ -170,9 +155,9 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
         return this.#onSignal(input.signal, effects);
       case "linkUp":
       case "linkFree":
-        return this.#deltas.sendQueued(input.peer, now, effects);
+        return this.deltas.sendQueued(input.peer, now, effects);
       case "linkDown":
-        return this.#deltas.linkDown(input.peer, now, effects);
+        return this.deltas.linkDown(input.peer, now, effects);
       default:
         return;
     }
@@ -188,31 +173,31 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     if (event.type === "delivered") {
       const publication = event as Delivered;
       const { hops, ageMs = 0 } = publication;
-      this.#log.add(publication, hops, this.#now, later(this.#now, -ageMs));
+      this.log.add(publication, hops, this.#now, later(this.#now, -ageMs));
     }
     this.#effects?.notify(event);
   }
 
   #onSignal(signal: NodeSignal, effects: TenantEffects<RepairMessage>): void {
     if (signal.type !== "neighbourUp" || signal.overlay !== this.#overlay) return;
-    if (this.#handshakeEndsAt === NEVER)
-      this.#handshakeEndsAt = later(this.#now, HANDSHAKE_TIMEOUT_MS);
+    if (this.handshakeEndsAt === NEVER)
+      this.handshakeEndsAt = later(this.#now, HANDSHAKE_TIMEOUT_MS);
     const { complete, origins } = this.#digest(LINKED_DIGEST_BYTES);
     const { peer } = signal;
     effects.sendLinked(peer, { type: "digest", asks: false, complete, origins, isNew: true });
   }
 
   #endHandshake(effects: TenantEffects<RepairMessage>): void {
-    if (this.#hasHandshake) return;
-    this.#hasHandshake = true;
+    if (this.hasHandshake) return;
+    this.hasHandshake = true;
     effects.notify({ type: "greeted" });
   }
 
   #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<RepairMessage>): void {
-    if (now >= this.#handshakeEndsAt) this.#endHandshake(effects);
-    if (now < this.#at) return;
-    this.#at = this.#sampler.size > 0 ? later(now, this.#intervalMs) : NEVER;
-    this.#answers = 0;
+    if (now >= this.handshakeEndsAt) this.#endHandshake(effects);
+    if (now < this.at) return;
+    this.at = this.#sampler.size > 0 ? later(now, this.#intervalMs) : NEVER;
+    this.answers = 0;
     for (const peer of this.#sampler.sample(1, NO_PEER, rng)) this.#compare(peer, true, effects);
   }
 
@@ -222,7 +207,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   }
 
   #digest(maxBytes: number): LogDigest {
-    const { complete, origins } = this.#log.digest(maxBytes);
+    const { complete, origins } = this.log.digest(maxBytes);
     const listed = origins.slice(0, MAX_DIGESTED);
     return { complete: complete && listed.length === origins.length, origins: listed };
   }
@@ -244,16 +229,16 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     now: Instant,
     effects: TenantEffects<RepairMessage>,
   ): void {
-    if (++this.#answers > MAX_DIGESTS) return effects.drop("tooManyDigests");
+    if (++this.answers > MAX_DIGESTS) return effects.drop("tooManyDigests");
     if (digest.isNew) {
       for (const { origin, epoch, floor, ranges } of digest.origins) {
-        this.#inner.resume?.({ origin, epoch, number: Math.max(floor, ranges.at(-1) ?? 0) });
+        this.inner.resume?.({ origin, epoch, number: Math.max(floor, ranges.at(-1) ?? 0) });
       }
       this.#endHandshake(effects);
-      return this.#deltas.sendRecent(digest, from, now, effects);
+      return this.deltas.sendRecent(digest, from, now, effects);
     }
-    this.#deltas.sendMissing(digest, from, now, effects);
-    if (digest.asks && this.#log.isBehind(digest)) this.#compare(from, false, effects);
+    this.deltas.sendMissing(digest, from, now, effects);
+    if (digest.asks && this.log.isBehind(digest)) this.#compare(from, false, effects);
   }
 
   #onDelta(
@@ -263,14 +248,14 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     effects: TenantEffects<M | RepairMessage>,
   ): void {
     let gained = false;
-    for (const { hops, ageMs = UNKNOWN_AGE_MS, ...rest } of publications) {
-      if (this.#log.has(rest)) continue;
+    for (const { hops, ageMs = IN_FLIGHT_MS, ...rest } of publications) {
+      if (this.log.has(rest)) continue;
       const publication: FetchedPublication = { ...rest, ageMs };
       // Delivered once, and removed since: peers need not send it again.
       if (this.takeUp(publication, hops, now, effects)) {
-        this.#log.add(publication, hops, now, later(now, -ageMs));
+        this.log.add(publication, hops, now, later(now, -ageMs));
       }
-      gained ||= this.#log.has(publication);
+      gained ||= this.log.has(publication);
     }
     // A node that gets nothing new stops asking: the rest waits for the next comparison.
     if (more && gained) this.#compare(from, false, effects);

@@ -5,7 +5,7 @@
  *     08 id e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
  *
  * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with
- * our own. `peers-of-c5a98ea.ts` says what nodes of that version read.
+ * our own.
  * @module
  */
 import { bool, channelMessage, int, list, optional, record, uint32 } from "../../codec/index.ts";

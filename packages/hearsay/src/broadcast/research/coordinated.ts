@@ -10,7 +10,14 @@
  */
 import { channelMessage } from "../../codec/index.ts";
 import type { WireMessage } from "../../codec/index.ts";
-import { NEVER, NO_PEER, registeredChannel } from "../../kernel/index.ts";
+import {
+  NEVER,
+  NO_PEER,
+  registeredChannel,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   Message,
@@ -26,11 +33,9 @@ import type { Broadcaster } from "../broadcaster.ts";
 import { resolveMailConfig } from "../mail/config.ts";
 import type { MailConfig } from "../mail/config.ts";
 import { PacedSender } from "../mail/paced-sender.ts";
-import type { SavedPacedSender } from "../mail/paced-sender.ts";
 import { delivered, MAX_HOPS, PUBLICATION_FIELDS } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
-import type { SavedPublisher } from "../publisher.ts";
 
 /** Options of `Coordinated`. */
 export interface CoordinatedOptions {
@@ -69,39 +74,32 @@ const COPY: WireMessage<Post> = channelMessage<Post>(
 );
 const WIRE: TenantWire<Post> = { channel: COORDINATED_CHANNEL, messages: [POST, COPY] };
 
-interface SavedCoordinated {
-  readonly publisher: SavedPublisher;
-  readonly sender: SavedPacedSender<Post> | undefined;
-}
-
 export class Coordinated implements Broadcaster<Post> {
   readonly name: string = "coordinated";
-  readonly wire: TenantWire<Post> = WIRE;
+  readonly wire: TenantWire<Post> = wiring(WIRE);
   readonly #config: MailConfig;
   readonly #coordinator: PeerId;
   readonly #sampler: PeerSampler;
-  readonly #publisher: Publisher;
-  #sender: PacedSender<Post> | undefined;
+  private readonly publisher: Publisher;
+  private sender: PacedSender<Post> | undefined;
 
   constructor({ name, epoch, coordinator, sampler, config }: CoordinatedOptions) {
     this.#config = resolveMailConfig(config);
     this.#coordinator = coordinator;
     this.#sampler = sampler;
-    this.#publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
+    this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
   }
 
   get deadline(): Instant {
-    return this.#sender?.deadline ?? NEVER;
+    return this.sender?.deadline ?? NEVER;
   }
 
-  save(): SavedCoordinated {
-    return { publisher: this.#publisher.save(), sender: this.#sender?.save() };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { publisher, sender } = saved as SavedCoordinated;
-    this.#publisher.restore(publisher);
-    if (sender !== undefined) (this.#sender = new PacedSender(this.#config)).restore(sender);
+    restoreState(this, saved);
   }
 
   handle(
@@ -118,7 +116,7 @@ export class Coordinated implements Broadcaster<Post> {
         return;
       }
       case "timeout":
-        return this.#sender?.onTimeout(now, effects);
+        return this.sender?.onTimeout(now, effects);
       case "command":
         return this.#publish(input.command, now, rng, effects);
       default:
@@ -133,7 +131,7 @@ export class Coordinated implements Broadcaster<Post> {
     now: Instant,
     effects: TenantEffects<Post>,
   ): boolean {
-    const sighting = this.#publisher.see(publication, now);
+    const sighting = this.publisher.see(publication, now);
     if (sighting === "new") effects.notify(delivered(publication, hops));
     else effects.drop(sighting);
     return sighting !== "tooManyOrigins";
@@ -141,26 +139,26 @@ export class Coordinated implements Broadcaster<Post> {
 
   #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
     const { topic, payload } = command;
-    const post: Post = { ...this.#publisher.next, type: "post", topic, payload, hops: 1 };
+    const post: Post = { ...this.publisher.next, type: "post", topic, payload, hops: 1 };
     if (POST.sizeOf(post) > this.#config.packetBytes) return effects.drop("mailTooLarge");
-    effects.notify(delivered(this.#publisher.publish(command, now), 0));
+    effects.notify(delivered(this.publisher.publish(command, now), 0));
     if (this.#coordinator === NO_PEER) this.#copy({ ...post, hops: 0 }, NO_PEER, now, rng, effects);
     else effects.send(this.#coordinator, post);
   }
 
   #onPost(post: Post, from: PeerId, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
     if (this.#coordinator !== NO_PEER) return effects.drop("notTheCoordinator");
-    const sighting = this.#publisher.see(post, now);
+    const sighting = this.publisher.see(post, now);
     if (sighting !== "new") return effects.drop(sighting);
     effects.notify(delivered(post, post.hops));
     this.#copy(post, from, now, rng, effects);
   }
 
   #copy(post: Post, except: PeerId, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
-    this.#sender ??= new PacedSender(this.#config);
-    if (this.#sender.isFull) return effects.drop("tooMuchMail");
+    this.sender ??= new PacedSender(this.#config);
+    if (this.sender.isFull) return effects.drop("tooMuchMail");
     const others = this.#sampler.sample(this.#sampler.size, except, rng);
     const copy: Post = { ...post, type: "copy", hops: Math.min(post.hops, MAX_HOPS - 1) + 1 };
-    this.#sender.post(copy, others, now, effects);
+    this.sender.post(copy, others, now, effects);
   }
 }

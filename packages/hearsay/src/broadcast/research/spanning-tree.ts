@@ -11,7 +11,15 @@
  * copies, the minimum.
  * @module
  */
-import { assertNever, Deadlines, later, NO_PEER } from "../../kernel/index.ts";
+import {
+  assertNever,
+  Deadlines,
+  later,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   PeerId,
@@ -23,11 +31,9 @@ import type {
 } from "../../kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { KeptPublications } from "../kept.ts";
-import type { KeptPublication } from "../kept.ts";
 import { delivered, keyOf, MAX_HOPS } from "../publication.ts";
 import type { Publication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
-import type { SavedPublisher } from "../publisher.ts";
 import { resolveTreeConfig } from "./tree-config.ts";
 import type { TreeConfig } from "./tree-config.ts";
 import { LEAF, MAX_NAMED, TREE_CHANNEL, TREE_MESSAGES } from "./tree-wire.ts";
@@ -70,68 +76,38 @@ interface Retransmission {
   tries: number;
 }
 
-interface SavedTree {
-  readonly publisher: SavedPublisher;
-  readonly kept: readonly KeptPublication<Leaf>[];
-  readonly retransmissions: readonly (readonly [
-    key: string,
-    retransmission: Retransmission,
-    at: Instant,
-  ])[];
-  readonly highest: readonly (readonly [origin: string, epoch: number, number: number])[];
-}
-
 const WIRE: TenantWire<TreeMessage> = { channel: TREE_CHANNEL, messages: TREE_MESSAGES };
 
 export class SpanningTree implements Broadcaster<TreeMessage> {
   readonly name: string = "tree";
-  readonly wire: TenantWire<TreeMessage> = WIRE;
+  readonly wire: TenantWire<TreeMessage> = wiring(WIRE);
   readonly #config: TreeConfig;
   readonly #branches: readonly PeerId[];
-  readonly #publisher: Publisher;
-  readonly #kept: KeptPublications<Leaf>;
-  readonly #retransmissions = new Map<string, Retransmission>();
-  readonly #deadlines = new Deadlines<string>();
+  private readonly publisher: Publisher;
+  private readonly kept: KeptPublications<Leaf>;
+  private readonly retransmissions = new Map<string, Retransmission>();
+  private readonly deadlines = new Deadlines<string>();
   /** The highest known number of each origin; the one that has been silent longest first. */
-  readonly #highest = new Map<string, { readonly epoch: number; readonly number: number }>();
+  private readonly highest = new Map<string, { readonly epoch: number; readonly number: number }>();
 
   constructor({ name, epoch, branches, config }: SpanningTreeOptions) {
     this.#config = resolveTreeConfig(config);
     this.#branches = branches;
     const { maxOrigins, maxKept, maxKeptBytes } = this.#config;
-    this.#publisher = new Publisher({ name, epoch, maxOrigins });
-    this.#kept = new KeptPublications(maxKept, maxKeptBytes);
+    this.publisher = new Publisher({ name, epoch, maxOrigins });
+    this.kept = new KeptPublications(maxKept, maxKeptBytes);
   }
 
   get deadline(): Instant {
-    return this.#deadlines.next;
+    return this.deadlines.next;
   }
 
-  save(): SavedTree {
-    const retransmissions = this.#deadlines.entries().map(([key, at]) => {
-      const { peer, message, tries } = this.#retransmissions.get(key) as Retransmission;
-      return [key, { peer, message, tries }, at] as const;
-    });
-    const highest = [...this.#highest].map(([origin, { epoch, number }]) => {
-      return [origin, epoch, number] as const;
-    });
-    return {
-      publisher: this.#publisher.save(),
-      kept: [...this.#kept.values()],
-      retransmissions,
-      highest,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { publisher, kept, retransmissions, highest } = saved as SavedTree;
-    this.#publisher.restore(publisher);
-    this.#kept.restore(kept);
-    for (const [key, { peer, message, tries }, at] of retransmissions) {
-      this.#retransmissions.set(key, { peer, message, tries });
-      this.#deadlines.set(key, at);
-    }
-    for (const [origin, epoch, number] of highest) this.#highest.set(origin, { epoch, number });
+    restoreState(this, saved);
   }
 
   handle(
@@ -154,14 +130,14 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
 
   takeUp(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
     this.#receive({ ...publication, type: "leaf", hops }, NO_PEER, now, effects);
-    return this.#publisher.hasSeen(publication);
+    return this.publisher.hasSeen(publication);
   }
 
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const { topic, payload } = command;
-    const leaf: Leaf = { ...this.#publisher.next, type: "leaf", topic, payload, hops: 1 };
+    const leaf: Leaf = { ...this.publisher.next, type: "leaf", topic, payload, hops: 1 };
     if (LEAF.sizeOf(leaf) > this.#config.packetBytes) return effects.drop("leafTooLarge");
-    this.#publisher.publish(command, now);
+    this.publisher.publish(command, now);
     this.#spread(leaf, 0, NO_PEER, now, effects);
   }
 
@@ -189,7 +165,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
 
   #receive(leaf: Leaf, from: PeerId, now: Instant, effects: Effects): void {
     if (LEAF.sizeOf(leaf) > this.#config.packetBytes) return effects.drop("leafTooLarge");
-    const sighting = this.#publisher.see(leaf, now);
+    const sighting = this.publisher.see(leaf, now);
     if (sighting !== "new") return effects.drop(sighting);
     for (const peer of this.#branches) this.#finish(retransmissionKey("nak", peer, leaf));
     if (this.#config.repair === "nak" && from !== NO_PEER) {
@@ -211,7 +187,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     const leaf: Leaf = { type: "leaf", topic, origin, epoch, number, payload, hops: next };
     effects.notify(delivered(publication, hops));
     const { repair } = this.#config;
-    if (repair === "nak") this.#kept.add(leaf, now);
+    if (repair === "nak") this.kept.add(leaf, now);
     for (const peer of this.#branches) {
       if (peer === from) continue;
       effects.send(peer, leaf);
@@ -232,7 +208,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     effects: Effects,
   ): void {
     const key = `tail ${peer} ${origin}`;
-    const known = this.#retransmissions.get(key)?.message;
+    const known = this.retransmissions.get(key)?.message;
     if (known?.type === "tail" && known.epoch === epoch && known.number > number) return;
     this.#finish(key);
     this.#begin(key, peer, { type: "tail", origin, epoch, number }, now, effects);
@@ -246,23 +222,23 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
     now: Instant,
     effects: Effects,
   ): void {
-    const known = this.#highest.get(origin);
+    const known = this.highest.get(origin);
     if (
       known !== undefined &&
       (known.epoch > epoch || (known.epoch === epoch && known.number >= number))
     )
       return;
     const before = known?.epoch === epoch ? known.number : 0;
-    this.#highest.delete(origin);
-    this.#highest.set(origin, { epoch, number });
-    if (this.#highest.size > this.#config.maxOrigins) {
-      const [silent] = this.#highest.keys();
-      if (silent !== undefined) this.#highest.delete(silent);
+    this.highest.delete(origin);
+    this.highest.set(origin, { epoch, number });
+    if (this.highest.size > this.#config.maxOrigins) {
+      const [silent] = this.highest.keys();
+      if (silent !== undefined) this.highest.delete(silent);
     }
     const last = itself ? number : number - 1;
     for (let one = Math.max(before + 1, number - MAX_NAMED + 1); one <= last; one++) {
       const id = { origin, epoch, number: one };
-      if (this.#publisher.hasSeen(id)) continue;
+      if (this.publisher.hasSeen(id)) continue;
       const nak: Named = { type: "nak", ids: [id] };
       if (!this.#begin(retransmissionKey("nak", from, id), from, nak, now, effects)) return;
       effects.send(from, nak);
@@ -271,7 +247,7 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
 
   #onNak({ ids }: Named, from: PeerId, effects: Effects): void {
     for (const id of ids) {
-      const kept = this.#kept.get(id);
+      const kept = this.kept.get(id);
       if (kept === undefined) effects.drop("nakOfUnknown");
       else effects.send(from, kept.publication);
     }
@@ -279,34 +255,34 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
 
   /** Schedules retransmissions. Returns false if too many are pending. */
   #begin(key: string, peer: PeerId, message: TreeMessage, now: Instant, effects: Effects): boolean {
-    if (this.#retransmissions.size >= this.#config.maxChores) {
+    if (this.retransmissions.size >= this.#config.maxChores) {
       effects.drop("tooManyChores");
       return false;
     }
-    this.#retransmissions.set(key, { peer, message, tries: 1 });
-    this.#deadlines.set(key, later(now, this.#config.retryMs));
+    this.retransmissions.set(key, { peer, message, tries: 1 });
+    this.deadlines.set(key, later(now, this.#config.retryMs));
     return true;
   }
 
   #finish(key: string): void {
-    if (this.#retransmissions.delete(key)) this.#deadlines.delete(key);
+    if (this.retransmissions.delete(key)) this.deadlines.delete(key);
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
     const { maxTries, retryMs } = this.#config;
     for (;;) {
-      const key = this.#deadlines.takeDue(now);
-      const retransmission = key === undefined ? undefined : this.#retransmissions.get(key);
+      const key = this.deadlines.takeDue(now);
+      const retransmission = key === undefined ? undefined : this.retransmissions.get(key);
       if (key === undefined || retransmission === undefined) return;
       if (retransmission.tries >= maxTries) {
-        this.#retransmissions.delete(key);
+        this.retransmissions.delete(key);
         // A tail gets no answer, so its end is no failure.
         if (retransmission.message.type !== "tail") effects.drop("gaveUp");
         continue;
       }
       retransmission.tries++;
       effects.send(retransmission.peer, retransmission.message);
-      this.#deadlines.set(key, later(now, retryMs));
+      this.deadlines.set(key, later(now, retryMs));
     }
   }
 }

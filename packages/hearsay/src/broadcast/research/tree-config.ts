@@ -2,72 +2,61 @@
  * Options of the spanning tree.
  * @module
  */
-import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import { option, optionTable } from "../../kernel/index.ts";
 
 export interface TreeConfig {
   /** How lost messages are repaired. @default "ack" */
   readonly repair: "ack" | "nak" | "none";
   /**
-   * Ms until a message or a request is repeated: more than a round trip. Range 1..600,000. @default
+   * Ms until a message or a request is repeated: more than a round trip. @default
    * 200
    */
   readonly retryMs: number;
   /**
-   * Attempts to send or request a message. Then it is given up (`gaveUp`). Range 1..1000. @default
+   * Attempts to send or request a message. Then it is given up (`gaveUp`). @default
    * 10
    */
   readonly maxTries: number;
   /**
    * Copies without an ack, gaps, and last numbers in progress. Others are sent or requested once
-   * (`tooManyChores`). Range 1..1,048,576. @default 4096
+   * (`tooManyChores`). @default 4096
    */
   readonly maxChores: number;
   /**
-   * Publications kept for requests. Beyond it, the oldest is removed. Range 1..1,048,576. @default
+   * Publications kept for requests. Beyond it, the oldest is removed. @default
    * 1024
    */
   readonly maxKept: number;
-  /** Bytes of the publications kept for requests. Range 1024..1,073,741,824. @default 16 MiB */
+  /** Bytes of the publications kept for requests. @default 16 MiB */
   readonly maxKeptBytes: number;
-  /** Bytes of one packet, and so of one publication. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet, and so of one publication. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Senders that are remembered. Others are ignored (`tooManyOrigins`). Range 1..1,048,576.
+   * Senders that are remembered. Others are ignored (`tooManyOrigins`).
    * @default 4096
    */
   readonly maxOrigins: number;
 }
 
-/** The defaults of `TreeConfig`. */
-export const TREE_DEFAULTS: TreeConfig = {
-  repair: "ack",
-  // Retries for two seconds, Plumtree's bounds on memory, and the packets of mail.
-  retryMs: 200,
-  maxTries: 10,
-  maxChores: 4096,
-  maxKept: 1024,
-  maxKeptBytes: 16 << 20,
-  packetBytes: 1200,
-  maxOrigins: 4096,
-};
+export const TREE_OPTIONS: OptionTable<TreeConfig> = optionTable<TreeConfig>(
+  {
+    repair: option.oneOf(["ack", "nak", "none"], "ack"),
+    retryMs: option.integer(1, 600_000, 200),
+    maxTries: option.integer(1, 1000, 10),
+    maxChores: option.integer(1, 1 << 20, 4096),
+    maxKept: option.integer(1, 1 << 20, 1024),
+    maxKeptBytes: option.integer(1024, 1 << 30, 16 << 20),
+    packetBytes: option.integer(128, 65_000, 1200),
+    maxOrigins: option.integer(1, 1 << 20, 4096),
+  },
+  { isShared: true },
+);
 
-/** Configurations that are checked already. The nodes of an experiment share one. */
-const RESOLVED = new WeakSet<object>([TREE_DEFAULTS]);
+/** The defaults of `TreeConfig`. */
+export const TREE_DEFAULTS: TreeConfig = TREE_OPTIONS.defaults;
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveTreeConfig(partial: Partial<TreeConfig> = TREE_DEFAULTS): TreeConfig {
-  if (RESOLVED.has(partial)) return partial as TreeConfig;
-  const config = withDefaults(TREE_DEFAULTS, partial);
-  if (!["ack", "nak", "none"].includes(config.repair)) {
-    throw optionError("repair", "ack, nak or none", config.repair);
-  }
-  checkInteger("retryMs", config.retryMs, 1, 600_000);
-  checkInteger("maxTries", config.maxTries, 1, 1000);
-  checkInteger("maxChores", config.maxChores, 1, 1 << 20);
-  checkInteger("maxKept", config.maxKept, 1, 1 << 20);
-  checkInteger("maxKeptBytes", config.maxKeptBytes, 1024, 1 << 30);
-  checkInteger("packetBytes", config.packetBytes, 128, 65_000);
-  checkInteger("maxOrigins", config.maxOrigins, 1, 1 << 20);
-  RESOLVED.add(config);
-  return config;
+export function resolveTreeConfig(partial?: Partial<TreeConfig>): TreeConfig {
+  return TREE_OPTIONS.resolve(partial);
 }

@@ -2,7 +2,9 @@
  * Options of rumor mongering: every choice that the paper leaves open.
  * @module
  */
-import { checkInteger, optionError, withDefaults } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import { checkInteger, option, optionError, optionTable } from "../../kernel/index.ts";
+import { countOrInfinity } from "../publication.ts";
 
 /**
  * When a node stops spreading a rumor in any case: never, after a time, after so many pushes, or
@@ -16,14 +18,14 @@ export type RumorExpiry =
 
 /** How rumors spread and when they end, the same on every node. */
 export interface RumorConfig {
-  /** Ms of a cycle, in which a node contacts `fanout` peers. Range 1..600,000. @default 200 */
+  /** Ms of a cycle, in which a node contacts `fanout` peers. @default 200 */
   readonly intervalMs: number;
   /**
    * `push`: a node sends its rumors. `pull`: it requests those of others. `pushpull` does both:
    * fast at the beginning and at the end, for a small packet in each cycle. @default "push"
    */
   readonly direction: "push" | "pull" | "pushpull";
-  /** Peers contacted in a cycle. Range 1..64. @default 1 */
+  /** Peers contacted in a cycle. @default 1 */
   readonly fanout: number;
   /**
    * Which contacts count: `blind`, all; `feedback`, those that already knew the rumor. @default
@@ -36,7 +38,7 @@ export interface RumorConfig {
    */
   readonly interest: "coin" | "counter";
   /**
-   * See `interest`. `Infinity` leaves the end to `expiry`. Range 1..1,000,000 or Infinity. @default
+   * See `interest`. `Infinity` leaves the end to `expiry`. @default
    * 4
    */
   readonly k: number;
@@ -55,94 +57,74 @@ export interface RumorConfig {
    * cycle. `atOnce`: by what it knew at that moment. @default "cycleStart"
    */
   readonly judged: "cycleStart" | "atOnce";
-  /** Contacts that a node accepts in a cycle. Range 1..1,000,000 or Infinity. @default Infinity */
+  /** Contacts that a node accepts in a cycle. @default Infinity */
   readonly connectionLimit: number;
-  /** Further peers that a node tries in a cycle after a refusal. Range 0..1,000,000. @default 0 */
+  /** Further peers that a node tries in a cycle after a refusal. @default 0 */
   readonly huntLimit: number;
   /** When a node stops to spread a rumor in any case. @default "none" */
   readonly expiry: RumorExpiry;
-  /** Bytes of one packet of rumors, and so of one rumor. Range 128..65,000. @default 1200 */
+  /** Bytes of one packet of rumors, and so of one rumor. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Rumors spread at the same time. Beyond it, the oldest is given up (`tooManyRumors`). Range
-   * 1..4096. @default 512
+   * Rumors spread at the same time. Beyond it, the oldest is given up (`tooManyRumors`). @default 512
    */
   readonly maxHot: number;
   /**
    * Senders that are remembered. One that was silent for a minute is replaced; otherwise new ones
-   * are ignored (`tooManyOrigins`). Range 1..1,048,576. @default 4096
+   * are ignored (`tooManyOrigins`). @default 4096
    */
   readonly maxOrigins: number;
 }
 
+const EXPIRIES = '"none" or one of { afterMs }, { afterPushes }, { afterRounds }';
+
+export const RUMOR_OPTIONS: OptionTable<RumorConfig> = optionTable<RumorConfig>(
+  {
+    // The interval at which memberlist gossips in a LAN.
+    intervalMs: option.integer(1, 600_000, 200),
+    // The variant of Demers et al. 1987, section 1.4, table 1. There, k = 4 misses 0.36 % of 1,000
+    // nodes, with 5.6 messages for each.
+    direction: option.oneOf(["push", "pull", "pushpull"], "push"),
+    fanout: option.integer(1, 64, 1),
+    response: option.oneOf(["blind", "feedback"], "feedback"),
+    interest: option.oneOf(["coin", "counter"], "counter"),
+    k: countOrInfinity(4),
+    resetOnNeed: option.boolean(true),
+    minimization: option.boolean(false),
+    judged: option.oneOf(["cycleStart", "atOnce"], "cycleStart"),
+    connectionLimit: countOrInfinity(Infinity),
+    huntLimit: option.integer(0, 1_000_000, 0),
+    expiry: option.parsed<RumorExpiry>(EXPIRIES, parseExpiry, "none"),
+    packetBytes: option.integer(128, 65_000, 1200),
+    maxHot: option.integer(1, 4096, 512),
+    maxOrigins: option.integer(1, 1 << 20, 4096),
+  },
+  {
+    isShared: true,
+    check: ({ direction, response, interest, minimization }) => {
+      const bothCount =
+        direction === "pushpull" && response === "feedback" && interest === "counter";
+      if (!minimization || bothCount) return;
+      throw optionError("minimization", "false without pushpull, feedback and counter", true);
+    },
+  },
+);
+
 /** The defaults of `RumorConfig`. */
-export const RUMOR_DEFAULTS: RumorConfig = {
-  // The interval at which memberlist gossips in a LAN.
-  intervalMs: 200,
-  // The variant of Demers et al. 1987, section 1.4, table 1. There, k = 4 misses 0.36 % of 1,000
-  // nodes, with 5.6 messages for each.
-  direction: "push",
-  fanout: 1,
-  response: "feedback",
-  interest: "counter",
-  k: 4,
-  resetOnNeed: true,
-  minimization: false,
-  judged: "cycleStart",
-  connectionLimit: Infinity,
-  huntLimit: 0,
-  expiry: "none",
-  // The packets of mail, and bounds on memory.
-  packetBytes: 1200,
-  maxHot: 512,
-  maxOrigins: 4096,
-};
-
-/** The upper bound of counts in options: what a counter on the wire can hold. */
-const LARGEST_COUNT = 1_000_000;
-
-/** Configurations that are checked already. The nodes of an experiment share one. */
-const RESOLVED = new WeakSet<object>([RUMOR_DEFAULTS]);
+export const RUMOR_DEFAULTS: RumorConfig = RUMOR_OPTIONS.defaults;
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveRumorConfig(partial: Partial<RumorConfig> = RUMOR_DEFAULTS): RumorConfig {
-  if (RESOLVED.has(partial)) return partial as RumorConfig;
-  const config: RumorConfig = withDefaults(RUMOR_DEFAULTS, partial);
-  checkInteger("intervalMs", config.intervalMs, 1, 600_000);
-  checkChoice("direction", config.direction, ["push", "pull", "pushpull"]);
-  checkInteger("fanout", config.fanout, 1, 64);
-  checkChoice("response", config.response, ["blind", "feedback"]);
-  checkChoice("interest", config.interest, ["coin", "counter"]);
-  if (config.k !== Infinity) checkInteger("k", config.k, 1, LARGEST_COUNT);
-  checkChoice("judged", config.judged, ["cycleStart", "atOnce"]);
-  if (config.connectionLimit !== Infinity) {
-    checkInteger("connectionLimit", config.connectionLimit, 1, LARGEST_COUNT);
-  }
-  checkInteger("huntLimit", config.huntLimit, 0, LARGEST_COUNT);
-  checkExpiry(config.expiry);
-  checkInteger("packetBytes", config.packetBytes, 128, 65_000);
-  checkInteger("maxHot", config.maxHot, 1, 4096);
-  checkInteger("maxOrigins", config.maxOrigins, 1, 1 << 20);
-  const { direction, response, interest, minimization } = config;
-  const bothCount = direction === "pushpull" && response === "feedback" && interest === "counter";
-  if (minimization && !bothCount) {
-    throw optionError("minimization", "false without pushpull, feedback and counter", true);
-  }
-  RESOLVED.add(config);
-  return config;
+export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig {
+  return RUMOR_OPTIONS.resolve(partial);
 }
 
-function checkChoice(option: string, value: unknown, choices: readonly unknown[]): void {
-  if (!choices.includes(value)) throw optionError(option, choices.join(" or "), value);
-}
-
-function checkExpiry(expiry: unknown): void {
-  if (expiry === "none") return;
+function parseExpiry(name: string, expiry: unknown): RumorExpiry {
+  if (expiry === "none") return expiry;
   const [entry, more] = Object.entries(expiry ?? {});
   const [unit = "", limit] = entry ?? [];
   if (more !== undefined || !["afterMs", "afterPushes", "afterRounds"].includes(unit)) {
-    const rule = '"none" or one of { afterMs }, { afterPushes }, { afterRounds }';
-    throw optionError("expiry", rule, JSON.stringify(expiry));
+    throw optionError(name, EXPIRIES, JSON.stringify(expiry));
   }
-  checkInteger(`expiry.${unit}`, limit, 1, Number.MAX_SAFE_INTEGER);
+  checkInteger(`${name}.${unit}`, limit, 1, Number.MAX_SAFE_INTEGER);
+  return expiry as RumorExpiry;
 }

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { stateClass } from "../../kernel/index.ts";
 import type { Instant, Rng } from "../../kernel/index.ts";
 import { MAX_HOPS } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
@@ -29,26 +30,30 @@ export interface HotRumor {
 }
 
 export class HotRumors {
-  readonly #config: RumorConfig;
+  static {
+    stateClass("HotRumors", this);
+  }
+
+  private readonly config: RumorConfig;
   /** New rumors come first, then those that have waited longest. */
-  #rumors: HotRumor[] = [];
+  private rumors: HotRumor[] = [];
   /** The packet of a single rumor: the same for all receivers. */
-  #only: Rumors | undefined;
+  private only: Rumors | undefined;
 
   constructor(config: RumorConfig) {
-    this.#config = config;
+    this.config = config;
   }
 
   get size(): number {
-    return this.#rumors.length;
+    return this.rumors.length;
   }
 
   get all(): readonly HotRumor[] {
-    return this.#rumors;
+    return this.rumors;
   }
 
   find(id: PublicationId): HotRumor | undefined {
-    for (const hot of this.#rumors) {
+    for (const hot of this.rumors) {
       if (isNamed(hot.rumor, id)) return hot;
     }
     return undefined;
@@ -70,25 +75,16 @@ export class HotRumors {
     };
     // A new array of the exact length: `push` would reserve 16 more slots in each of a million
     // nodes.
-    this.#rumors = this.#rumors.length === 0 ? [hot] : [hot, ...this.#rumors];
-    this.#only = undefined;
-    if (this.#rumors.length <= this.#config.maxHot) return true;
-    this.#rumors.splice(this.#longest(), 1);
+    this.rumors = this.rumors.length === 0 ? [hot] : [hot, ...this.rumors];
+    this.only = undefined;
+    if (this.rumors.length <= this.config.maxHot) return true;
+    this.rumors.splice(this.longest(), 1);
     return false;
-  }
-
-  save(): readonly HotRumor[] {
-    return copies(this.#rumors);
-  }
-
-  /** Call it only on an empty one. */
-  restore(rumors: readonly HotRumor[]): void {
-    this.#rumors = copies(rumors);
   }
 
   /** Whether the rumor was known before this cycle. Always true with `atOnce`. */
   isOld(hot: HotRumor, now: Instant): boolean {
-    return hot.learntAt < now || this.#config.judged === "atOnce";
+    return hot.learntAt < now || this.config.judged === "atOnce";
   }
 
   /**
@@ -96,24 +92,28 @@ export class HotRumors {
    * none.
    */
   packet(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
-    const [first] = this.#rumors;
+    const [first] = this.rumors;
     if (first === undefined) return undefined;
-    if (this.#rumors.length > 1) return this.#fill(asks, received, now);
-    if (!this.#maySend(first, received, now)) return undefined;
+    if (this.rumors.length > 1) return this.fill(asks, received, now);
+    if (!this.maySend(first, received, now)) return undefined;
     first.pushes++;
-    if (this.#only?.asks !== asks || this.#config.minimization) {
-      this.#only = { type: "rumors", asks, rumors: [this.#outgoing(first)] };
+    if (this.only?.asks !== asks || this.config.minimization) {
+      this.only = { type: "rumors", asks, rumors: [this.outgoing(first)] };
     }
-    return this.#only;
+    return this.only;
   }
 
-  #fill(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
-    let room = this.#config.packetBytes - PACKET_OVERHEAD;
+  private fill(
+    asks: boolean,
+    received: readonly PublicationId[],
+    now: Instant,
+  ): Rumors | undefined {
+    let room = this.config.packetBytes - PACKET_OVERHEAD;
     const chosen: HotRumor[] = [];
     const left: HotRumor[] = [];
-    for (const hot of this.#rumors) {
+    for (const hot of this.rumors) {
       const fits = hot.bytes <= room && chosen.length < MAX_RUMORS;
-      if (!fits || !this.#maySend(hot, received, now)) {
+      if (!fits || !this.maySend(hot, received, now)) {
         left.push(hot);
         continue;
       }
@@ -122,48 +122,48 @@ export class HotRumors {
       chosen.push(hot);
     }
     if (chosen.length === 0) return undefined;
-    this.#rumors = left.concat(chosen);
-    return { type: "rumors", asks, rumors: chosen.map((hot) => this.#outgoing(hot)) };
+    this.rumors = left.concat(chosen);
+    return { type: "rumors", asks, rumors: chosen.map((hot) => this.outgoing(hot)) };
   }
 
   /** Counters are sent if they are compared. */
-  #outgoing({ rumor, counter }: HotRumor): Rumor {
-    return this.#config.minimization ? { ...rumor, counter } : rumor;
+  private outgoing({ rumor, counter }: HotRumor): Rumor {
+    return this.config.minimization ? { ...rumor, counter } : rumor;
   }
 
   /** Counts a contact that did or did not need the rumor. */
   count(hot: HotRumor, needed: boolean, rng: Rng): void {
     if (needed) hot.needed = true;
     else hot.needless = true;
-    if (this.#config.judged === "atOnce" && this.#isStale(hot, rng)) {
-      this.#rumors = this.#rumors.filter((one) => one !== hot);
-      this.#only = undefined;
+    if (this.config.judged === "atOnce" && this.isStale(hot, rng)) {
+      this.rumors = this.rumors.filter((one) => one !== hot);
+      this.only = undefined;
     }
   }
 
   /** The end of one cycle and the beginning of the next. */
   endCycle(now: Instant, rng: Rng): void {
     let stale = 0;
-    for (const hot of this.#rumors) {
+    for (const hot of this.rumors) {
       if (!this.isOld(hot, now)) continue;
       hot.rounds++;
-      if (this.#isStale(hot, rng) || this.#isOver(hot, now)) {
+      if (this.isStale(hot, rng) || this.isOver(hot, now)) {
         hot.rounds = GONE;
         stale++;
       }
     }
     if (stale === 0) return;
-    this.#rumors = this.#rumors.filter(({ rounds }) => rounds !== GONE);
-    this.#only = undefined;
+    this.rumors = this.rumors.filter(({ rounds }) => rounds !== GONE);
+    this.only = undefined;
   }
 
   /** Applies the contacts of a cycle, or a single one. Returns whether the node loses interest. */
-  #isStale(hot: HotRumor, rng: Rng): boolean {
+  private isStale(hot: HotRumor, rng: Rng): boolean {
     const { needed, needless } = hot;
     if (!needed && !needless) return false;
     hot.needed = false;
     hot.needless = false;
-    const { interest, k, resetOnNeed } = this.#config;
+    const { interest, k, resetOnNeed } = this.config;
     if (needed && resetOnNeed) {
       hot.counter = 0;
       return false;
@@ -173,13 +173,13 @@ export class HotRumors {
     return ++hot.counter >= k;
   }
 
-  #maySend(hot: HotRumor, received: readonly PublicationId[], now: Instant): boolean {
-    if (!this.isOld(hot, now) || this.#isOver(hot, now)) return false;
+  private maySend(hot: HotRumor, received: readonly PublicationId[], now: Instant): boolean {
+    if (!this.isOld(hot, now) || this.isOver(hot, now)) return false;
     return received.length === 0 || !received.some((id) => isNamed(hot.rumor, id));
   }
 
-  #isOver(hot: HotRumor, now: Instant): boolean {
-    const { expiry } = this.#config;
+  private isOver(hot: HotRumor, now: Instant): boolean {
+    const { expiry } = this.config;
     if (expiry === "none") return false;
     if ("afterMs" in expiry) return now - hot.learntAt >= expiry.afterMs;
     if ("afterPushes" in expiry) return hot.pushes >= expiry.afterPushes;
@@ -187,22 +187,16 @@ export class HotRumors {
   }
 
   /** The index of the rumor that has been spread for longest. */
-  #longest(): number {
+  private longest(): number {
     let longest = 0;
     let since = Infinity;
-    for (const [i, { learntAt }] of this.#rumors.entries()) {
+    for (const [i, { learntAt }] of this.rumors.entries()) {
       if (learntAt > since || (learntAt === since && i < longest)) continue;
       longest = i;
       since = learntAt;
     }
     return longest;
   }
-}
-
-function copies(rumors: readonly HotRumor[]): HotRumor[] {
-  const copied: HotRumor[] = [];
-  for (const hot of rumors) copied.push({ ...hot });
-  return copied;
 }
 
 function isNamed(rumor: Rumor, { origin, epoch, number }: PublicationId): boolean {

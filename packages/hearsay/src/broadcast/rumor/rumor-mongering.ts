@@ -18,7 +18,16 @@
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
  * @module
  */
-import { assertNever, later, NEVER, NO_PEER, ORIGIN_SILENT_MS } from "../../kernel/index.ts";
+import {
+  assertNever,
+  later,
+  NEVER,
+  NO_PEER,
+  ORIGIN_SILENT_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   PeerId,
@@ -33,13 +42,10 @@ import type { Broadcaster } from "../broadcaster.ts";
 import { delivered } from "../publication.ts";
 import type { Publication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
-import type { SavedPublisher } from "../publisher.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
-import type { SavedConnectionLimit } from "./connection-limit.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
 import { HotRumors } from "./hot-rumors.ts";
-import type { HotRumor } from "./hot-rumors.ts";
 import { PACKET_OVERHEAD, RUMOR_CHANNEL, RUMOR_MESSAGES, rumorSize, VERDICT } from "./wire.ts";
 import type { Call, Rumor, RumorMessage, Rumors, Verdict } from "./wire.ts";
 
@@ -79,70 +85,47 @@ const CALL: Call = { type: "call" };
 const ACCEPT: Call = { type: "accept" };
 const REFUSE: Call = { type: "refuse" };
 
-interface SavedRumors {
-  readonly publisher: SavedPublisher;
-  readonly hot: readonly HotRumor[];
-  readonly recipients: readonly PeerId[];
-  readonly connections: SavedConnectionLimit | undefined;
-  readonly deadline: Instant;
-  readonly cycleAt: Instant;
-}
-
 export class RumorMongering implements Broadcaster<RumorMessage> {
   readonly name: string = "rumor";
-  readonly wire: TenantWire<RumorMessage> = WIRE;
+  readonly wire: TenantWire<RumorMessage> = wiring(WIRE);
   deadline: Instant = NEVER;
   readonly #config: RumorConfig;
   readonly #sampler: PeerSampler;
-  readonly #publisher: Publisher;
+  private readonly publisher: Publisher;
   /** Made when first needed, so that a node without rumors costs nearly nothing. */
-  #hot: HotRumors | undefined;
-  #recipients: PeerId[] | undefined;
-  #connections: ConnectionLimit | undefined;
+  private rumors: HotRumors | undefined;
+  private recipients: PeerId[] | undefined;
+  private connections: ConnectionLimit | undefined;
   /** Start of the own cycle. */
-  #cycleAt: Instant = -Infinity as Instant;
+  private cycleAt: Instant = -Infinity as Instant;
 
   constructor({ name, epoch, sampler, config }: RumorOptions) {
     this.#config = resolveRumorConfig(config);
     this.#sampler = sampler;
-    this.#publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
+    this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
   }
 
   /** Rumors that are being spread. */
   get hot(): readonly Publication[] {
-    return (this.#hot?.all ?? []).map(({ rumor }) => rumor);
+    return (this.rumors?.all ?? []).map(({ rumor }) => rumor);
   }
 
   /** Rumors that this node still spreads. */
   get hotCount(): number {
-    return this.#hot?.size ?? 0;
+    return this.rumors?.size ?? 0;
   }
 
   /** Whether this publication has arrived, and may still be spread. */
   hasSeen(id: PublicationId): boolean {
-    return this.#publisher.hasSeen(id);
+    return this.publisher.hasSeen(id);
   }
 
-  save(): SavedRumors {
-    return {
-      publisher: this.#publisher.save(),
-      hot: this.#hot?.save() ?? [],
-      recipients: [...(this.#recipients ?? [])],
-      connections: this.#connections?.save(),
-      deadline: this.deadline,
-      cycleAt: this.#cycleAt,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { publisher, hot, recipients, connections, deadline, cycleAt } = saved as SavedRumors;
-    this.#publisher.restore(publisher);
-    if (hot.length > 0) (this.#hot = new HotRumors(this.#config)).restore(hot);
-    if (recipients.length > 0) this.#recipients = [...recipients];
-    if (connections !== undefined)
-      (this.#connections = new ConnectionLimit(this.#config)).restore(connections);
-    this.deadline = deadline;
-    this.#cycleAt = cycleAt;
+    restoreState(this, saved);
   }
 
   handle(
@@ -161,7 +144,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       case "command":
         return this.#publish(input.command, now, effects);
       case "signal":
-        return this.#publisher.onSignal(input.signal);
+        return this.publisher.onSignal(input.signal);
       case "start":
         // A node that pulls starts at a random moment of a cycle, so that nodes started together do
         // not ask together.
@@ -182,12 +165,12 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     const { topic, origin, epoch, number, payload } = publication;
     const rumor = { topic, origin, epoch, number, payload, hops, counter: 0 };
     this.#see(rumor, now, effects);
-    return this.#publisher.hasSeen(rumor);
+    return this.publisher.hasSeen(rumor);
   }
 
   /** Returns whether the rumor is new. If so, this node begins to spread it. */
   #see(rumor: Rumor, now: Instant, effects: Effects): boolean {
-    const sighting = this.#publisher.see(rumor, now);
+    const sighting = this.publisher.see(rumor, now);
     if (sighting !== "new") {
       effects.drop(sighting);
       return false;
@@ -200,9 +183,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
 
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const { topic, payload } = command;
-    const bytes = rumorSize({ ...this.#publisher.next, topic, payload, hops: 0, counter: 0 });
+    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0 });
     if (!this.#fits(bytes)) return effects.drop("rumorTooLarge");
-    this.#learn(this.#publisher.publish(command, now), 0, bytes, now, effects);
+    this.#learn(this.publisher.publish(command, now), 0, bytes, now, effects);
   }
 
   /** Delivers it here and spreads it from the next cycle on. */
@@ -214,8 +197,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     effects: Effects,
   ): void {
     effects.notify(delivered(publication, hops));
-    this.#hot ??= new HotRumors(this.#config);
-    if (!this.#hot.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
+    this.rumors ??= new HotRumors(this.#config);
+    if (!this.rumors.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
     if (this.deadline === NEVER) this.deadline = later(now, this.#config.intervalMs);
   }
 
@@ -232,16 +215,16 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       return;
     }
     this.deadline = later(now, intervalMs);
-    if (this.#isLimited) (this.#connections ??= new ConnectionLimit(this.#config)).begin();
+    if (this.#isLimited) (this.connections ??= new ConnectionLimit(this.#config)).begin();
     for (const peer of this.#sampler.sample(fanout, NO_PEER, rng)) {
       this.#contact(peer, now, rng, effects);
     }
   }
 
   #endCycle(now: Instant, rng: Rng): void {
-    if (this.#cycleAt === now) return;
-    this.#cycleAt = now;
-    this.#hot?.endCycle(now, rng);
+    if (this.cycleAt === now) return;
+    this.cycleAt = now;
+    this.rumors?.endCycle(now, rng);
   }
 
   get #isLimited(): boolean {
@@ -253,7 +236,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
    */
   #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
-    this.#connections?.calls(peer);
+    this.connections?.calls(peer);
     effects.send(peer, this.#config.direction === "pull" ? ASK : CALL);
   }
 
@@ -273,12 +256,12 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     now: Instant,
     rng: Rng,
   ): Rumors | undefined {
-    const hot = this.#hot;
+    const hot = this.rumors;
     const packet = hot?.packet(asks, received, now);
     if (hot === undefined || packet === undefined) return undefined;
     if (this.#config.response === "feedback") {
-      if (this.#recipients === undefined) this.#recipients = [peer];
-      else if (this.#recipients.push(peer) > MAX_RECIPIENTS) this.#recipients.shift();
+      if (this.recipients === undefined) this.recipients = [peer];
+      else if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
       return packet;
     }
     for (const rumor of packet.rumors) {
@@ -298,7 +281,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
         if (from === NO_PEER) return effects.drop("stranger");
         return effects.send(from, this.#accepts(now) ? ACCEPT : REFUSE);
       case "accept":
-        if (this.#connections?.answers(from) !== true) return effects.drop("notCalled");
+        if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
         return this.#sendRumors(from, now, rng, effects);
       case "refuse":
         return this.#onRefuse(from, now, rng, effects);
@@ -309,12 +292,12 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
 
   #accepts(now: Instant): boolean {
     if (!this.#isLimited) return true;
-    return (this.#connections ??= new ConnectionLimit(this.#config)).accept(now);
+    return (this.connections ??= new ConnectionLimit(this.#config)).accept(now);
   }
 
   #onRefuse(from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#connections?.answers(from) !== true) return effects.drop("notCalled");
-    if (!this.#connections.mayHunt()) return;
+    if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
+    if (!this.connections.mayHunt()) return;
     for (const peer of this.#sampler.sample(1, from, rng)) this.#contact(peer, now, rng, effects);
   }
 
@@ -347,7 +330,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
 
   /** Accepts one rumor, and decides whether it was needed. */
   #receive(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
-    const hot = this.#hot;
+    const hot = this.rumors;
     const known = hot?.find(rumor);
     // Rumors being spread were seen, so they need no other look-up.
     if (known !== undefined && now - known.learntAt < RECENTLY_MS) effects.drop("repeated");
@@ -363,10 +346,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   #onFeedback(verdicts: readonly Verdict[], from: PeerId, rng: Rng, effects: Effects): void {
-    const hot = this.#hot;
-    const place = this.#recipients?.indexOf(from) ?? -1;
+    const hot = this.rumors;
+    const place = this.recipients?.indexOf(from) ?? -1;
     if (hot === undefined || place < 0) return effects.drop("notAsked");
-    this.#recipients?.splice(place, 1);
+    this.recipients?.splice(place, 1);
     for (const verdict of verdicts) {
       const known = verdict.verdict === VERDICT.excused ? undefined : hot.find(verdict);
       if (known !== undefined) hot.count(known, verdict.verdict === VERDICT.needed, rng);

@@ -11,7 +11,7 @@ import {
 import type { ChannelSet, Instant, PeerId, TenantEffect, TenantInput } from "../../kernel/index.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import type { HyParViewConfig } from "./config.ts";
-import type { HyParViewCommand } from "./events.ts";
+import type { HyParViewCommand } from "./hyparview.ts";
 import { HyParView } from "./hyparview.ts";
 import { HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
 import type { HyParViewMessage } from "./wire.ts";

@@ -15,7 +15,16 @@
  * @see Leitão, Pereira, Rodrigues 2007, HyParView, sections 4.1 to 4.4
  * @module
  */
-import { assertNever, earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -31,20 +40,18 @@ import type {
   TenantWire,
 } from "../../kernel/index.ts";
 import { reportNeighbour } from "../events.ts";
+import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
+import { PendingRequests } from "../pending-requests.ts";
+import type { WakeCommand } from "../random-links/index.ts";
+import { Speakers } from "../speakers.ts";
 import { View } from "../view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
-import type { HyParViewCommand } from "./events.ts";
-import { JoinWalks } from "./join-walks.ts";
-import { PendingRequests } from "../pending-requests.ts";
-import type { SavedPendingRequests } from "../pending-requests.ts";
 import { KeepAlive } from "./keep-alive.ts";
-import type { SavedKeepAlive } from "./keep-alive.ts";
 import { Shuffler } from "./shuffler.ts";
-import type { SavedShuffler } from "./shuffler.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
-import type { HyParViewMessage } from "./wire.ts";
+import type { ForwardJoin, HyParViewMessage } from "./wire.ts";
 
 /** Options of `HyParView`. */
 export interface HyParViewOptions {
@@ -59,7 +66,12 @@ export interface HyParViewOptions {
    * none
    */
   readonly sampler?: PeerSampler;
+  /** With `false`, it opens no link before a command or a peer's request. @default true */
+  readonly awake?: boolean;
 }
+
+/** Joins the overlay through one of these contacts. They are tried again if all peers are lost. */
+export type HyParViewCommand = { readonly type: "join"; readonly contacts: readonly PeerEntry[] };
 
 type Effects = TenantEffects<HyParViewMessage>;
 
@@ -68,94 +80,69 @@ const WIRE: TenantWire<HyParViewMessage> = {
   messages: HYPARVIEW_MESSAGES,
 };
 
-interface SavedHyParView {
-  readonly active: readonly PeerId[];
-  readonly passive: readonly PeerId[];
-  readonly requests: SavedPendingRequests;
-  readonly shuffler: SavedShuffler;
-  readonly keepAlive: SavedKeepAlive | undefined;
-  readonly contacts: readonly PeerEntry[];
-  readonly swapAt: Instant;
-  readonly deadline: Instant;
-}
+/**
+ * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. One
+ * living contact is enough.
+ */
+const MAX_CONTACTS = 16;
 
-export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
+export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
   readonly name: string = HYPARVIEW;
-  readonly wire: TenantWire<HyParViewMessage> = WIRE;
+  readonly wire: TenantWire<HyParViewMessage> = wiring(WIRE);
   readonly #peers: Peers;
   readonly #config: HyParViewConfig;
-  readonly #active: View;
-  readonly #passive: View;
-  readonly #requests: PendingRequests;
-  readonly #shuffler: Shuffler;
+  private readonly activeView: View;
+  private readonly passiveView: View;
+  private readonly requests: PendingRequests;
+  private readonly shuffler: Shuffler;
   /** Only with `keepAliveMs`. */
-  readonly #keepAlive: KeepAlive | undefined;
-  readonly #joins: JoinWalks;
-  #swapAt: Instant = NEVER;
-  #deadline: Instant = NEVER;
+  private readonly keepAlive: KeepAlive | undefined;
+  readonly #self: PeerEntry;
+  readonly #sampler: PeerSampler | undefined;
+  private isAwake: boolean;
+  private swapAt: Instant = NEVER;
+  private dueAt: Instant = NEVER;
+  private contacts: readonly PeerEntry[] = [];
 
   constructor(options: HyParViewOptions) {
     const { self, peers, sampler } = options;
     const config = resolveHyParViewConfig(options.config);
     this.#peers = peers;
     this.#config = config;
-    this.#active = new View(config.activeSize, peers);
-    this.#passive = new View(config.passiveSize, peers);
-    this.#requests = new PendingRequests(config, peers);
-    this.#shuffler = new Shuffler(config, self, peers, this.#active, this.#passive);
-    this.#joins = new JoinWalks({
-      self,
-      peers,
-      config,
-      sampler,
-      active: this.#active,
-      requests: this.#requests,
-      shuffler: this.#shuffler,
-    });
-    this.#keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
+    this.#sampler = sampler;
+    this.isAwake = options.awake ?? true;
+    this.activeView = new View(config.activeSize, peers);
+    this.passiveView = new View(config.passiveSize, peers);
+    this.requests = new PendingRequests(config, peers);
+    this.shuffler = new Shuffler(config, self, peers, this.activeView, this.passiveView);
+    this.#self = self;
+    this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
   }
 
   get deadline(): Instant {
-    return this.#deadline;
+    return this.dueAt;
   }
 
   /** The neighbours: peers with a link. */
   get active(): PeerSampler & { readonly members: readonly PeerId[] } {
-    return this.#active;
+    return this.activeView;
   }
 
   /** The spares: peers that were alive when they were last mentioned. */
   get passive(): PeerSampler & { readonly members: readonly PeerId[] } {
-    return this.#passive;
+    return this.passiveView;
   }
 
-  save(): SavedHyParView {
-    return {
-      active: this.#active.save(),
-      passive: this.#passive.save(),
-      requests: this.#requests.save(),
-      shuffler: this.#shuffler.save(),
-      keepAlive: this.#keepAlive?.save(),
-      contacts: this.#joins.contacts,
-      swapAt: this.#swapAt,
-      deadline: this.#deadline,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { active, passive, requests, shuffler, keepAlive, ...own } = saved as SavedHyParView;
-    this.#active.restore(active);
-    this.#passive.restore(passive);
-    this.#requests.restore(requests);
-    this.#shuffler.restore(shuffler);
-    if (keepAlive !== undefined) this.#keepAlive?.restore(keepAlive);
-    this.#joins.setContacts(own.contacts);
-    this.#swapAt = own.swapAt;
-    this.#deadline = own.deadline;
+    restoreState(this, saved);
   }
 
   handle(
-    input: TenantInput<HyParViewMessage, HyParViewCommand>,
+    input: TenantInput<HyParViewMessage, HyParViewCommand | WakeCommand>,
     now: Instant,
     rng: Rng,
     effects: Effects,
@@ -163,6 +150,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     switch (input.type) {
       case "message":
         if (input.peer === NO_PEER) return effects.drop("unknownPeer");
+        this.#wake(now, rng);
         this.#onMessage(input.message, input.peer, now, rng, effects);
         break;
       case "timeout":
@@ -176,27 +164,47 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
         this.#onLinkDown(input.peer, input.reason, now, rng, effects);
         break;
       case "signal":
-        this.#onSignal(input.signal, now, rng, effects);
+        if (this.isAwake) this.#onSignal(input.signal, now, rng, effects);
         break;
       case "command":
-        this.#joins.setContacts(input.command.contacts);
-        this.#joins.join(now, rng, effects);
+        if (input.command.type === "wake" && this.isAwake) return;
+        this.#wake(now, rng);
+        if (input.command.type === "wake") this.#fill(now, rng, effects);
+        else {
+          this.contacts = input.command.contacts.slice(0, MAX_CONTACTS);
+          this.#join(now, rng, effects);
+        }
         break;
       case "start":
-        this.#shuffler.start(now, rng);
-        this.#keepAlive?.start(now);
-        if (this.#config.swapMs > 0) {
-          this.#swapAt = later(now, 1 + rng.below(this.#config.swapMs));
-        }
+        if (this.isAwake) this.#startTimers(now, rng);
         break;
       default:
         // It uses neither exchanges nor gossip.
         return;
     }
-    this.#deadline = earlier(
-      earlier(this.#requests.deadline, this.#swapAt),
-      earlier(this.#shuffler.deadline, this.#keepAlive?.deadline ?? NEVER),
+    this.dueAt = earlier(
+      earlier(this.requests.deadline, this.swapAt),
+      earlier(this.shuffler.deadline, this.keepAlive?.deadline ?? NEVER),
     );
+  }
+
+  #startTimers(now: Instant, rng: Rng): void {
+    const { swapMs } = this.#config;
+    this.shuffler.start(now, rng);
+    this.keepAlive?.start(now);
+    if (swapMs > 0) this.swapAt = later(now, 1 + rng.below(swapMs));
+  }
+
+  /** The spares are a fresh sample, so that nodes which wake together do not all ask the same peers. */
+  #wake(now: Instant, rng: Rng): void {
+    if (this.isAwake) return;
+    this.isAwake = true;
+    this.#startTimers(now, rng);
+    if (this.#sampler === undefined) return;
+    const members = new Speakers(HYPARVIEW_CHANNEL, this.#peers, this.#sampler);
+    for (const peer of members.sample(this.#config.passiveSize, NO_PEER, rng)) {
+      this.shuffler.keep(peer, rng);
+    }
   }
 
   #onMessage(
@@ -206,29 +214,29 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    this.#keepAlive?.heard(peer, now);
+    this.keepAlive?.heard(peer, now);
     switch (message.type) {
       case "neighbour":
         return this.#onNeighbour(message.priority, peer, rng, effects);
       case "accepted":
-        if (this.#requests.end(peer)) this.#adopt(peer, now, rng, effects);
+        if (this.requests.end(peer)) this.#adopt(peer, now, rng, effects);
         return;
       case "refused":
-        if (!this.#requests.end(peer)) return;
+        if (!this.requests.end(peer)) return;
         effects.unlink(peer);
-        this.#requests.backOff(peer);
+        this.requests.backOff(peer);
         return this.#fill(now, rng, effects);
       case "disconnect":
         if (!this.#drop(peer, effects)) return;
         effects.unlink(peer);
-        this.#shuffler.keep(peer, rng);
+        this.shuffler.keep(peer, rng);
         return this.#fill(now, rng, effects);
       case "forwardJoin":
-        return this.#joins.onForwardJoin(message, peer, now, rng, effects);
+        return this.#onForwardJoin(message, peer, now, rng, effects);
       case "shuffle":
-        return this.#shuffler.onShuffle(message, peer, rng, effects);
+        return this.shuffler.onShuffle(message, peer, rng, effects);
       case "shuffleReply":
-        this.#shuffler.onReply(message.entries, rng);
+        this.shuffler.onReply(message.entries, rng);
         return this.#fill(now, rng, effects);
       case "beat":
         return;
@@ -239,51 +247,51 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
 
   /** A peer asks for a link. */
   #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
-    const isNew = !this.#active.has(peer);
-    if (isNew && priority === PRIORITY.low && this.#active.isFull) {
+    const isNew = !this.activeView.has(peer);
+    if (isNew && priority === PRIORITY.low && this.activeView.isFull) {
       return effects.sendLinked(peer, { type: "refused" });
     }
-    this.#requests.end(peer);
+    this.requests.end(peer);
     effects.link(peer);
     effects.sendLinked(peer, { type: "accepted" });
     if (isNew) this.#take(peer, rng, effects);
-    if (priority === PRIORITY.join) this.#joins.startWalks(peer, effects);
+    if (priority === PRIORITY.join) this.#startWalks(peer, effects);
   }
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
     for (;;) {
-      const late = this.#requests.takeLate(now);
+      const late = this.requests.takeLate(now);
       if (late === NO_PEER) break;
       effects.unlink(late);
-      this.#passive.delete(late);
+      this.passiveView.delete(late);
     }
-    if (this.#keepAlive?.isDue(now) === true) {
-      const silent = this.#keepAlive.beat(this.#active.members, now);
-      for (const peer of this.#active.members) effects.sendLinked(peer, { type: "beat" });
+    if (this.keepAlive?.isDue(now) === true) {
+      const silent = this.keepAlive.beat(this.activeView.members, now);
+      for (const peer of this.activeView.members) effects.sendLinked(peer, { type: "beat" });
       for (const peer of silent) {
         this.#drop(peer, effects);
         effects.unlink(peer);
       }
     }
-    if (this.#shuffler.isDue(now)) {
-      this.#requests.clearBackoffs();
-      this.#shuffler.shuffle(now, rng, effects);
+    if (this.shuffler.isDue(now)) {
+      this.requests.clearBackoffs();
+      this.shuffler.shuffle(now, rng, effects);
     }
-    if (now >= this.#swapAt) this.#swap(now, rng, effects);
+    if (now >= this.swapAt) this.#swap(now, rng, effects);
     this.#fill(now, rng, effects);
   }
 
   /** Replaces a neighbour by a spare. If the view is not full, `#fill` asks one anyway. */
   #swap(now: Instant, rng: Rng, effects: Effects): void {
-    this.#swapAt = later(now, this.#config.swapMs);
-    if (!this.#active.isFull) return;
-    const spare = this.#requests.choose(this.#passive.members, rng);
-    if (spare !== NO_PEER) this.#requests.request(spare, PRIORITY.high, now, effects);
+    this.swapAt = later(now, this.#config.swapMs);
+    if (!this.activeView.isFull) return;
+    const spare = this.requests.choose(this.passiveView.members, rng);
+    if (spare !== NO_PEER) this.requests.request(spare, PRIORITY.high, now, effects);
   }
 
   /** The link for a pending request is up. */
   #onLinkUp(peer: PeerId, effects: Effects): void {
-    const priority = this.#requests.linked(peer);
+    const priority = this.requests.linked(peer);
     if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority });
   }
 
@@ -294,10 +302,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    const asked = this.#requests.end(peer);
+    const asked = this.requests.end(peer);
     if (!this.#drop(peer, effects) && !asked) return;
-    if (reason === "closed") this.#shuffler.keep(peer, rng);
-    else this.#passive.delete(peer);
+    if (reason === "closed") this.shuffler.keep(peer, rng);
+    else this.passiveView.delete(peer);
     this.#fill(now, rng, effects);
   }
 
@@ -306,11 +314,11 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
       case "peerUp":
       case "channelsLearnt":
         if (!this.#peers.understands(signal.peer, HYPARVIEW_CHANNEL)) return;
-        if (!this.#passive.isFull) this.#shuffler.keep(signal.peer, rng);
+        if (!this.passiveView.isFull) this.shuffler.keep(signal.peer, rng);
         return this.#fill(now, rng, effects);
       case "peerDown":
-        this.#passive.delete(signal.peer);
-        if (this.#requests.end(signal.peer) || this.#drop(signal.peer, effects)) {
+        this.passiveView.delete(signal.peer);
+        if (this.requests.end(signal.peer) || this.#drop(signal.peer, effects)) {
           effects.unlink(signal.peer);
           this.#fill(now, rng, effects);
         }
@@ -321,42 +329,94 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand> {
 
   /** Asks spares, one at a time, while there is a place for one. */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#active.isFull || this.#requests.isWaiting) return;
-    const spare = this.#requests.choose(this.#passive.members, rng);
+    if (this.activeView.isFull || this.requests.isWaiting) return;
+    const spare = this.requests.choose(this.passiveView.members, rng);
     if (spare === NO_PEER) {
-      if (this.#active.size === 0) this.#joins.join(now, rng, effects);
+      if (this.activeView.size === 0) this.#join(now, rng, effects);
       return;
     }
-    const priority = this.#active.size === 0 ? PRIORITY.high : PRIORITY.low;
-    this.#requests.request(spare, priority, now, effects);
+    const priority = this.activeView.size === 0 ? PRIORITY.high : PRIORITY.low;
+    this.requests.request(spare, priority, now, effects);
   }
 
   /** A peer that we have asked is a neighbour now. */
   #adopt(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (!this.#active.has(peer)) this.#take(peer, rng, effects);
+    if (!this.activeView.has(peer)) this.#take(peer, rng, effects);
     this.#fill(now, rng, effects);
   }
 
   /** Puts a peer with a link into the active view; if it is full, another one leaves. */
   #take(peer: PeerId, rng: Rng, effects: Effects): void {
-    if (this.#active.isFull) {
-      const dropped = this.#active.pick(NO_PEER, rng);
+    if (this.activeView.isFull) {
+      const dropped = this.activeView.pick(NO_PEER, rng);
       effects.sendLinked(dropped, { type: "disconnect" });
       this.#drop(dropped, effects);
-      this.#shuffler.keep(dropped, rng);
+      this.shuffler.keep(dropped, rng);
       effects.unlink(dropped);
     }
-    this.#active.add(peer);
-    this.#passive.delete(peer);
+    this.activeView.add(peer);
+    this.passiveView.delete(peer);
     reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
   }
 
   /** Takes a peer out of the active view, if it is there. */
   #drop(peer: PeerId, effects: Effects): boolean {
-    if (!this.#active.has(peer)) return false;
+    if (!this.activeView.has(peer)) return false;
     reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
-    this.#active.delete(peer);
-    this.#keepAlive?.forget(peer);
+    this.activeView.delete(peer);
+    this.keepAlive?.forget(peer);
     return true;
+  }
+
+  // A join (section 4.2): the newcomer asks a contact, which starts a random walk at each of its
+  // neighbours. The last node of each walk becomes a neighbour of the newcomer.
+
+  /** Asks a random contact for a link. Without contacts, asks a member of the cluster. */
+  #join(now: Instant, rng: Rng, effects: Effects): void {
+    const { activeView: active, requests } = this;
+    const peers = this.#peers;
+    if (requests.isWaiting) return;
+    const others = this.contacts.filter(({ name }) => name !== this.#self.name);
+    if (others.length === 0) {
+      const [member] = this.#sampler?.sample(1, NO_PEER, rng) ?? [];
+      if (member === undefined || !peers.understands(member, HYPARVIEW_CHANNEL)) return;
+      return requests.request(member, PRIORITY.high, now, effects);
+    }
+    const { name, address } = others[rng.below(others.length)] as PeerEntry;
+    const contact = peers.intern(name, address);
+    if (!active.has(contact)) requests.request(contact, PRIORITY.join, now, effects);
+    peers.release(contact);
+  }
+
+  /** This node is the contact of `peer`. */
+  #startWalks(peer: PeerId, effects: Effects): void {
+    const newcomer = entryOf(peer, this.#peers);
+    for (const other of this.activeView.members) {
+      if (other === peer) continue;
+      effects.sendLinked(other, { type: "forwardJoin", newcomer, hops: this.#config.activeWalk });
+    }
+  }
+
+  /** Ends a newcomer's walk here, or forwards it. */
+  #onForwardJoin(
+    { newcomer, hops }: ForwardJoin,
+    from: PeerId,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { activeView: active, requests, shuffler } = this;
+    const [peers, config] = [this.#peers, this.#config];
+    if (newcomer.name === this.#self.name) return;
+    const peer = peers.intern(newcomer.name, newcomer.address);
+    const next = active.pick(from, rng);
+    if (hops === 0 || next === NO_PEER || next === peer) {
+      if (!active.has(peer)) requests.request(peer, PRIORITY.high, now, effects);
+    } else {
+      if (hops === config.passiveWalk) shuffler.keep(peer, rng);
+      const left = Math.min(hops, config.activeWalk) - 1;
+      effects.sendLinked(next, { type: "forwardJoin", newcomer, hops: left });
+    }
+    peers.release(peer);
   }
 }

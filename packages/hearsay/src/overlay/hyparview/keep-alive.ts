@@ -9,58 +9,44 @@ import type { Instant, PeerId } from "../../kernel/index.ts";
 /** Beats that a neighbour may miss. A short pause does not drop a link. */
 const MISSED_BEATS = 3;
 
-export interface SavedKeepAlive {
-  readonly nextAt: Instant;
-  readonly heardAt: ReadonlyMap<PeerId, Instant> | undefined;
-}
-
 export class KeepAlive {
   readonly #periodMs: number;
-  #nextAt: Instant = NEVER;
+  private nextAt: Instant = NEVER;
   /** When each neighbour last sent a message; `undefined` before the start. */
-  #heardAt: Map<PeerId, Instant> | undefined;
+  private heardAt: Map<PeerId, Instant> | undefined;
 
   constructor(periodMs: number) {
     this.#periodMs = periodMs;
   }
 
   get deadline(): Instant {
-    return this.#nextAt;
+    return this.nextAt;
   }
 
   start(now: Instant): void {
-    this.#nextAt = later(now, this.#periodMs);
-    this.#heardAt = new Map();
-  }
-
-  save(): SavedKeepAlive {
-    return { nextAt: this.#nextAt, heardAt: this.#heardAt && new Map(this.#heardAt) };
-  }
-
-  restore({ nextAt, heardAt }: SavedKeepAlive): void {
-    this.#nextAt = nextAt;
-    this.#heardAt = heardAt && new Map(heardAt);
+    this.nextAt = later(now, this.#periodMs);
+    this.heardAt = new Map();
   }
 
   isDue(now: Instant): boolean {
-    return now >= this.#nextAt;
+    return now >= this.nextAt;
   }
 
   heard(peer: PeerId, now: Instant): void {
-    this.#heardAt?.set(peer, now);
+    this.heardAt?.set(peer, now);
   }
 
   forget(peer: PeerId): void {
-    this.#heardAt?.delete(peer);
+    this.heardAt?.delete(peer);
   }
 
   /**
    * The neighbours that were silent for too long, without times in which this node itself was late.
    */
   beat(neighbours: readonly PeerId[], now: Instant): readonly PeerId[] {
-    const heardAt = this.#heardAt as Map<PeerId, Instant>;
-    const lateness = now - this.#nextAt;
-    this.#nextAt = later(now, this.#periodMs);
+    const heardAt = this.heardAt as Map<PeerId, Instant>;
+    const lateness = now - this.nextAt;
+    this.nextAt = later(now, this.#periodMs);
     const known = new Map<PeerId, Instant>();
     const silent: PeerId[] = [];
     for (const peer of neighbours) {
@@ -68,7 +54,7 @@ export class KeepAlive {
       known.set(peer, heard);
       if (now - heard > MISSED_BEATS * this.#periodMs) silent.push(peer);
     }
-    this.#heardAt = known;
+    this.heardAt = known;
     return silent;
   }
 }

@@ -20,22 +20,16 @@ import type { HyParViewMessage, Shuffle } from "./wire.ts";
  */
 const MAX_ANSWERS = 16;
 
-export interface SavedShuffler {
-  readonly nextAt: Instant;
-  readonly sent: readonly PeerId[];
-  readonly answers: number;
-}
-
 export class Shuffler {
   readonly #config: HyParViewConfig;
   readonly #self: PeerEntry;
   readonly #peers: Peers;
   readonly #active: View;
   readonly #passive: View;
-  #nextAt: Instant = NEVER;
+  private nextAt: Instant = NEVER;
   /** What our last shuffle has sent of the passive view. */
-  #sent: readonly PeerId[] = [];
-  #answers = 0;
+  private sent: readonly PeerId[] = [];
+  private answers = 0;
 
   constructor(config: HyParViewConfig, self: PeerEntry, peers: Peers, active: View, passive: View) {
     this.#config = config;
@@ -46,38 +40,28 @@ export class Shuffler {
   }
 
   get deadline(): Instant {
-    return this.#nextAt;
+    return this.nextAt;
   }
 
   /** At a random time within the first interval: nodes that start together shuffle apart. */
   start(now: Instant, rng: Rng): void {
     const { shuffleIntervalMs } = this.#config;
-    if (shuffleIntervalMs > 0) this.#nextAt = later(now, rng.unit() * shuffleIntervalMs);
-  }
-
-  save(): SavedShuffler {
-    return { nextAt: this.#nextAt, sent: this.#sent, answers: this.#answers };
-  }
-
-  restore({ nextAt, sent, answers }: SavedShuffler): void {
-    this.#nextAt = nextAt;
-    this.#sent = sent;
-    this.#answers = answers;
+    if (shuffleIntervalMs > 0) this.nextAt = later(now, rng.unit() * shuffleIntervalMs);
   }
 
   isDue(now: Instant): boolean {
-    return now >= this.#nextAt;
+    return now >= this.nextAt;
   }
 
   /** Sends a shuffle on its walk. */
   shuffle(now: Instant, rng: Rng, effects: TenantEffects<HyParViewMessage>): void {
-    this.#nextAt = later(now, this.#config.shuffleIntervalMs);
-    this.#answers = 0;
+    this.nextAt = later(now, this.#config.shuffleIntervalMs);
+    this.answers = 0;
     const next = this.#active.pick(NO_PEER, rng);
     if (next === NO_PEER) return;
     const { shuffleActive, shufflePassive, activeWalk } = this.#config;
-    this.#sent = this.#passive.sample(shufflePassive, NO_PEER, rng);
-    const chosen = [...this.#active.sample(shuffleActive, next, rng), ...this.#sent];
+    this.sent = this.#passive.sample(shufflePassive, NO_PEER, rng);
+    const chosen = [...this.#active.sample(shuffleActive, next, rng), ...this.sent];
     const entries = chosen.map((peer) => entryOf(peer, this.#peers));
     effects.sendLinked(next, { type: "shuffle", origin: this.#self, hops: activeWalk, entries });
   }
@@ -95,8 +79,8 @@ export class Shuffler {
     const next = hops > 0 ? this.#active.pick(from, rng) : NO_PEER;
     if (next !== NO_PEER)
       return effects.sendLinked(next, { type: "shuffle", origin, hops, entries });
-    if (this.#answers >= MAX_ANSWERS) return effects.drop("tooManyShuffles");
-    this.#answers++;
+    if (this.answers >= MAX_ANSWERS) return effects.drop("tooManyShuffles");
+    this.answers++;
     const answered = this.#passive.sample(entries.length, NO_PEER, rng);
     const peer = this.#peers.intern(origin.name, origin.address);
     const reply = answered.map((one) => entryOf(one, this.#peers));
@@ -106,8 +90,8 @@ export class Shuffler {
   }
 
   onReply(entries: readonly PeerEntry[], rng: Rng): void {
-    this.#merge(entries, this.#sent, rng);
-    this.#sent = [];
+    this.#merge(entries, this.sent, rng);
+    this.sent = [];
   }
 
   /** Adds a peer to the passive view. If that is full, it replaces a random one. */

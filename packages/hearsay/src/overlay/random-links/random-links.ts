@@ -14,7 +14,16 @@
  * @see Kermarrec, Massoulié, Ganesh 2003, for ln n + c
  * @module
  */
-import { assertNever, earlier, later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -30,7 +39,6 @@ import type {
 } from "../../kernel/index.ts";
 import { reportNeighbour } from "../events.ts";
 import { PendingRequests } from "../pending-requests.ts";
-import type { SavedPendingRequests } from "../pending-requests.ts";
 import { View } from "../view.ts";
 import { RANDOM_LINKS, resolveRandomLinksConfig, wantedLinks } from "./config.ts";
 import type { RandomLinksConfig } from "./config.ts";
@@ -74,70 +82,51 @@ const MAX_RANDOM_LINKS = 128;
  */
 const SAMPLE_SIZE = 16;
 
-interface SavedRandomLinks {
-  readonly awake: boolean;
-  readonly neighbours: readonly PeerId[];
-  readonly requests: SavedPendingRequests;
-  readonly retryAt: Instant;
-  readonly renewAt: Instant;
-}
-
 export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   readonly name: string = RANDOM_LINKS;
-  readonly wire: TenantWire<RandomLinksMessage> = {
+  readonly wire: TenantWire<RandomLinksMessage> = wiring({
     channel: RANDOM_LINKS_CHANNEL,
     messages: RANDOM_LINKS_MESSAGES,
-  };
+  });
   readonly #peers: Peers;
   readonly #sampler: PeerSampler;
   readonly #config: RandomLinksConfig;
-  readonly #neighbours: View;
-  readonly #requests: PendingRequests;
+  private readonly view: View;
+  private readonly requests: PendingRequests;
   readonly #startsAwake: boolean;
-  #awake = false;
-  #retryAt: Instant = NEVER;
-  #renewAt: Instant = NEVER;
+  private awake = false;
+  private retryAt: Instant = NEVER;
+  private renewAt: Instant = NEVER;
 
   constructor({ peers, sampler, config, awake = false }: RandomLinksOptions) {
     this.#peers = peers;
     this.#sampler = sampler;
     this.#config = resolveRandomLinksConfig(config);
-    this.#neighbours = new View(MAX_RANDOM_LINKS, peers);
-    this.#requests = new PendingRequests(this.#config, peers);
+    this.view = new View(MAX_RANDOM_LINKS, peers);
+    this.requests = new PendingRequests(this.#config, peers);
     this.#startsAwake = awake;
   }
 
   get deadline(): Instant {
-    return earlier(this.#requests.deadline, earlier(this.#retryAt, this.#renewAt));
+    return earlier(this.requests.deadline, earlier(this.retryAt, this.renewAt));
   }
 
   /** Peers with a link. */
   get neighbours(): PeerSampler & { readonly members: readonly PeerId[] } {
-    return this.#neighbours;
+    return this.view;
   }
 
   /** Links that it looks for now. */
   get wanted(): number {
-    return this.#awake ? wantedLinks(this.#sampler.size, this.#config) : 0;
+    return this.awake ? wantedLinks(this.#sampler.size, this.#config) : 0;
   }
 
-  save(): SavedRandomLinks {
-    return {
-      awake: this.#awake,
-      neighbours: this.#neighbours.save(),
-      requests: this.#requests.save(),
-      retryAt: this.#retryAt,
-      renewAt: this.#renewAt,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { awake, neighbours, requests, retryAt, renewAt } = saved as SavedRandomLinks;
-    this.#awake = awake;
-    this.#neighbours.restore(neighbours);
-    this.#requests.restore(requests);
-    this.#retryAt = retryAt;
-    this.#renewAt = renewAt;
+    restoreState(this, saved);
   }
 
   handle(
@@ -183,12 +172,12 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
         return this.#wake(now, rng, effects);
       case "accepted":
         // Two nodes that ask each other at once each receive the request before the answer.
-        if (this.#neighbours.has(peer)) return;
-        if (!this.#requests.end(peer)) return effects.drop("unasked");
+        if (this.view.has(peer)) return;
+        if (!this.requests.end(peer)) return effects.drop("unasked");
         this.#adopt(peer, rng, effects);
         return this.#fill(now, rng, effects);
       case "refused":
-        if (!this.#requests.end(peer)) return effects.drop("unasked");
+        if (!this.requests.end(peer)) return effects.drop("unasked");
         effects.unlink(peer);
         this.#backOff(peer, now);
         return this.#fill(now, rng, effects);
@@ -204,13 +193,13 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   /** A peer asks for a link. */
   #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
-    const isNew = !this.#neighbours.has(peer);
-    if (isNew && this.#neighbours.size >= this.#room()) {
+    const isNew = !this.view.has(peer);
+    if (isNew && this.view.size >= this.#room()) {
       if (priority === WANT.low) return effects.sendLinked(peer, { type: "refused" });
       // A node without any link is never refused, and newcomers ask their seed first.
       this.#giveUpOne(rng, effects);
     }
-    this.#requests.end(peer);
+    this.requests.end(peer);
     effects.link(peer);
     effects.sendLinked(peer, { type: "accepted" });
     if (isNew) this.#take(peer, rng, effects);
@@ -218,28 +207,28 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
     for (;;) {
-      const late = this.#requests.takeLate(now);
+      const late = this.requests.takeLate(now);
       if (late === NO_PEER) break;
       effects.unlink(late);
       this.#backOff(late, now);
     }
-    if (now >= this.#retryAt) {
-      this.#retryAt = NEVER;
-      this.#requests.clearBackoffs();
+    if (now >= this.retryAt) {
+      this.retryAt = NEVER;
+      this.requests.clearBackoffs();
     }
-    if (now >= this.#renewAt) {
-      this.#renewAt = later(now, this.#config.renewMs);
-      this.#requests.clearBackoffs();
+    if (now >= this.renewAt) {
+      this.renewAt = later(now, this.#config.renewMs);
+      this.requests.clearBackoffs();
       // The first nodes get most requests; they close surplus links in time.
-      if (this.#neighbours.size > this.wanted) this.#giveUpOne(rng, effects);
+      if (this.view.size > this.wanted) this.#giveUpOne(rng, effects);
       else this.#ask(1, now, rng, effects);
     }
     this.#fill(now, rng, effects);
   }
 
   #onLinkUp(peer: PeerId, effects: Effects): void {
-    if (this.#requests.linked(peer) === undefined) return;
-    const priority = this.#neighbours.size === 0 ? WANT.high : WANT.low;
+    if (this.requests.linked(peer) === undefined) return;
+    const priority = this.view.size === 0 ? WANT.high : WANT.low;
     effects.sendLinked(peer, { type: "neighbour", priority });
   }
 
@@ -255,9 +244,9 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
   }
 
   #wake(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.#awake) return;
-    this.#awake = true;
-    if (this.#config.renewMs > 0) this.#renewAt = later(now, 1 + rng.below(this.#config.renewMs));
+    if (this.awake) return;
+    this.awake = true;
+    if (this.#config.renewMs > 0) this.renewAt = later(now, 1 + rng.below(this.#config.renewMs));
     this.#fill(now, rng, effects);
   }
 
@@ -266,12 +255,12 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
    * requests, and ends with twice as many links.
    */
   #fill(now: Instant, rng: Rng, effects: Effects): void {
-    const missing = this.wanted - this.#neighbours.size;
-    const count = Math.min(missing, PARALLEL_REQUESTS) - this.#requests.size;
+    const missing = this.wanted - this.view.size;
+    const count = Math.min(missing, PARALLEL_REQUESTS) - this.requests.size;
     if (count > 0) return this.#ask(count, now, rng, effects);
     // A suspect is not asked, and no signal reports the end of a suspicion.
-    const isAlone = this.#neighbours.size === 0 && this.#requests.size === 0;
-    if (this.#awake && isAlone) this.#retryLater(now);
+    const isAlone = this.view.size === 0 && this.requests.size === 0;
+    if (this.awake && isAlone) this.#retryLater(now);
   }
 
   #ask(count: number, now: Instant, rng: Rng, effects: Effects): void {
@@ -279,8 +268,8 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     for (const peer of this.#sampler.sample(Math.max(SAMPLE_SIZE, count), NO_PEER, rng)) {
       if (left === 0) return;
       if (!this.#peers.understands(peer, RANDOM_LINKS_CHANNEL)) continue;
-      if (this.#neighbours.has(peer) || this.#requests.has(peer)) continue;
-      if (!this.#requests.begin(peer, WANT.low, now)) return effects.drop("tooManyPetitions");
+      if (this.view.has(peer) || this.requests.has(peer)) continue;
+      if (!this.requests.begin(peer, WANT.low, now)) return effects.drop("tooManyPetitions");
       effects.link(peer);
       left--;
     }
@@ -289,12 +278,12 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   /** Not to be asked until the next retry. */
   #backOff(peer: PeerId, now: Instant): void {
-    this.#requests.backOff(peer);
+    this.requests.backOff(peer);
     this.#retryLater(now);
   }
 
   #retryLater(now: Instant): void {
-    this.#retryAt = earlier(this.#retryAt, later(now, this.#config.retryMs));
+    this.retryAt = earlier(this.retryAt, later(now, this.#config.retryMs));
   }
 
   /**
@@ -302,18 +291,18 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
    * dropped.
    */
   #adopt(peer: PeerId, rng: Rng, effects: Effects): void {
-    if (this.#neighbours.size >= this.wanted) this.#giveUpOne(rng, effects);
+    if (this.view.size >= this.wanted) this.#giveUpOne(rng, effects);
     this.#take(peer, rng, effects);
   }
 
   #take(peer: PeerId, rng: Rng, effects: Effects): void {
-    if (this.#neighbours.isFull) this.#giveUpOne(rng, effects);
-    this.#neighbours.add(peer);
+    if (this.view.isFull) this.#giveUpOne(rng, effects);
+    this.view.add(peer);
     reportNeighbour("neighbourUp", RANDOM_LINKS, peer, this.#peers, effects);
   }
 
   #giveUpOne(rng: Rng, effects: Effects): void {
-    const peer = this.#neighbours.pick(NO_PEER, rng);
+    const peer = this.view.pick(NO_PEER, rng);
     effects.sendLinked(peer, { type: "disconnect" });
     this.#drop(peer, effects);
     effects.unlink(peer);
@@ -321,7 +310,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   /** The link to a peer is lost, or the peer is. */
   #lose(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    const asked = this.#requests.end(peer);
+    const asked = this.requests.end(peer);
     if (asked) this.#backOff(peer, now);
     if (!this.#drop(peer, effects) && !asked) return;
     effects.unlink(peer);
@@ -330,9 +319,9 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
 
   /** Takes a peer out of the neighbours, if it is one. */
   #drop(peer: PeerId, effects: Effects): boolean {
-    if (!this.#neighbours.has(peer)) return false;
+    if (!this.view.has(peer)) return false;
     reportNeighbour("neighbourDown", RANDOM_LINKS, peer, this.#peers, effects);
-    this.#neighbours.delete(peer);
+    this.view.delete(peer);
     return true;
   }
 

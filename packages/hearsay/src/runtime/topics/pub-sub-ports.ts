@@ -8,8 +8,6 @@ import type { RunningNode } from "../lifecycle/running-node.ts";
 export interface PubSubPorts {
   /** Seconds since 1970 at the node's boot. */
   readonly epoch: number;
-  /** Whether a member of 9fb040c is there, so that messages must be broadcast to all. */
-  readonly hasMembersOf9fb040c: () => boolean;
   /** Whether this node knows the subscribers of all topics. */
   isComplete(): boolean;
   /** Whether, besides, all members know whether this node subscribes to a topic. */
@@ -28,7 +26,6 @@ export function pubSubPortsOf(node: RunningNode): PubSubPorts {
   const pubSub = node.pubSub as PubSub;
   return {
     epoch,
-    hasMembersOf9fb040c: () => pubSub.hasMembersOf9fb040c,
     isComplete: () => directory.isComplete,
     isSettled: (topic) => directory.isSettled("topic", topic),
     mustWait: (topic) => pubSub.mustWait(topic),

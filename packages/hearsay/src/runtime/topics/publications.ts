@@ -2,7 +2,6 @@
  * Routes the publications of a node to a protocol, and tracks when others have received them.
  *
  *     `tree`                      a run of the topic's stream, to its subscribers
- *     `tree` beside 9fb040c       the tree on the overlay, to all nodes (peers-of-9fb040c.ts)
  *     `flood`, `rumor`, `mail`    their protocol, to all nodes; the stream names them, so that a loss is noticed
  *
  * @module
@@ -11,7 +10,6 @@ import { MAX_PAYLOAD_BYTES } from "../../broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../broadcast/index.ts";
 import { checkPayload } from "../methods/payload.ts";
 import type { Delivery } from "./delivery-options.ts";
-import { streamOrBroadcast } from "./peers-of-9fb040c.ts";
 import { PublishQueue, ownedCopyOf } from "./publish-queue.ts";
 import type { PublishQueuePorts, TopicCarrier } from "./publish-queue.ts";
 import { RunBuilder } from "./run-builder.ts";
@@ -172,7 +170,12 @@ export class Publications {
     };
     const streams = delivery === "tree" ? this.#ports.streams() : undefined;
     if (streams === undefined) return broadcast;
-    return streamOrBroadcast(streams, broadcast, (command) => this.#stream(command, streams.epoch));
+    return {
+      ...broadcast,
+      isCongested: (topic) => streams.mustWait(topic),
+      isReady: () => true,
+      publish: (command) => this.#stream(command, streams.epoch),
+    };
   }
 
   #stream(command: PublishCommand, epoch: number): void {

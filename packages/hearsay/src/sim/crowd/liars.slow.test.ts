@@ -167,8 +167,9 @@ test("announcements of nothing, grafts for nothing and ids used twice keep no ho
   expect(crowd.drops["graftOfUnknown"]).toBeGreaterThan(100);
   expect(crowd.drops["tooManyMissing"]).toBeGreaterThan(1000);
   for (const node of honest) {
-    const { missing } = (crowd.tenant(node, 1) as Plumtree).save();
-    expect(missing.missing.length).toBeLessThanOrEqual(MAX_MISSING);
+    const saved = (crowd.tenant(node, 1) as Plumtree).save();
+    const { missing } = saved as { missing: { missing?: Map<string, unknown> } };
+    expect(missing.missing?.size ?? 0).toBeLessThanOrEqual(MAX_MISSING);
   }
 });
 

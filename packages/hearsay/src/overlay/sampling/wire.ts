@@ -17,11 +17,11 @@ import {
   text,
   uint16,
   uint32,
-} from "../../../codec/index.ts";
-import type { Field } from "../../../codec/index.ts";
-import { MAX_NAME_BYTES, registeredChannel } from "../../../kernel/index.ts";
-import type { Channel, MessageType } from "../../../kernel/index.ts";
-import type { PeerEntry } from "../../peer-entry.ts";
+} from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../kernel/index.ts";
+import type { Channel, MessageType } from "../../kernel/index.ts";
+import type { PeerEntry } from "../peer-entry.ts";
 
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 

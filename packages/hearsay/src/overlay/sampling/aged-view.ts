@@ -9,9 +9,9 @@
  * @see Jelasity et al. 2007, section 2.2
  * @module
  */
-import type { Address, PeerId, Peers, PeerSampler, Rng } from "../../../kernel/index.ts";
-import { sampleOf } from "../../view.ts";
-import type { PeerEntry } from "../../peer-entry.ts";
+import type { Address, PeerId, Peers, PeerSampler, Rng } from "../../kernel/index.ts";
+import { sampleOf } from "../view.ts";
+import type { PeerEntry } from "../peer-entry.ts";
 import { OLDEST } from "./wire.ts";
 import type { AgedEntry } from "./wire.ts";
 
@@ -24,17 +24,12 @@ export interface ViewSelection {
   readonly swapping: number;
 }
 
-export interface SavedAgedView {
-  readonly members: readonly PeerId[];
-  readonly ages: readonly number[];
-}
-
 export class AgedView implements PeerSampler {
   readonly #selection: ViewSelection;
   readonly #peers: Peers;
-  readonly #members: PeerId[] = [];
-  /** Index: as in `#members`. */
-  readonly #ages: number[] = [];
+  readonly members: PeerId[] = [];
+  /** Index: as in `members`. */
+  private readonly ages: number[] = [];
 
   constructor(selection: ViewSelection, peers: Peers) {
     this.#selection = selection;
@@ -42,39 +37,35 @@ export class AgedView implements PeerSampler {
   }
 
   get size(): number {
-    return this.#members.length;
+    return this.members.length;
   }
 
   get isFull(): boolean {
-    return this.#members.length >= this.#selection.viewSize;
-  }
-
-  get members(): readonly PeerId[] {
-    return this.#members;
+    return this.members.length >= this.#selection.viewSize;
   }
 
   /** The age of an entry of the view, in exchanges. */
   ageOf(peer: PeerId): number {
-    return this.#ages[this.#members.indexOf(peer)] as number;
+    return this.ages[this.members.indexOf(peer)] as number;
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
-    return sampleOf(this.#members, count, except, rng);
+    return sampleOf(this.members, count, except, rng);
   }
 
   /** Any member; there must be one. */
   any(rng: Rng): PeerId {
-    return this.#members[rng.below(this.#members.length)] as PeerId;
+    return this.members[rng.below(this.members.length)] as PeerId;
   }
 
   /** The member of the greatest age; there must be one. */
   oldest(): PeerId {
-    return this.#members[this.#oldestBefore(this.#members.length)] as PeerId;
+    return this.members[this.#oldestBefore(this.members.length)] as PeerId;
   }
 
   /** Ages all entries by one exchange. */
   grow(): void {
-    const ages = this.#ages;
+    const ages = this.ages;
     for (let i = 0; i < ages.length; i++) {
       if ((ages[i] as number) < OLDEST) ages[i] = (ages[i] as number) + 1;
     }
@@ -83,12 +74,12 @@ export class AgedView implements PeerSampler {
   /** Adds a peer with a new address; there must be room. */
   add(peer: PeerId, age: number): void {
     this.#peers.retain(peer);
-    this.#members.push(peer);
-    this.#ages.push(age);
+    this.members.push(peer);
+    this.ages.push(age);
   }
 
   delete(peer: PeerId): void {
-    const place = this.#members.indexOf(peer);
+    const place = this.members.indexOf(peer);
     if (place >= 0) this.#deleteAt(place);
   }
 
@@ -100,7 +91,7 @@ export class AgedView implements PeerSampler {
    * Shuffles the members, the H oldest behind the others: entries to send are taken from the front.
    */
   arrange(rng: Rng): void {
-    const members = this.#members;
+    const members = this.members;
     for (let i = members.length - 1; i > 0; i--) this.#swap(i, rng.below(i + 1));
     const front = Math.max(members.length - this.#selection.healing, 0);
     for (let end = members.length; end > front; end--) this.#swap(this.#oldestBefore(end), end - 1);
@@ -110,10 +101,10 @@ export class AgedView implements PeerSampler {
   entries(count: number): AgedEntry[] {
     const entries: AgedEntry[] = [];
     for (let i = 0; i < Math.min(count, this.size); i++) {
-      const peer = this.#members[i] as PeerId;
+      const peer = this.members[i] as PeerId;
       const name = this.#peers.nameOf(peer);
       const address = this.#peers.addressOf(peer);
-      entries.push({ name, address, age: this.#ages[i] as number });
+      entries.push({ name, address, age: this.ages[i] as number });
     }
     return entries;
   }
@@ -130,30 +121,20 @@ export class AgedView implements PeerSampler {
       if (name === self.name || address === self.address) continue;
       const place = this.#placeOf(address);
       if (place < 0) {
-        this.#members.push(this.#peers.intern(name, address));
-        this.#ages.push(age);
+        this.members.push(this.#peers.intern(name, address));
+        this.ages.push(age);
       } else if (place >= known) repeated++;
-      else if (age < (this.#ages[place] as number)) {
+      else if (age < (this.ages[place] as number)) {
         const fresh = this.#peers.intern(name, address);
-        const stale = this.#members[place] as PeerId;
-        this.#members[place] = fresh;
-        this.#ages[place] = age;
+        const stale = this.members[place] as PeerId;
+        this.members[place] = fresh;
+        this.ages[place] = age;
         this.#peers.release(stale);
         givenAway = givenAway.filter((peer) => peer !== stale);
       }
     }
     this.#select(givenAway, rng);
     return repeated;
-  }
-
-  save(): SavedAgedView {
-    return { members: [...this.#members], ages: [...this.#ages] };
-  }
-
-  /** Call it only on an empty view. The restored table of peers retains the members already. */
-  restore({ members, ages }: SavedAgedView): void {
-    this.#members.push(...members);
-    this.#ages.push(...ages);
   }
 
   /** Removes surplus entries: first the oldest, then those that were sent, then random ones. */
@@ -165,7 +146,7 @@ export class AgedView implements PeerSampler {
     }
     let left = Math.min(swapping, excess);
     for (let i = 0; i < sent.length && left > 0; i++) {
-      const place = this.#members.indexOf(sent[i] as PeerId);
+      const place = this.members.indexOf(sent[i] as PeerId);
       if (place < 0) continue;
       this.#deleteAt(place);
       left--;
@@ -176,7 +157,7 @@ export class AgedView implements PeerSampler {
 
   /** Place of the oldest among the first `end`; of several, the first. */
   #oldestBefore(end: number): number {
-    const ages = this.#ages;
+    const ages = this.ages;
     let oldest = 0;
     for (let i = 1; i < end; i++) {
       if ((ages[i] as number) > (ages[oldest] as number)) oldest = i;
@@ -185,7 +166,7 @@ export class AgedView implements PeerSampler {
   }
 
   #placeOf(address: Address): number {
-    const members = this.#members;
+    const members = this.members;
     for (let i = 0; i < members.length; i++) {
       if (this.#peers.addressOf(members[i] as PeerId) === address) return i;
     }
@@ -193,19 +174,19 @@ export class AgedView implements PeerSampler {
   }
 
   #swap(i: number, j: number): void {
-    const peer = this.#members[i] as PeerId;
-    const age = this.#ages[i] as number;
-    this.#members[i] = this.#members[j] as PeerId;
-    this.#ages[i] = this.#ages[j] as number;
-    this.#members[j] = peer;
-    this.#ages[j] = age;
+    const peer = this.members[i] as PeerId;
+    const age = this.ages[i] as number;
+    this.members[i] = this.members[j] as PeerId;
+    this.ages[i] = this.ages[j] as number;
+    this.members[j] = peer;
+    this.ages[j] = age;
   }
 
   #deleteAt(place: number): void {
     const last = this.size - 1;
     if (place !== last) this.#swap(place, last);
-    const peer = this.#members.pop() as PeerId;
-    this.#ages.pop();
+    const peer = this.members.pop() as PeerId;
+    this.ages.pop();
     this.#peers.release(peer);
   }
 }

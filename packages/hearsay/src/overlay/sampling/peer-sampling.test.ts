@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { PeerTable } from "../../../composition/index.ts";
-import { encode, NO_PEER, parseAddress, RecordedEffects, Sfc32 } from "../../../kernel/index.ts";
+import { PeerTable } from "../../composition/index.ts";
+import { encode, NO_PEER, parseAddress, RecordedEffects, Sfc32 } from "../../kernel/index.ts";
 import type {
   Address,
   ChannelSet,
@@ -8,8 +8,8 @@ import type {
   MessageType,
   TenantEffect,
   TenantInput,
-} from "../../../kernel/index.ts";
-import type { PeerEntry } from "../../peer-entry.ts";
+} from "../../kernel/index.ts";
+import type { PeerEntry } from "../peer-entry.ts";
 import { resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./config.ts";
 import type { PeerSamplingOptions } from "./config.ts";
 import { PeerSampling } from "./peer-sampling.ts";

@@ -14,7 +14,15 @@
  * 2005 (Cyclon); Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
  * @module
  */
-import { earlier, later, NEVER, NO_PEER } from "../../../kernel/index.ts";
+import {
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type {
   Address,
   Instant,
@@ -28,11 +36,10 @@ import type {
   TenantEffects,
   TenantInput,
   TenantWire,
-} from "../../../kernel/index.ts";
-import { entryOf } from "../../peer-entry.ts";
-import type { PeerEntry } from "../../peer-entry.ts";
+} from "../../kernel/index.ts";
+import { entryOf } from "../peer-entry.ts";
+import type { PeerEntry } from "../peer-entry.ts";
 import { AgedView } from "./aged-view.ts";
-import type { SavedAgedView } from "./aged-view.ts";
 import { resolvePeerSamplingConfig } from "./config.ts";
 import type { PeerSamplingConfig, PeerSamplingOptions } from "./config.ts";
 import { AGED_ENTRY, OLDEST, PEER_SAMPLING_CHANNEL, PEER_SAMPLING_MESSAGES } from "./wire.ts";
@@ -95,81 +102,59 @@ interface Pending {
   readonly endsAt: Instant;
 }
 
-interface SavedPeerSampling {
-  readonly view: SavedAgedView;
-  readonly contacts: readonly PeerEntry[];
-  readonly pending: Pending | undefined;
-  readonly nextAt: Instant;
-  readonly requests: number;
-  readonly isJoining: boolean;
-}
-
 export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCommand>, PeerSampler {
   readonly name: string = PEER_SAMPLING;
-  readonly wire: TenantWire<PeerSamplingMessage> = WIRE;
+  readonly wire: TenantWire<PeerSamplingMessage> = wiring(WIRE);
   readonly #self: AgedEntry;
   readonly #peers: Peers;
   readonly #config: PeerSamplingConfig;
-  readonly #view: AgedView;
-  #contacts: readonly PeerEntry[] = [];
-  #pending: Pending | undefined;
-  #nextAt: Instant = NEVER;
+  private readonly view: AgedView;
+  private contacts: readonly PeerEntry[] = [];
+  private pending: Pending | undefined;
+  private nextAt: Instant = NEVER;
   /** Answered since our last exchange. */
-  #requests = 0;
+  private requests = 0;
   /** Until the exchange that follows a join at once. */
-  #isJoining = false;
+  private isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ self, peers, config }: PeerSamplingInit) {
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);
-    this.#view = new AgedView(this.#config, peers);
+    this.view = new AgedView(this.#config, peers);
   }
 
   get deadline(): Instant {
-    const { endsAt = NEVER } = this.#pending ?? {};
-    return earlier(this.#nextAt, endsAt);
+    const { endsAt = NEVER } = this.pending ?? {};
+    return earlier(this.nextAt, endsAt);
   }
 
   /** Peers in the view. */
   get size(): number {
-    return this.#view.size;
+    return this.view.size;
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
-    return this.#view.sample(count, except, rng);
+    return this.view.sample(count, except, rng);
   }
 
   /** The view, in an order that means nothing. */
   get members(): readonly PeerId[] {
-    return this.#view.members;
+    return this.view.members;
   }
 
   /** The age of a member's latest sign of life, in exchanges; only for members. */
   ageOf(peer: PeerId): number {
-    return this.#view.ageOf(peer);
+    return this.view.ageOf(peer);
   }
 
-  save(): SavedPeerSampling {
-    return {
-      view: this.#view.save(),
-      contacts: this.#contacts,
-      pending: this.#pending,
-      nextAt: this.#nextAt,
-      requests: this.#requests,
-      isJoining: this.#isJoining,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { view, ...own } = saved as SavedPeerSampling;
-    this.#view.restore(view);
-    this.#contacts = own.contacts;
-    this.#pending = own.pending;
-    this.#nextAt = own.nextAt;
-    this.#requests = own.requests;
-    this.#isJoining = own.isJoining;
+    restoreState(this, saved);
   }
 
   handle(
@@ -183,8 +168,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         if (input.message.type === "sampleReply") return this.#onReply(input.message, rng, effects);
         return this.#onRequest(input.message, input.from, input.peer, rng, effects);
       case "timeout":
-        if (this.#pending !== undefined && now >= this.#pending.endsAt) this.#giveUp(now);
-        if (now >= this.#nextAt) this.#exchange(now, rng, effects);
+        if (this.pending !== undefined && now >= this.pending.endsAt) this.#giveUp(now);
+        if (now >= this.nextAt) this.#exchange(now, rng, effects);
         return;
       case "signal":
         return this.#onSignal(input.signal);
@@ -192,7 +177,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         return this.#join(input.command.contacts, now);
       case "start":
         // At a random time within the first interval: nodes that start together exchange apart.
-        this.#nextAt = later(now, rng.unit() * this.#config.intervalMs);
+        this.nextAt = later(now, rng.unit() * this.#config.intervalMs);
         return;
       default:
         // It uses no links, streams or gossip.
@@ -202,20 +187,20 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
 
   /** A cycle: contacts a peer of the view. */
   #exchange(now: Instant, rng: Rng, effects: Effects): void {
-    const view = this.#view;
+    const view = this.view;
     const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
     // Nodes that enter together exchange apart from then on.
-    const sooner = this.#isJoining ? rng.unit() * (intervalMs - timeoutMs) : 0;
-    this.#nextAt = later(now, intervalMs - sooner);
-    this.#isJoining = false;
-    this.#requests = 0;
-    if (view.size === 0) this.#add(this.#contacts, OLDEST);
+    const sooner = this.isJoining ? rng.unit() * (intervalMs - timeoutMs) : 0;
+    this.nextAt = later(now, intervalMs - sooner);
+    this.isJoining = false;
+    this.requests = 0;
+    if (view.size === 0) this.#add(this.contacts, OLDEST);
     if (view.size === 0) return;
     const peer = peerSelection === "tail" ? view.oldest() : view.any(rng);
     if (replacesTarget) view.delete(peer);
     const { entries, sent } = propagation === "pull" ? NOTHING : this.#offer(true, rng);
     const number = rng.below(NUMBERS);
-    this.#pending = { peer, number, sent, endsAt: later(now, timeoutMs) };
+    this.pending = { peer, number, sent, endsAt: later(now, timeoutMs) };
     const wants = propagation !== "push";
     effects.send(peer, { type: "sampleRequest", number, wants, entries });
   }
@@ -227,26 +212,26 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     rng: Rng,
     effects: Effects,
   ): void {
-    if (this.#requests >= MAX_REQUESTS) return effects.drop("tooManyRequests");
+    if (this.requests >= MAX_REQUESTS) return effects.drop("tooManyRequests");
     // The request is from this node, sent to another of its addresses. Without an answer, that
     // address leaves the view.
     if (entries[0]?.name === this.#self.name) return effects.drop("ownRequest");
-    this.#requests++;
+    this.requests++;
     const { answersWithSelf, agesWhenAsked } = this.#config;
     const { entries: given, sent } = wants ? this.#offer(answersWithSelf, rng) : NOTHING;
     const reply: SamplingReply = { type: "sampleReply", number, entries: given };
     if (peer === NO_PEER) effects.sendTo(from, reply, "alone");
     else effects.send(peer, reply);
     this.#merge(entries, sent, rng, effects);
-    if (agesWhenAsked) this.#view.grow();
+    if (agesWhenAsked) this.view.grow();
   }
 
   #onReply({ number, entries }: SamplingReply, rng: Rng, effects: Effects): void {
-    const pending = this.#pending;
+    const pending = this.pending;
     if (pending?.number !== number) return effects.drop("lateReply");
-    this.#pending = undefined;
+    this.pending = undefined;
     this.#merge(entries, pending.sent, rng, effects);
-    this.#view.grow();
+    this.view.grow();
   }
 
   /**
@@ -254,11 +239,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
    * answer may be unread.
    */
   #giveUp(now: Instant): void {
-    const { peer, endsAt } = this.#pending as Pending;
+    const { peer, endsAt } = this.pending as Pending;
     const { removesSilent, timeoutMs } = this.#config;
-    this.#pending = undefined;
-    this.#view.grow();
-    if (removesSilent && now - endsAt <= timeoutMs / 2) this.#view.delete(peer);
+    this.pending = undefined;
+    this.view.grow();
+    if (removesSilent && now - endsAt <= timeoutMs / 2) this.view.delete(peer);
   }
 
   #merge(entries: readonly AgedEntry[], sent: readonly PeerId[], rng: Rng, effects: Effects): void {
@@ -266,13 +251,13 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     const isTooLong = entries.length > exchangeSize;
     if (isTooLong) effects.drop("tooManyEntries");
     const taken = isTooLong ? entries.slice(0, exchangeSize) : entries;
-    const repeated = this.#view.merge(taken, this.#self, sent, rng);
+    const repeated = this.view.merge(taken, this.#self, sent, rng);
     if (repeated > 0) effects.drop("repeatedAddress");
   }
 
   /** The entries to send beside the own one: as many as fit into a packet. */
   #offer(withSelf: boolean, rng: Rng): Offer {
-    const view = this.#view;
+    const view = this.view;
     const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
     view.arrange(rng);
     const entries = view.entries(count);
@@ -283,12 +268,12 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
 
   /** The first exchange of a node without peers comes at once. */
   #join(contacts: readonly PeerEntry[], now: Instant): void {
-    const wasEmpty = this.#view.size === 0;
-    this.#contacts = contacts.slice(0, MAX_CONTACTS);
+    const wasEmpty = this.view.size === 0;
+    this.contacts = contacts.slice(0, MAX_CONTACTS);
     this.#add(contacts, OLDEST);
-    if (!wasEmpty || this.#view.size === 0) return;
-    this.#isJoining = true;
-    this.#nextAt = earlier(this.#nextAt, now);
+    if (!wasEmpty || this.view.size === 0) return;
+    this.isJoining = true;
+    this.nextAt = earlier(this.nextAt, now);
   }
 
   /**
@@ -297,11 +282,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
    */
   #add(entries: readonly PeerEntry[], age: number): void {
     for (const { name, address } of entries) {
-      if (this.#view.isFull) return;
+      if (this.view.isFull) return;
       if (name === this.#self.name || address === this.#self.address) continue;
-      if (this.#view.hasAddress(address)) continue;
+      if (this.view.hasAddress(address)) continue;
       const peer = this.#peers.intern(name, address);
-      this.#view.add(peer, age);
+      this.view.add(peer, age);
       this.#peers.release(peer);
     }
   }
@@ -314,7 +299,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         if (!peers.understands(signal.peer, PEER_SAMPLING_CHANNEL)) return;
         return this.#add([entryOf(signal.peer, peers)], 0);
       case "peerDown":
-        return this.#view.delete(signal.peer);
+        return this.view.delete(signal.peer);
       default:
     }
   }

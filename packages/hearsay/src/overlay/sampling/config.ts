@@ -11,7 +11,8 @@
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007, Gossip-based peer sampling, sections 2 and 3
  * @module
  */
-import { checkInteger, optionError } from "../../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import { checkInteger, HOUR_MS, option, optionTable, RESPONSE_MS } from "../../kernel/index.ts";
 import { MAX_EXCHANGED } from "./wire.ts";
 
 /** Protocols of the literature, as options. */
@@ -22,10 +23,10 @@ export type SamplingPreset = (typeof SAMPLING_PRESETS)[number];
 
 /** All but the times must be the same at all nodes of an overlay. */
 export interface PeerSamplingConfig {
-  /** Entries of a view (c). Range 1..256. @default 30; with `cyclon` 35 */
+  /** Entries of a view (c). @default 30; with `cyclon` 35 */
   readonly viewSize: number;
   /**
-   * Entries of a message, with the sender's own; c/2 in the paper. Range 1..viewSize + 1. @default
+   * Entries of a message, with the sender's own; c/2 in the paper. @default
    * by preset
    */
   readonly exchangeSize: number;
@@ -60,9 +61,9 @@ export interface PeerSamplingConfig {
    * dead oldest entry would then be contacted for ever. @default true
    */
   readonly removesSilent: boolean;
-  /** Ms between two exchanges that a node begins (a cycle). Range 10..3,600,000. @default 10000 */
+  /** Ms between two exchanges that a node begins (a cycle). @default 10000 */
   readonly intervalMs: number;
-  /** Ms to wait for an answer. Range 1..intervalMs. @default 2000, at most intervalMs */
+  /** Ms to wait for an answer. @default 2000, at most intervalMs */
   readonly timeoutMs: number;
 }
 
@@ -72,41 +73,50 @@ export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
   readonly preset?: SamplingPreset;
 };
 
-/** An hour. */
-const LONGEST_INTERVAL_MS = 3_600_000;
+export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
+  optionTable<PeerSamplingConfig>(
+    {
+      // c in Jelasity et al. 2007, section 4. The other defaults are those of `healer`.
+      viewSize: option.integer(1, MAX_EXCHANGED - 1, 30),
+      exchangeSize: option.integer(1, MAX_EXCHANGED, 15),
+      peerSelection: option.oneOf(["rand", "tail"], "rand"),
+      propagation: option.oneOf(["push", "pull", "pushpull"], "pushpull"),
+      healing: option.integer(0, MAX_EXCHANGED, 15),
+      swapping: option.integer(0, MAX_EXCHANGED, 0),
+      replacesTarget: option.boolean(false),
+      answersWithSelf: option.boolean(true),
+      agesWhenAsked: option.boolean(true),
+      removesSilent: option.boolean(true),
+      intervalMs: option.integer(10, HOUR_MS, 10_000),
+      timeoutMs: option.integer(1, HOUR_MS, 2 * RESPONSE_MS),
+    },
+    {
+      isShared: true,
+      check: ({ viewSize, exchangeSize, healing, swapping, intervalMs, timeoutMs }) => {
+        checkInteger("exchangeSize", exchangeSize, 1, viewSize + 1);
+        checkInteger("healing", healing, 0, exchangeSize);
+        checkInteger("swapping", swapping, 0, exchangeSize - healing);
+        checkInteger("timeoutMs", timeoutMs, 1, intervalMs);
+      },
+    },
+  );
 
-/** Configurations that are checked already. The nodes of an experiment share one. */
-const RESOLVED = new WeakSet<object>();
+const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): PeerSamplingConfig {
-  if (RESOLVED.has(options)) return options as PeerSamplingConfig;
-  const { preset = "healer", ...given } = options;
-  if (!SAMPLING_PRESETS.includes(preset)) {
-    throw optionError("preset", `one of ${SAMPLING_PRESETS.join(", ")}`, preset);
+  const { defaults, resolve } = PEER_SAMPLING_OPTIONS;
+  // A complete configuration is not copied, so that the nodes of an experiment share one.
+  if (!("preset" in options) && Object.keys(defaults).every((name) => name in options)) {
+    return resolve(options);
   }
-  // 30 is c in Jelasity et al. 2007, section 4. Cyclon's 35, of which it exchanges 14, are from the
-  // evaluation of HyParView (section 5.1). The times are our choice, as for HyParView.
-  const { viewSize = preset === "cyclon" ? 35 : 30, intervalMs = 10_000 } = given;
-  checkInteger("viewSize", viewSize, 1, MAX_EXCHANGED - 1);
-  checkInteger("intervalMs", intervalMs, 10, LONGEST_INTERVAL_MS);
-  const config: PeerSamplingConfig = {
-    propagation: "pushpull",
-    removesSilent: true,
-    timeoutMs: Math.min(2000, intervalMs),
-    ...defaultsOf(preset, viewSize),
-    ...given,
-    viewSize,
-    intervalMs,
-  };
-  checkInteger("exchangeSize", config.exchangeSize, 1, viewSize + 1);
-  checkInteger("healing", config.healing, 0, config.exchangeSize);
-  checkInteger("swapping", config.swapping, 0, config.exchangeSize - config.healing);
-  checkInteger("timeoutMs", config.timeoutMs, 1, intervalMs);
-  checkWord("peerSelection", config.peerSelection, ["rand", "tail"]);
-  checkWord("propagation", config.propagation, ["push", "pull", "pushpull"]);
-  RESOLVED.add(config);
-  return config;
+  const { preset: named = PRESET.default, ...given } = options;
+  const preset = PRESET.parse("preset", named);
+  // Cyclon's 35, of which it exchanges 14, are from the evaluation of HyParView (section 5.1).
+  const { viewSize = preset === "cyclon" ? 35 : defaults.viewSize } = given;
+  const { intervalMs = defaults.intervalMs } = given;
+  const timeoutMs = Math.min(defaults.timeoutMs, intervalMs);
+  return resolve({ timeoutMs, ...defaultsOf(preset, viewSize), ...given, viewSize });
 }
 
 type PresetDefaults = Omit<
@@ -147,8 +157,4 @@ function defaultsOf(preset: SamplingPreset, viewSize: number): PresetDefaults {
       };
     }
   }
-}
-
-function checkWord(option: string, word: string, words: readonly string[]): void {
-  if (!words.includes(word)) throw optionError(option, `one of ${words.join(", ")}`, word);
 }
