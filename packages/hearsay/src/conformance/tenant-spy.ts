@@ -8,7 +8,7 @@
  * Effects return nothing: so the spy can collect those of an input, and pass them on when the tenant has returned.
  * @module
  */
-import { RecordedEffects } from "../kernel/index.ts";
+import { RecordedEffects, restoreState, saveState } from "../kernel/index.ts";
 import type {
   ExchangeId,
   ExchangeInput,
@@ -26,7 +26,6 @@ import { writePlain } from "../recording/index.ts";
 import { freeze } from "./plain-values.ts";
 import { EffectsCheck, perform } from "./tenant-effects.ts";
 import { StreamTurns } from "./tenant-streams.ts";
-import type { SavedStreamTurns } from "./tenant-streams.ts";
 import type { TenantTrial } from "./tenant-trial.ts";
 
 /**
@@ -39,32 +38,27 @@ const MAX_TIMEOUTS_AT_ONCE = 1000;
 /** What received bytes are overwritten with. */
 const POISON = 0xa5;
 
-interface SavedSpy {
-  readonly tenant: Saved;
-  readonly dialed: ReadonlySet<ExchangeId>;
-  readonly broken: ReadonlySet<ExchangeId>;
-  readonly turns: SavedStreamTurns;
-}
-
 export class TenantSpy implements Tenant {
   readonly name: string;
-  readonly wire: TenantWire;
   readonly #tenant: Tenant;
   readonly #node: string;
   readonly #trial: TenantTrial;
-  readonly #check: EffectsCheck;
+  private readonly check: EffectsCheck;
   /** Streams that the trial has broken. */
-  readonly #broken = new Set<ExchangeId>();
-  readonly #turns = new StreamTurns();
+  private readonly broken = new Set<ExchangeId>();
+  private readonly turns = new StreamTurns();
   #timeoutsAtOnce = 0;
 
   constructor(tenant: Tenant, node: string, peers: Peers, trial: TenantTrial) {
     this.name = tenant.name;
-    this.wire = tenant.wire;
     this.#tenant = tenant;
     this.#node = node;
     this.#trial = trial;
-    this.#check = new EffectsCheck(tenant.wire, peers, trial);
+    this.check = new EffectsCheck(tenant.wire, peers, trial);
+  }
+
+  get wire(): TenantWire {
+    return this.#tenant.wire;
   }
 
   get deadline(): Instant {
@@ -87,41 +81,38 @@ export class TenantSpy implements Tenant {
     const asked = new RecordedEffects();
     this.#tenant.handleSession?.(input, now, rng, asked);
     for (const effect of asked.take()) {
-      this.#check.check(effect, false);
+      this.check.check(effect, false);
       this.#trial.log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
       perform(effect, effects);
     }
   }
 
-  save(): SavedSpy {
-    const tenant = needed(this.#tenant, "save").call(this.#tenant);
-    const [dialed, broken] = [new Set(this.#check.dialed), new Set(this.#broken)];
-    return { tenant, dialed, broken, turns: this.#turns.save() };
+  /** The tenant is saved by its own methods, which are under test. It may be an object literal. */
+  save(): Saved {
+    return [needed(this.#tenant, "save").call(this.#tenant), saveState(this)];
   }
 
   restore(saved: Saved): void {
-    const { tenant, dialed, broken, turns } = saved as SavedSpy;
+    const [tenant, own] = saved as [Saved, Saved];
     needed(this.#tenant, "restore").call(this.#tenant, tenant);
-    for (const exchange of dialed) this.#check.dialed.add(exchange);
-    for (const exchange of broken) this.#broken.add(exchange);
-    this.#turns.restore(turns);
+    restoreState(this, own);
   }
 
   /** An input about a stream; or in its place the news that the stream has failed. */
   #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     const { exchange, type } = input;
-    if (this.#broken.has(exchange)) return;
+    if (this.broken.has(exchange)) return;
     const mayFail = type !== "accepted" && type !== "failed";
     if (mayFail && this.#trial.happens(this.#trial.options.failures)) {
-      this.#broken.add(exchange);
+      this.broken.add(exchange);
       effects.abort(exchange);
       return this.#pass({ type: "failed", exchange, reason: "reset" }, now, rng, effects);
     }
-    if (type === "failed" && input.reason === "timedOut" && this.#turns.isDue(exchange)) {
+    if (type === "failed" && input.reason === "timedOut" && this.turns.isDue(exchange)) {
       const what = `stream ${exchange} was neither finished nor aborted, and has timed out`;
       this.#trial.breach("exchanges", what);
     }
-    this.#turns.input(input);
+    this.turns.input(input);
     this.#pass(input, now, rng, effects);
   }
 
@@ -135,11 +126,11 @@ export class TenantSpy implements Tenant {
       if (isTimeout) this.#checkDeadline(due, now);
       else this.#timeoutsAtOnce = 0;
       for (const effect of asked.take()) {
-        this.#check.check(effect, isTimeout && now - due >= LATE_MS);
+        this.check.check(effect, isTimeout && now - due >= LATE_MS);
         if ("message" in effect) {
           this.#trial.answer(effect.message, input.type === "message" ? input.message : undefined);
         }
-        this.#turns.effect(effect);
+        this.turns.effect(effect);
         log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
         perform(effect, effects);
       }

@@ -7,48 +7,34 @@
  */
 import type { ExchangeId, ExchangeInput, TenantEffect } from "../kernel/index.ts";
 
-export interface SavedStreamTurns {
-  readonly due: ReadonlySet<ExchangeId>;
-  readonly finished: ReadonlySet<ExchangeId>;
-}
-
 export class StreamTurns {
   /** Streams that wait for the tenant. */
-  readonly #due = new Set<ExchangeId>();
+  private readonly due = new Set<ExchangeId>();
   /** Streams whose own side has ended, but not the other one. */
-  readonly #finished = new Set<ExchangeId>();
+  private readonly finished = new Set<ExchangeId>();
 
   /** Whether the stream waits for the tenant. */
   isDue(exchange: ExchangeId): boolean {
-    return this.#due.has(exchange);
+    return this.due.has(exchange);
   }
 
   /** Called before the tenant handles the input. */
   input({ type, exchange }: ExchangeInput): void {
-    const isOver = type === "failed" || (type === "ended" && this.#finished.has(exchange));
+    const isOver = type === "failed" || (type === "ended" && this.finished.has(exchange));
     if (isOver) this.#forget(exchange);
     else if (type === "ended" || type === "opened" || type === "writable") {
-      if (!this.#finished.has(exchange)) this.#due.add(exchange);
+      if (!this.finished.has(exchange)) this.due.add(exchange);
     }
   }
 
   effect(effect: TenantEffect): void {
     if (effect.type === "abort") this.#forget(effect.exchange);
-    if (effect.type === "write" || effect.type === "finish") this.#due.delete(effect.exchange);
-    if (effect.type === "finish") this.#finished.add(effect.exchange);
-  }
-
-  save(): SavedStreamTurns {
-    return { due: new Set(this.#due), finished: new Set(this.#finished) };
-  }
-
-  restore({ due, finished }: SavedStreamTurns): void {
-    for (const exchange of due) this.#due.add(exchange);
-    for (const exchange of finished) this.#finished.add(exchange);
+    if (effect.type === "write" || effect.type === "finish") this.due.delete(effect.exchange);
+    if (effect.type === "finish") this.finished.add(effect.exchange);
   }
 
   #forget(exchange: ExchangeId): void {
-    this.#due.delete(exchange);
-    this.#finished.delete(exchange);
+    this.due.delete(exchange);
+    this.finished.delete(exchange);
   }
 }
