@@ -3,10 +3,10 @@
  * @module
  */
 
-/** Our choice, from looking at the pages: more columns do not fit beside the outline. */
+/** More columns do not fit beside the outline. */
 const MAX_COLUMNS_WITH_OUTLINE = 4;
 
-/** Where code may break. The lengths are our choices too: short names stay whole. */
+/** Where code may break. Short names stay whole. */
 const BREAKS = [
   // Between the parts of a long name.
   [/\w{22,}/gu, /(?<=[a-z]{2})(?=[A-Z])/gu],

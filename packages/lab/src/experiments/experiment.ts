@@ -42,7 +42,7 @@ export interface Experiment<P extends object = object> {
   readonly lesson?: string;
   /** The meaning of each measure, with its unit, in the order in which they are shown. */
   readonly measures: Readonly<Record<string, string>>;
-  /** Every parameter with its default. Plain numbers are our choice: they show the effect in a short run. */
+  /** Every parameter with its default. The defaults show the effect in a short run. */
   readonly defaults: Readonly<P>;
   /** The allowed values of parameters that are words. */
   readonly choices?: Readonly<Partial<Record<keyof P & string, readonly string[]>>>;

@@ -28,7 +28,7 @@ export interface ClusterParameters {
   readonly membership: MembershipOptions;
 }
 
-/** Latency of a local network, far below the probe timeout. The size is our choice: a run takes seconds. */
+/** Latency of a local network, far below the probe timeout. At this size, a run takes seconds. */
 export const CLUSTER_DEFAULTS: ClusterParameters = {
   n: 100,
   loss: 0,

@@ -14,7 +14,7 @@
  * all come from this table. With `satisfies Record<keyof SomeConfig, OptionSpec>`, the compiler
  * checks that no option of a protocol is missing.
  *
- * Defaults and bounds that are plain numbers are our choice: a default shows the effect in a short run, and a bound
+ * A default that is a plain number shows the effect in a short run, and a bound
  * catches a mistake. The settings of the papers are in `papers/`.
  * @module
  */

@@ -8,7 +8,7 @@
  */
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
 
-/** Nodes of a full run and of a quick one. Our choices, for the time of a run. */
+/** Nodes of a full run and of a quick one. They limit the time of a run. */
 const N = 10_000;
 const FEW = 1000;
 type Variants = Readonly<Record<string, object>>;

@@ -24,7 +24,7 @@ const EXPONENTIAL: readonly (readonly [phi: number, paper: string])[] = [
   [8, "18.42"],
   [12, "27.63"],
 ];
-/** Sizes and losses are our choice: enough points to show the growth, in a short run. */
+/** Enough sizes and losses to show the growth, in a short run. */
 const SIZES = [32, 64, 128, 256] as const;
 const LOSSES = [0.1, 0.2, 0.5] as const;
 const sizeName = (n: number): string => `n = ${n}`;

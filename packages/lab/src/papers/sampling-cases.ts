@@ -11,7 +11,7 @@
 import type { PaperCase, PaperValue, Results } from "./paper-case.ts";
 
 const PAPER = { n: 10_000, viewSize: 30, removesSilent: "no" };
-/** The cycles of the simulation named above. The cycles of healing are our choice. */
+/** The cycles of the simulation named above. The cycles of healing are not from that source. */
 const FULL = { settleCycles: 300, killShare: 0.5, healCycles: 50 };
 /** Cycles after which the in-degrees of healer and swapper are stable. */
 const QUICK = { settleCycles: 60, killShare: 0.5, healCycles: 40 };

@@ -69,7 +69,7 @@ const encoding = {
 
 /** Error codes of a node that cannot accept or confirm a write now. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["ERR_TIMEOUT", "ERR_STATE", "ERR_QUEUE_FULL"]);
-/** The share of deletions among the writes. Our choice, as are the times below. */
+/** The share of deletions among the writes. */
 const DELETED = 0.15;
 /** For so long a node has another key in its state. It has room for eight keys. */
 const BRIEF_MS = 100;

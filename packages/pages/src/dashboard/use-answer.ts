@@ -14,7 +14,7 @@ export interface Answer<T> {
   readonly isNotServed?: boolean;
 }
 
-// 3 s is our choice: fresh enough for the eye, and little load on the agent.
+// 3 s looks up to date, and puts little load on the agent.
 /** The next request waits for the answer before it, so a slow agent gets no pile of them. */
 export function useAnswer<T>(path: string, everyMs = 3000): Answer<T> {
   const [state, setState] = useState<Answer<T> & { readonly path?: string }>({});

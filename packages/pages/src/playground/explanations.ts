@@ -18,7 +18,7 @@ interface Note extends Pick<Explanation, "suspicion" | "lost" | "localHealth"> {
 }
 
 /**
- * Our choice, to bound the work of a run: a node's suspicions beyond this number have a history,
+ * Bounds the work of a run: a node's suspicions beyond this number have a history,
  * but no confirmations.
  */
 const MAX_FOLLOWED = 8;

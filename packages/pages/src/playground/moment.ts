@@ -7,7 +7,7 @@ import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { StoryPacket, StoryRun, StoryView } from "./run-story.ts";
 
 /**
- * Our choice, so that the eye can follow: a packet is drawn for this time, much longer than it
+ * So that the eye can follow, a packet is drawn for this time, much longer than it
  * really travels.
  */
 export const FLIGHT_MS = 300;

@@ -21,7 +21,7 @@ import type { Travel } from "./use-travel.ts";
 import { MAX_ROWS, Views } from "./views.tsx";
 
 /**
- * Our choice, slow enough to follow a packet: the duration of the step to the next frame, whatever
+ * Slow enough to follow a packet: the duration of the step to the next frame, whatever
  * time passes in the story.
  */
 const STEP_MS = 1800;

@@ -9,7 +9,7 @@ export interface RingPlaces {
   readonly size: number;
 }
 
-// Our choices, by eye, for a picture of 600 px.
+// These limits suit a picture of 600 px.
 /** With more nodes than this, the circles are too small for names. */
 const MAX_NAMED = 24;
 /** With more nodes than this, the ring is too small for them. */

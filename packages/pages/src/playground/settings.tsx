@@ -16,7 +16,7 @@ interface NumberField {
   readonly usual: number;
 }
 
-/** The ranges of all fields are our choice: what a browser can run and draw without a long wait. */
+/** The ranges of all fields are what a browser can run and draw without a long wait. */
 const LOSS = { name: "loss", label: "Loss, %", least: 0, most: 90, unit: "%", usual: 0 };
 const SEED = { name: "seed", label: "Seed", least: 0, most: 9999, usual: 1 };
 

@@ -4,7 +4,7 @@
  */
 import type { Run } from "./run.ts";
 
-/** Our choice, the step of the slider: events within this time are one step. */
+/** The step of the slider: events within this time are one step. */
 const SAME_MS = 10;
 /** The pictures show an event this long after it has happened. */
 const SHOWN_MS = 1;

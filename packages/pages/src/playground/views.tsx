@@ -8,7 +8,7 @@ import { Reasons } from "./reasons.tsx";
 import type { StoryRun } from "./run-story.ts";
 
 /**
- * Our choice, by the width of the page: with more nodes than this, the views of one member are
+ * Set by the width of the page: with more nodes than this, the views of one member are
  * shown, not of all.
  */
 export const MAX_ROWS = 16;

@@ -14,7 +14,7 @@ import type { Instant, PeerId, Tenant } from "../../kernel/index.ts";
 import type { CrowdMachine } from "./crowd-machine.ts";
 import type { CrowdOracle } from "./crowd-oracle.ts";
 
-/** Our choice; the arrays double when they are full. */
+/** The arrays double when they are full. */
 const FIRST_NODES = 16;
 
 export class CrowdTenants {

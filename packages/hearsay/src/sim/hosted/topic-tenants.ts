@@ -13,7 +13,7 @@ export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;
 
 export const TOPIC_OVERLAYS: ReadonlySet<string> = new Set<TopicOverlay>([RANDOM_LINKS, HYPARVIEW]);
 
-/** Our choice, for links with a latency of some milliseconds. */
+/** For links with a latency of some milliseconds. */
 const PLUMTREE: Partial<PlumtreeConfig> = {
   trees: "each",
   announceEveryMs: 50,

@@ -8,7 +8,7 @@
  * @module
  */
 
-/** Our choice; it doubles when it is full. */
+/** The capacity doubles when it is full. */
 const FIRST_CAPACITY = 64;
 
 export class EventHeap {

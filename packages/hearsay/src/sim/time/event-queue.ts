@@ -17,7 +17,7 @@ import { EventHeap, widened } from "./event-heap.ts";
  * Milliseconds on the wheel: a power of two. Most latencies and timers are shorter than a second.
  */
 const SPOKES = 1024;
-/** Our choice; it doubles when it is full. */
+/** The capacity doubles when it is full. */
 const FIRST_CAPACITY = 256;
 /** The end of a list. */
 const NONE = -1;
