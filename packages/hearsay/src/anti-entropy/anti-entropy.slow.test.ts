@@ -6,17 +6,17 @@ import type { Incarnation, Instant, PeerId } from "../kernel/index.ts";
 import { Membership } from "../membership/index.ts";
 import { World } from "../sim/index.ts";
 import type { WorldOptions } from "../sim/index.ts";
-import { AntiEntropy, KeyedComparison, KeyedStore, STRATEGIES } from "./index.ts";
+import { AntiEntropy } from "./index.ts";
 import type {
   AntiEntropyCommand,
   AntiEntropyConfig,
   AntiEntropyEvent,
   Direction,
   HostedStore,
-  KeyedMutation,
   StoreMaker,
-  Strategy,
 } from "./index.ts";
+import { KeyedComparison, KeyedStore, STRATEGIES } from "./research/index.ts";
+import type { KeyedMutation, Strategy } from "./research/index.ts";
 import { hostedLog, VersionLog } from "./test/version-log.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Sfc32 } from "../kernel/index.ts";
 import { ByDigest } from "./by-digest.ts";
-import { converse, turnOf } from "./research/conversation.ts";
+import { converse, turnOf } from "./conversation.ts";
 import type { DeltaPart, StoreTurn } from "./store.ts";
 import { VersionLog } from "./test/version-log.ts";
 

@@ -1,45 +1,22 @@
 /**
- * Sends changes to unlisted members by rumor: to some at once, which pass them on. It also knows which sessions are full (back-pressure) or connected.
+ * Sends changes to single peers, and tracks which sessions are full or connected. In a machine
+ * without a directory, it also spreads changes as rumors:
  *
- *     fits a packet ─────────────────────────▶ datagrams, to peers chosen at random
+ *     fits a packet ───────────────────────────▶ datagrams, to peers chosen at random
  *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
  *
+ * The partners stay the same while the members do, so that a change finds its connections open. The
+ * first partner is the next member on a ring of hashed names, so every member is the partner of
+ * another one. The others have a different order at each node, so a change needs few hops.
  * @module
  */
-import type {
-  Instant,
-  PeerId,
-  Peers,
-  PeerSampler,
-  SessionEnd,
-  SessionInput,
-} from "../kernel/index.ts";
-import type { AntiEntropyConfig } from "./config.ts";
+import { NO_PEER, Sfc32 } from "../kernel/index.ts";
+import type { Instant, PeerId, SessionEnd, SessionInput } from "../kernel/index.ts";
+import { HASHER } from "./fingerprint.ts";
 import type { InputContext } from "./input-context.ts";
-import { readableBy } from "./peers-of-9fb040c.ts";
-import type { ChangePartners } from "./change-partners.ts";
-import type { ThrottledSender } from "./throttled-sender.ts";
-import { sizeOfMessage } from "./wire.ts";
 import type { Change, News, Offer } from "./messages.ts";
-
-export interface ChangeSenderParts {
-  readonly config: AntiEntropyConfig;
-  readonly peers: Peers;
-  readonly sampler: PeerSampler;
-  readonly partners: ChangePartners;
-  readonly throttled: ThrottledSender;
-}
-
-/** The latest answer of a peer that came on a connection. */
-interface Contact {
-  at: Instant;
-  isPosted: boolean;
-}
-
-export interface SavedChangeSender {
-  readonly full: readonly PeerId[];
-  readonly contacts: readonly (readonly [peer: PeerId, contact: Contact])[];
-}
+import type { AntiEntropyParts } from "./parts.ts";
+import { sizeOfMessage } from "./wire.ts";
 
 /**
  * For so long after an answer, the connection to a peer is probably open. A wrong guess costs one
@@ -53,22 +30,47 @@ export function isPeerGone(reason: SessionEnd): boolean {
 }
 
 export class ChangeSender {
-  readonly #parts: ChangeSenderParts;
+  readonly #parts: AntiEntropyParts;
   /** Peers whose sessions take nothing more at present. */
-  readonly #full = new Set<PeerId>();
-  readonly #contacts = new Map<PeerId, Contact>();
+  private readonly full = new Set<PeerId>();
+  /** When each peer last answered in its session. */
+  private readonly answeredAt = new Map<PeerId, Instant>();
+  private order: readonly PeerId[] = [];
+  /** The number of members when `order` was computed; -1 if it is out of date. */
+  private orderedAmong = -1;
 
-  constructor(parts: ChangeSenderParts) {
+  constructor(parts: AntiEntropyParts) {
     this.#parts = parts;
   }
 
-  /** How many peers get a change at once. */
+  /** How many unlisted members get a change at once. */
   get fanout(): number {
-    const { config, sampler } = this.#parts;
-    return config.newsFanout === Infinity ? sampler.size : config.newsFanout;
+    const { config, unlisted } = this.#parts;
+    return config.newsFanout === Infinity ? unlisted.size : config.newsFanout;
   }
 
-  /** Sends a change for which this node awaits no answer. Returns the number of peers. */
+  /** All unlisted members, the partners of this node first. */
+  get partners(): readonly PeerId[] {
+    const { name, peers, unlisted } = this.#parts;
+    if (unlisted.size === this.orderedAmong) return this.order;
+    this.orderedAmong = unlisted.size;
+    const own = HASHER.begin(0).text(name).high;
+    const rows = unlisted.sample(unlisted.size, NO_PEER, new Sfc32(0)).map((peer) => {
+      const place = HASHER.begin(0).text(peers.nameOf(peer)).high;
+      return { peer, distance: (place - own) >>> 0, rank: HASHER.begin(own).word(place).high };
+    });
+    const [next] = rows.toSorted((a, b) => a.distance - b.distance || a.peer - b.peer);
+    if (next !== undefined) next.rank = -1;
+    this.order = rows.sort((a, b) => a.rank - b.rank || a.peer - b.peer).map(({ peer }) => peer);
+    return this.order;
+  }
+
+  /** The members may have changed. */
+  renewPartners(): void {
+    this.orderedAmong = -1;
+  }
+
+  /** Sends a change to unlisted members, without awaiting an answer. Returns their number. */
   gossip(
     change: News | Offer,
     count: number,
@@ -76,21 +78,21 @@ export class ChangeSender {
     isOneOfMany: boolean,
     context: InputContext,
   ): number {
-    const { peers, sampler, partners, throttled } = this.#parts;
+    const { unlisted, throttled } = this.#parts;
     let told = 0;
-    if (count === 0 || sampler.size === 0) return told;
+    if (count === 0 || unlisted.size === 0) return told;
     if (!isOneOfMany && this.#fitsPacket(change)) {
-      for (const peer of sampler.sample(count, except, context.rng)) {
-        if (throttled.send(readableBy(peer, peers, change), peer, context.effects)) told++;
+      for (const peer of unlisted.sample(count, except, context.rng)) {
+        if (throttled.send(change, peer, context.effects)) told++;
       }
       return told;
     }
-    const chosen = partners.order.slice(0, count + 1).filter((peer) => peer !== except);
+    const chosen = this.partners.slice(0, count + 1).filter((peer) => peer !== except);
     for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) told++;
     return told;
   }
 
-  /** Posts an offer; false if there is no room for it now. */
+  /** Posts an offer. Returns false if there is no room for it now. */
   offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, context: InputContext): boolean {
     if (!this.post(offer, peer, context)) return false;
     if (!isOneOfMany) this.sendDatagramToo(offer, peer, context);
@@ -99,56 +101,37 @@ export class ChangeSender {
 
   /** A new connection takes two round trips, so a peer without one also gets a small offer in a datagram. */
   sendDatagramToo(offer: Offer, peer: PeerId, { now, effects }: InputContext): void {
-    const { peers, throttled } = this.#parts;
-    const isConnected = now - (this.#contacts.get(peer)?.at ?? -Infinity) <= CONNECTED_MS;
-    if (isConnected || !this.#fitsPacket(offer)) return;
-    throttled.send(readableBy(peer, peers, offer), peer, effects);
+    const isConnected = now - (this.answeredAt.get(peer) ?? -Infinity) <= CONNECTED_MS;
+    if (!isConnected && this.#fitsPacket(offer)) this.#parts.throttled.send(offer, peer, effects);
   }
 
-  /** Returns false if there is no room for it now. */
+  /** Returns false if there is no room for the change now. */
   post(change: News | Offer | Change, peer: PeerId, { effects }: InputContext): boolean {
-    const { peers, throttled } = this.#parts;
-    if (this.#full.has(peer)) effects.drop("peerFull");
-    else if (change.type !== "change")
-      return throttled.post(readableBy(peer, peers, change), peer, effects);
+    if (this.full.has(peer)) effects.drop("peerFull");
+    else if (change.type !== "change") return this.#parts.throttled.post(change, peer, effects);
     // The session has limits of its own, and a change that is left out would be late by a round.
     else effects.post(peer, change);
-    return !this.#full.has(peer);
+    return !this.full.has(peer);
   }
 
   isFull(peer: PeerId): boolean {
-    return this.#full.has(peer);
+    return this.full.has(peer);
   }
 
-  /** A peer has answered an offer on a connection. */
-  answered(peer: PeerId, isPosted: boolean, now: Instant): void {
-    this.#contacts.set(peer, { at: now, isPosted });
+  /** A peer has answered an offer in its session. */
+  answered(peer: PeerId, now: Instant): void {
+    this.answeredAt.set(peer, now);
   }
 
-  /** Whether this peer is known to answer every offer. */
-  alwaysAnswers(peer: PeerId): boolean {
-    return this.#contacts.get(peer)?.isPosted === true;
-  }
-
-  handleSession({ type, peer }: SessionInput): void {
-    if (type === "sessionFull") this.#full.add(peer);
-    if (type === "sessionFree" || type === "sessionDown") this.#full.delete(peer);
+  onSession({ type, peer }: SessionInput): void {
+    if (type === "sessionFull") this.full.add(peer);
+    if (type === "sessionFree" || type === "sessionDown") this.full.delete(peer);
     if (type === "sessionDown") this.forget(peer);
   }
 
-  /** The process of a peer may be another one from now on. */
+  /** The peer may restart, and then needs a new connection. */
   forget(peer: PeerId): void {
-    this.#contacts.delete(peer);
-  }
-
-  save(): SavedChangeSender {
-    const contacts = Array.from(this.#contacts, ([peer, one]) => [peer, { ...one }] as const);
-    return { full: [...this.#full], contacts };
-  }
-
-  restore({ full, contacts }: SavedChangeSender): void {
-    for (const peer of full) this.#full.add(peer);
-    for (const [peer, contact] of contacts) this.#contacts.set(peer, { ...contact });
+    this.answeredAt.delete(peer);
   }
 
   #fitsPacket(change: News | Offer): boolean {

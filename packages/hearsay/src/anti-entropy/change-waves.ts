@@ -6,32 +6,20 @@
  *
  * If the second echo still counts too few, a relay does not know all replicas of its part, and this node sends to each itself. A
  * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
+ *
+ * A machine without a directory has no tree. It offers the change to every member, and waits for
+ * those that answer.
  * @module
  */
-import { earlier, NO_PEER } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, SessionInput } from "../kernel/index.ts";
-import { EACH_MEMBER, EVERY_ZONE, Waves } from "../multicast/index.ts";
-import type { SavedWaves } from "../multicast/index.ts";
+import { earlier, later, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, SessionInput } from "../kernel/index.ts";
+import { EACH_MEMBER, EVERY_ZONE, SILENT_WITHIN_MS, Waves } from "../multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
 import type { InputContext } from "./input-context.ts";
-import { UnlistedWaits } from "./peers-of-9fb040c.ts";
-import type { SavedUnlistedWaits } from "./peers-of-9fb040c.ts";
-import type { StoreOffering, StoreTurn } from "./store.ts";
-import { bytesOf } from "./wire.ts";
 import type { ChangeEcho, ChangeWave } from "./messages.ts";
-
-export interface ChangeWavesParts {
-  readonly peers: Peers;
-  readonly replicas: ListedReplicas;
-  readonly sender: ChangeSender;
-  /** The members that may hold any store. */
-  unlisted(): readonly PeerId[];
-  /** Whether this node and the other replicas of a store know each other. */
-  knowsReplicas(store: string): boolean;
-  offeringOf(store: string): StoreOffering | undefined;
-  turn(store: string, context: InputContext): StoreTurn;
-}
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import { bytesOf } from "./wire.ts";
 
 /** What has become of a change at the replicas of a part of the tree. */
 export type Reached = Pick<ChangeEcho, "holders" | "refusals">;
@@ -46,17 +34,12 @@ interface OwnWave extends Payload {
   /** The replicas at the start of the first wave; `undefined` from the second one on. */
   first: readonly PeerId[] | undefined;
   isDirect: boolean;
-  /** Of the listed and the unlisted replicas: how many of the two have not answered. */
-  awaited: number;
-  isRefused: boolean;
 }
 
-export interface SavedChangeWaves {
-  readonly waves: SavedWaves<Payload, Reached>;
-  readonly unlisted: SavedUnlistedWaits;
-  readonly queues: readonly (readonly [store: string, tickets: readonly number[]])[];
-  readonly own: readonly (readonly [id: number, wave: OwnWave])[];
-  readonly count: number;
+/** The unlisted members that have not answered the offer of a change. */
+interface UnlistedWait {
+  readonly until: Instant;
+  readonly peers: Set<PeerId>;
 }
 
 /**
@@ -67,20 +50,26 @@ const MAX_WAVE_BYTES: number = 2 << 20;
 const PASSED_OVER: readonly Reached[] = [{ holders: 1, refusals: 0 }];
 
 export class ChangeWaves {
-  readonly #parts: ChangeWavesParts;
-  readonly #waves: Waves<Payload, Reached, InputContext>;
-  readonly #unlisted: UnlistedWaits;
+  readonly #parts: AntiEntropyParts;
+  readonly #sender: ChangeSender;
+  readonly #searches: Searches;
+  private readonly waves: Waves<Payload, Reached, InputContext>;
   /** By store: the tickets of changes whose wave has not begun. */
-  readonly #queues = new Map<string, Set<number>>();
-  readonly #own = new Map<number, OwnWave>();
-  #bytes = 0;
-  #count = 0;
+  private readonly queues = new Map<string, Set<number>>();
+  private readonly own = new Map<number, OwnWave>();
+  /** By the same ids, the oldest first. */
+  private readonly waits = new Map<number, UnlistedWait>();
+  /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
+  private readonly silent = new Map<string, Set<PeerId>>();
+  private bytes = 0;
+  private count = 0;
 
-  constructor(parts: ChangeWavesParts) {
-    const { peers, replicas, sender } = parts;
+  constructor(parts: AntiEntropyParts, sender: ChangeSender, searches: Searches) {
+    const { peers, replicas } = parts;
     this.#parts = parts;
-    this.#unlisted = new UnlistedWaits(peers, sender, (id, context) => this.#answered(id, context));
-    this.#waves = new Waves(peers, {
+    this.#sender = sender;
+    this.#searches = searches;
+    this.waves = new Waves(peers, {
       treeOf: ({ store }) => replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
@@ -96,21 +85,23 @@ export class ChangeWaves {
   }
 
   get deadline(): Instant {
-    return earlier(this.#waves.deadline, this.#unlisted.deadline);
+    if (this.waits.size === 0) return this.waves.deadline;
+    const [oldest] = this.waits.values();
+    return earlier(this.waves.deadline, (oldest as UnlistedWait).until);
   }
 
   /** A change of this node waits for all replicas. Its delta is asked for again if its wave cannot begin now. */
   start(store: string, delta: Uint8Array, ticket: number, context: InputContext): void {
-    if (!this.#queues.has(store) && this.#mayBegin(store)) {
+    if (!this.queues.has(store) && this.#mayBegin(store)) {
       return this.#begin({ store, delta }, ticket, context);
     }
-    this.#queues.set(store, (this.#queues.get(store) ?? new Set<number>()).add(ticket));
+    this.queues.set(store, (this.queues.get(store) ?? new Set<number>()).add(ticket));
   }
 
   /** Begins the waves that have waited for the replicas to be known, or for room. */
   resume(context: InputContext): void {
-    for (const [store, tickets] of this.#queues) {
-      const offering = this.#parts.offeringOf(store);
+    for (const [store, tickets] of this.queues) {
+      const offering = this.#parts.stores.get(store)?.store.copies?.offering;
       for (const ticket of tickets) {
         if (offering?.awaits(ticket) !== true) tickets.delete(ticket);
         else if (!this.#mayBegin(store)) break;
@@ -119,7 +110,7 @@ export class ChangeWaves {
           this.#begin({ store, delta: offering.delta(ticket) }, ticket, context);
         }
       }
-      if (tickets.size === 0) this.#queues.delete(store);
+      if (tickets.size === 0) this.queues.delete(store);
     }
   }
 
@@ -130,106 +121,99 @@ export class ChangeWaves {
     take: () => Reached,
     context: InputContext,
   ): void {
-    const wave = this.#waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
-    this.#waves.finish(wave, [take()], context);
+    const wave = this.waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
+    this.waves.finish(wave, [take()], context);
   }
 
   onEcho({ id, holders, refusals }: ChangeEcho, peer: PeerId, context: InputContext): void {
-    this.#waves.onEcho(peer, id, [{ holders, refusals }], context);
+    this.waves.onEcho(peer, id, [{ holders, refusals }], context);
+    this.resume(context);
   }
 
   /** An unlisted member has answered an offer; or, without a ticket, has shown that it holds the store. */
   onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
-    this.#unlisted.heard(store, peer, ticket, context);
+    this.silent.get(store)?.delete(peer);
+    for (const id of this.waits.keys()) {
+      const wave = this.own.get(id) as OwnWave;
+      if (wave.store === store && wave.ticket === ticket) this.#release(id, peer, context);
+    }
   }
 
   onSession(input: SessionInput, context: InputContext): void {
-    this.#waves.onSession(input, context);
+    this.waves.onSession(input, context);
+    this.resume(context);
   }
 
   onGone(peer: PeerId, context: InputContext): void {
-    this.#waves.onGone(peer, context);
-    this.#unlisted.gone(peer, context);
+    this.waves.onGone(peer, context);
+    for (const peers of this.silent.values()) peers.delete(peer);
+    for (const id of this.waits.keys()) this.#release(id, peer, context);
+    this.resume(context);
   }
 
   closed(store: string): void {
-    this.#queues.delete(store);
-    this.#unlisted.closed(store);
+    this.queues.delete(store);
+    this.silent.delete(store);
   }
 
   timeout(context: InputContext): void {
-    this.#waves.timeout(context);
-    this.#unlisted.timeout(context);
-  }
-
-  save(): SavedChangeWaves {
-    return {
-      waves: this.#waves.save(),
-      unlisted: this.#unlisted.save(),
-      queues: Array.from(this.#queues, ([store, tickets]) => [store, [...tickets]]),
-      own: Array.from(this.#own, ([id, wave]) => [id, { ...wave }]),
-      count: this.#count,
-    };
-  }
-
-  restore({ waves, unlisted, queues, own, count }: SavedChangeWaves): void {
-    this.#waves.restore(waves);
-    this.#unlisted.restore(unlisted);
-    for (const [store, tickets] of queues) this.#queues.set(store, new Set(tickets));
-    for (const [id, wave] of own) {
-      this.#own.set(id, { ...wave });
-      this.#bytes += wave.delta.length;
+    this.waves.timeout(context);
+    for (const [id, { until, peers }] of this.waits) {
+      if (until > context.now) break;
+      const { store } = this.own.get(id) as OwnWave;
+      this.silent.set(store, new Set([...(this.silent.get(store) ?? []), ...peers]));
+      this.#end(id, false, context);
     }
-    this.#count = count;
+    this.resume(context);
   }
 
   #mayBegin(store: string): boolean {
-    return this.#bytes < MAX_WAVE_BYTES && this.#parts.knowsReplicas(store);
+    return this.bytes < MAX_WAVE_BYTES && this.#searches.knowsReplicas(store);
   }
 
   #begin({ store, delta }: Payload, ticket: number, context: InputContext): void {
-    const { replicas, unlisted } = this.#parts;
-    const id = ++this.#count;
-    const isAwaited = this.#unlisted.start(id, { store, delta, ticket }, unlisted(), context);
-    const awaited = isAwaited ? 2 : 1;
-    this.#own.set(id, {
-      store,
-      delta,
-      ticket,
-      first: replicas.of(store),
-      isDirect: false,
-      awaited,
-      isRefused: false,
-    });
-    this.#bytes += delta.length;
-    this.#send(id, { store, delta }, context);
+    const id = ++this.count;
+    const first = this.#parts.replicas.of(store);
+    this.own.set(id, { store, delta, ticket, first, isDirect: false });
+    this.bytes += delta.length;
+    const peers = new Set<PeerId>();
+    for (const peer of this.#sender.partners) {
+      this.#sender.offer({ type: "offer", store, hops: 0, delta, ticket }, peer, true, context);
+      if (this.silent.get(store)?.has(peer) !== true) peers.add(peer);
+    }
+    if (peers.size === 0) this.#send(id, { store, delta }, context);
+    else this.waits.set(id, { until: later(context.now, SILENT_WITHIN_MS), peers });
   }
 
   #send(id: number, payload: Payload, context: InputContext, reach: number = EVERY_ZONE): void {
-    const wave = this.#waves.begin({ peer: NO_PEER, id, reach }, payload, context);
-    this.#waves.finish(wave, [], context);
+    const wave = this.waves.begin({ peer: NO_PEER, id, reach }, payload, context);
+    this.waves.finish(wave, [], context);
   }
 
   #onOwnEcho(id: number, { holders, refusals }: Reached, context: InputContext): void {
-    const wave = this.#own.get(id) as OwnWave;
+    const wave = this.own.get(id) as OwnWave;
     const { store, delta, first } = wave;
     const present = this.#parts.replicas.of(store);
-    wave.isRefused = refusals > 0;
     const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
-    if (isAll || wave.isDirect) return this.#answered(id, context);
+    if (isAll || wave.isDirect) return this.#end(id, refusals > 0, context);
     wave.isDirect = first === undefined;
     wave.first = undefined;
     this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
-  #answered(id: number, context: InputContext): void {
-    const wave = this.#own.get(id) as OwnWave;
-    if (--wave.awaited > 0) return;
-    const { store, delta, ticket, isRefused } = wave;
-    const { offeringOf, turn } = this.#parts;
-    this.#own.delete(id);
-    this.#bytes -= delta.length;
-    if (!isRefused) offeringOf(store)?.everywhere?.(ticket, turn(store, context));
+  #release(id: number, peer: PeerId, context: InputContext): void {
+    const { peers } = this.waits.get(id) as UnlistedWait;
+    if (peers.delete(peer) && peers.size === 0) this.#end(id, false, context);
+  }
+
+  #end(id: number, isRefused: boolean, context: InputContext): void {
+    const { store, delta, ticket } = this.own.get(id) as OwnWave;
+    const { stores, turn } = this.#parts;
+    this.own.delete(id);
+    this.waits.delete(id);
+    this.bytes -= delta.length;
+    if (isRefused) return;
+    stores.get(store)?.store.copies?.offering?.everywhere?.(ticket, turn(store, context));
   }
 }
 

@@ -23,10 +23,7 @@ export interface Sum {
 /** The first number that is no position. */
 export const POSITIONS = 0x1_0000_0000;
 
-/**
- * Our choice, with `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to
- * scan.
- */
+/** With `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
 const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
 /** In the place of a slot, where there is none. */

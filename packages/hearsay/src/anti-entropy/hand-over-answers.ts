@@ -11,24 +11,13 @@
  * @see hand-overs.ts
  * @module
  */
-import { Deadlines, later } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers } from "../kernel/index.ts";
-import type { Comparisons } from "./comparisons.ts";
+import { Deadlines, later, MINUTE_MS } from "../kernel/index.ts";
+import type { Instant, PeerId } from "../kernel/index.ts";
 import { sameFingerprint } from "./fingerprint.ts";
-import type { HostedStores } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
-import type { StoreTurn } from "./store.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
-
-export interface HandOverAnswersParts {
-  readonly peers: Peers;
-  readonly replicas: ListedReplicas;
-  readonly stores: HostedStores;
-  readonly comparisons: Comparisons;
-  turn(store: string, context: InputContext): StoreTurn;
-}
+import type { AntiEntropyParts } from "./parts.ts";
 
 interface Asker {
   readonly question: HandOver;
@@ -39,11 +28,6 @@ interface Asker {
   state: HandOverAnswer["state"] | undefined;
 }
 
-export interface SavedHandOverAnswers {
-  readonly askers: readonly (readonly [peer: PeerId, asker: Asker])[];
-  readonly due: readonly (readonly [store: string, at: Instant])[];
-}
-
 /** A comparison that has broken off is begun again after this time. Half a round. */
 const RETRY_MS = 500;
 /**
@@ -51,36 +35,37 @@ const RETRY_MS = 500;
  */
 const OPENING_MS = 50;
 /** An asker is forgotten after this time. Twice as long as `map.close` waits. */
-const MAX_ASKER_MS = 120_000;
+const MAX_ASKER_MS = 2 * MINUTE_MS;
 
 export class HandOverAnswers {
-  readonly #parts: HandOverAnswersParts;
-  readonly #askers = new Map<string, Map<PeerId, Asker>>();
-  readonly #due = new Deadlines<string>();
+  readonly #parts: AntiEntropyParts;
+  private readonly askers = new Map<string, Map<PeerId, Asker>>();
+  private readonly due = new Deadlines<string>();
 
-  constructor(parts: HandOverAnswersParts) {
+  constructor(parts: AntiEntropyParts) {
     this.#parts = parts;
   }
 
   get deadline(): Instant {
-    return this.#due.next;
+    return this.due.next;
   }
 
   onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
     const name = this.#parts.peers.nameOf(peer);
     const until = later(context.now, MAX_ASKER_MS);
-    this.forget(question.store, peer);
-    this.#add(peer, { question, name, until, state: undefined });
     const { store } = question;
+    this.forget(store, peer);
+    const askers = this.askers.get(store) ?? new Map<PeerId, Asker>();
+    this.askers.set(store, askers.set(peer, { question, name, until, state: undefined }));
     const isOpen = this.#parts.stores.get(store) !== undefined;
-    this.#due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
+    this.due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
     if (isOpen) this.review(store, context);
     else notifyApplication(context, { type: "storeUnknown", store });
   }
 
   /** The store has changed. Tells the askers what is new for them. */
   review(store: string, context: InputContext): void {
-    const askers = this.#askers.get(store);
+    const askers = this.askers.get(store);
     if (askers === undefined) return;
     for (const [peer, asker] of askers) {
       const state = this.#stateFor(asker, context);
@@ -100,46 +85,28 @@ export class HandOverAnswers {
 
   /** A peer no longer waits. */
   forget(store: string, peer: PeerId): void {
-    const askers = this.#askers.get(store);
+    const askers = this.askers.get(store);
     const asker = askers?.get(peer);
     if (askers === undefined || asker === undefined) return;
     this.#parts.stores.get(store)?.comparison.succession?.endPull(asker.name);
     askers.delete(peer);
     if (askers.size > 0) return;
-    this.#askers.delete(store);
-    this.#due.delete(store);
+    this.askers.delete(store);
+    this.due.delete(store);
   }
 
   timeout(context: InputContext): void {
     const { now } = context;
-    for (let store; (store = this.#due.takeDue(now)) !== undefined;) {
-      this.#due.set(store, later(now, RETRY_MS));
+    for (let store; (store = this.due.takeDue(now)) !== undefined;) {
+      this.due.set(store, later(now, RETRY_MS));
       const search = this.#parts.stores.get(store)?.comparison.search;
       const isIdle = search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
-      for (const [peer, asker] of this.#askers.get(store) ?? []) {
+      for (const [peer, asker] of this.askers.get(store) ?? []) {
         if (!this.#parts.peers.has(peer)) this.forget(store, peer);
         else if (asker.state === "comparing" && isIdle) this.#compare(peer, asker, context);
       }
       this.review(store, context);
     }
-  }
-
-  save(): SavedHandOverAnswers {
-    const askers: [PeerId, Asker][] = [];
-    for (const ofStore of this.#askers.values()) {
-      for (const [peer, asker] of ofStore) askers.push([peer, { ...asker }]);
-    }
-    return { askers, due: this.#due.entries() };
-  }
-
-  restore({ askers, due }: SavedHandOverAnswers): void {
-    for (const [peer, asker] of askers) this.#add(peer, { ...asker });
-    for (const [store, at] of due) this.#due.set(store, at);
-  }
-
-  #add(peer: PeerId, asker: Asker): void {
-    const { store } = asker.question;
-    this.#askers.set(store, (this.#askers.get(store) ?? new Map<PeerId, Asker>()).set(peer, asker));
   }
 
   #stateFor(
@@ -165,8 +132,8 @@ export class HandOverAnswers {
   }
 
   #compare(peer: PeerId, { question: { store }, name }: Asker, context: InputContext): void {
-    const { stores, comparisons, turn } = this.#parts;
+    const { stores, throttled, turn } = this.#parts;
     const words = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
-    comparisons.sendParts([{ store, step: 0, words }], peer, true, context);
+    throttled.sendParts([{ store, step: 0, words }], peer, true, context.effects);
   }
 }

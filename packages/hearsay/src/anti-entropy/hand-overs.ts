@@ -16,24 +16,15 @@
  * @see hand-over-answers.ts
  * @module
  */
-import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers, SessionInput } from "../kernel/index.ts";
+import { DAY_MS, Deadlines, earlier, later, NEVER, ROUND_TRIP_MS } from "../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, SessionInput } from "../kernel/index.ts";
 import { PROBE_TICKET } from "../multicast/index.ts";
 import { isPeerGone } from "./change-sender.ts";
-import { HolderChanges } from "./holder-changes.ts";
-import type { SavedHolderChanges } from "./holder-changes.ts";
-import type { HostedStores } from "./hosted-stores.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
-import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
 import type { HandOverAnswer, HandOverHint } from "./messages.ts";
-
-export interface HandOversParts {
-  readonly peers: Peers;
-  readonly replicas: ListedReplicas;
-  readonly stores: HostedStores;
-}
+import type { AntiEntropyParts } from "./parts.ts";
+import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
 
 type Answer = HandOverAnswer["state"] | "waiting";
 
@@ -54,17 +45,7 @@ interface HandOverState {
   readonly answers: Map<PeerId, Answer>;
 }
 
-export interface SavedHandOvers {
-  readonly tickets: number;
-  readonly holders: SavedHolderChanges;
-  readonly states: readonly (readonly [store: string, state: HandOverState])[];
-  readonly due: readonly (readonly [store: string, at: Instant])[];
-}
-
-/**
- * After this time without a successor, so many times as many replicas are asked. 16 within the 250
- * ms of `stop`.
- */
+/** Quadruple the fan-out every 100 ms, which reaches 16 replicas within the 250 ms of `stop`. */
 const WIDENING = { afterMs: 100, times: 4 } as const;
 /**
  * Replicas that are asked if there was a witness: that one, and the next on the ring. So each
@@ -75,31 +56,49 @@ const MAX_ASKED = 16;
 /** The longest wait for a silent witness. As long as `stop` waits for the last writes. */
 const WITNESS_MS = 250;
 /** The same for a member that is not listed. A dial and a round trip between continents. */
-const UNLISTED_MS = 500;
+const UNLISTED_MS = 2 * ROUND_TRIP_MS;
+/**
+ * The latest members count as new for this time. The directory holds a newcomer's declaration back
+ * for up to 2 s.
+ */
+const NEWCOMERS = { count: 4, ms: 3000 } as const;
+/** A dead replica is missed for this time. The default of `forgetAfterMs`. */
+const MISSED_MS = DAY_MS;
+/**
+ * A replica may have been cut off for so long when it is declared dead. Longer than that takes with
+ * the preset `lan`.
+ */
+const DETECTION_MS = 30_000;
 
 export class HandOvers {
-  readonly #parts: HandOversParts;
-  readonly #states = new Map<string, HandOverState>();
-  readonly #due = new Deadlines<string>();
-  readonly #holders = new HolderChanges();
-  #tickets = 0;
+  readonly #parts: AntiEntropyParts;
+  private readonly states = new Map<string, HandOverState>();
+  private readonly due = new Deadlines<string>();
+  /** The latest members, which may be too new to be listed; the earliest first. */
+  private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
+  /** Members that have left or failed, and that others may still list; the earliest first. */
+  private readonly gone = new Map<string, Instant>();
+  private failedAt = -Infinity;
+  /** When a store lost a replica by a failure, unless it has gained one since. That replica may only be partitioned. */
+  private readonly lost = new Map<string, Instant>();
+  private tickets = 0;
 
-  constructor(parts: HandOversParts) {
+  constructor(parts: AntiEntropyParts) {
     this.#parts = parts;
   }
 
   get deadline(): Instant {
-    return this.#due.next;
+    return this.due.next;
   }
 
-  /** Joins the hand-over that is under way. One that is over counts until the store gets contents that its last changes lack. */
+  /** Joins the hand-over that is under way. Reuses a finished one unless untracked keys have arrived since. */
   begin(
     { id, store, silentMs, copyingMs }: Extract<AntiEntropyCommand, { type: "handOver" }>,
     context: InputContext,
   ): void {
     const { now } = context;
     const succession = this.#successionOf(store);
-    let state = this.#states.get(store);
+    let state = this.states.get(store);
     if (state?.ids.length === 0 && state.since < (succession?.unlistedAt() ?? 0)) state = undefined;
     if (state?.isOver === true || !this.#isEnding(store) || succession?.isNeeded() !== true) {
       return notifyApplication(context, { type: "storeHandedOver", id, store });
@@ -109,14 +108,14 @@ export class HandOvers {
       const refusals = [...(state?.answers ?? [])].filter(([, answer]) => answer === "refused");
       const answers = new Map(refusals);
       state = {
-        ticket: ++this.#tickets,
+        ticket: ++this.tickets,
         ...times,
         ids: [],
         isOver: false,
         named: "",
         answers,
       };
-      this.#states.set(store, state);
+      this.states.set(store, state);
     }
     state.ids.push(id);
     state.silentUntil = earlier(state.silentUntil, later(now, silentMs));
@@ -126,37 +125,51 @@ export class HandOvers {
 
   /** Ends the hand-over of a store that is closed, or that stays after all. */
   review(store: string, context: InputContext): void {
-    if (this.#parts.stores.get(store) === undefined) this.#holders.closed(store);
-    const state = this.#states.get(store);
+    if (this.#parts.stores.get(store) === undefined) this.lost.delete(store);
+    const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
     this.#end(store, state, false, context);
-    this.#states.delete(store);
+    this.states.delete(store);
   }
 
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
-    if (this.#states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
+    if (this.states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
   }
 
   onHint({ store, ticket, member }: HandOverHint): void {
-    const state = this.#states.get(store);
-    if (state?.ticket !== ticket || this.#holders.hasGone(member)) return;
+    const state = this.states.get(store);
+    if (state?.ticket !== ticket || this.gone.has(member)) return;
     state.named ||= member;
   }
 
   /** A member has opened or closed a store, or has come or gone with it. */
   onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
-    this.#holders.onReplica(store, isOpen, context.now);
+    // The directory reports the stores of a dead member in the same input as its death.
+    if (isOpen) this.lost.delete(store);
+    else if (context.now === this.failedAt && !this.lost.has(store))
+      this.lost.set(store, context.now);
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }
 
   onSignal(signal: NodeSignal, { now }: InputContext): void {
-    this.#holders.onSignal(signal, this.#parts.peers, now);
+    if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
+    const others = this.joined.filter(([peer]) => peer !== signal.peer);
+    if (signal.type === "peerUp") others.push([signal.peer, now]);
+    else if (signal.reason === "failed") this.failedAt = now;
+    this.joined = others.slice(-NEWCOMERS.count);
+    const member = this.#parts.peers.nameOf(signal.peer);
+    this.gone.delete(member);
+    if (signal.type === "peerDown") this.gone.set(member, now);
+    for (const [one, at] of this.gone) {
+      if (now - at < DETECTION_MS) break;
+      this.gone.delete(one);
+    }
   }
 
   onSession(input: SessionInput, context: InputContext): void {
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
-    for (const [store, { answers }] of this.#states) {
+    for (const [store, { answers }] of this.states) {
       if (!answers.has(peer)) continue;
       // The question or its answer may be lost. It is asked again after a pause.
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
@@ -165,26 +178,9 @@ export class HandOvers {
   }
 
   timeout(context: InputContext): void {
-    for (let store; (store = this.#due.takeDue(context.now)) !== undefined;) {
+    for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       this.#advance(store, context);
     }
-  }
-
-  save(): SavedHandOvers {
-    const states = Array.from(this.#states, ([store, state]) => [store, copyOf(state)] as const);
-    return {
-      tickets: this.#tickets,
-      holders: this.#holders.save(),
-      states,
-      due: this.#due.entries(),
-    };
-  }
-
-  restore({ tickets, holders, states, due }: SavedHandOvers): void {
-    this.#holders.restore(holders);
-    this.#tickets = tickets;
-    for (const [store, state] of states) this.#states.set(store, copyOf(state));
-    for (const [store, at] of due) this.#due.set(store, at);
   }
 
   #isEnding(store: string): boolean {
@@ -197,7 +193,7 @@ export class HandOvers {
 
   /** Without an answer, the peer counts as not asked. */
   #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
-    const state = this.#states.get(store);
+    const state = this.states.get(store);
     if (state === undefined) return;
     if (answer === "complete") return this.#end(store, state, false, context);
     if (answer === undefined) state.answers.delete(peer);
@@ -207,7 +203,7 @@ export class HandOvers {
 
   #advance(store: string, context: InputContext): void {
     const { now } = context;
-    const state = this.#states.get(store) as HandOverState;
+    const state = this.states.get(store) as HandOverState;
     const { answers } = state;
     const [witness, listed] = this.#candidatesOf(store, state);
     const unlisted = this.#unlistedCandidates(store, now);
@@ -221,11 +217,10 @@ export class HandOvers {
     if (!isCopying && !this.#isUnheardOf(state.named) && !listed.some(mayAccept)) {
       const waitMs = unlisted.some(mayAccept) ? UNLISTED_MS : 0;
       const until = earlier(state.silentUntil, later(state.since, waitMs));
-      if (now < until) return this.#due.set(store, earlier(until, state.askAt));
+      if (now < until) return this.due.set(store, earlier(until, state.askAt));
       // The rest of the ring is asked by others.
       for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
-      const wroteAt = this.#successionOf(store)?.wroteAt() ?? -Infinity;
-      const mayBeLost = this.#holders.lacksWrite(store, wroteAt, now);
+      const mayBeLost = this.#hasLostReplica(store, now);
       return this.#end(store, state, mayBeLost, context, mayBeLost);
     }
     const ofWitness = witness === undefined ? "refused" : answers.get(witness);
@@ -233,13 +228,20 @@ export class HandOvers {
     const silentUntil = isWitnessed ? later(state.since, WITNESS_MS) : NEVER;
     const until = isCopying ? state.copyingUntil : earlier(state.silentUntil, silentUntil);
     if (now >= until) this.#end(store, state, !isWitnessed, context);
-    else this.#due.set(store, earlier(until, state.askAt));
+    else this.due.set(store, earlier(until, state.askAt));
+  }
+
+  /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
+  #hasLostReplica(store: string, now: Instant): boolean {
+    const at = this.lost.get(store);
+    const wroteAt = this.#successionOf(store)?.wroteAt() ?? -Infinity;
+    return at !== undefined && now - at < MISSED_MS && wroteAt > at - DETECTION_MS;
   }
 
   /** Whether the news that this member has joined is still on its way. */
   #isUnheardOf(name: string): boolean {
     const isMember = this.#parts.replicas.named(name) !== undefined;
-    return name !== "" && !isMember && !this.#holders.hasGone(name);
+    return name !== "" && !isMember && !this.gone.has(name);
   }
 
   /** The witness, if it is still listed, and the replicas in the order in which they are asked. */
@@ -257,8 +259,9 @@ export class HandOvers {
 
   #unlistedCandidates(store: string, now: Instant): PeerId[] {
     const { replicas } = this.#parts;
-    const all = replicas.of(store).length > 0 ? this.#holders.newcomers(now) : this.#holders.latest;
-    return all.filter((peer) => replicas.lists(peer));
+    const newcomers = this.joined.filter(([, at]) => now - at < NEWCOMERS.ms);
+    const all = replicas.of(store).length > 0 ? newcomers : this.joined.toReversed();
+    return all.map(([peer]) => peer).filter((peer) => replicas.lists(peer));
   }
 
   #ask(
@@ -285,7 +288,7 @@ export class HandOvers {
     context: InputContext,
     isOver = true,
   ): void {
-    this.#due.delete(store);
+    this.due.delete(store);
     state.isOver = isOver;
     if (isOver) state.answers.clear();
     const first = mayBeLost ? state.ids.shift() : undefined;
@@ -305,8 +308,4 @@ export class HandOvers {
 function probe(peer: PeerId, effects: InputContext["effects"]): void {
   if (effects.isRelayed?.(peer) === true) effects.flush(peer, PROBE_TICKET);
   else effects.hurry?.(peer);
-}
-
-function copyOf(state: HandOverState): HandOverState {
-  return { ...state, ids: [...state.ids], answers: new Map(state.answers) };
 }

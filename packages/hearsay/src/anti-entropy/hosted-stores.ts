@@ -1,5 +1,7 @@
 /**
  * The stores of a node by name, and the order of their comparisons.
+ *
+ * This class is a plug-in of `saveState`, because only the user's `make` can recreate a store.
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
@@ -12,7 +14,7 @@ export interface StoreRow extends HostedStore {
   readonly spec: StoreSpec;
 }
 
-export interface SavedHostedStores {
+interface SavedHostedStores {
   readonly rows: readonly { readonly spec: StoreSpec; readonly saved: Saved }[];
   readonly next: number;
 }
@@ -71,12 +73,12 @@ export class HostedStores {
   }
 
   /** The next stores to compare, at most `count`. */
-  takeTurns(count: number): StoreRow[] {
-    const rows = [...this.#rows.values()];
-    const turns = Math.min(count, rows.length);
+  takeTurns(count: number): string[] {
+    const { names } = this;
+    const turns = Math.min(count, names.length);
     const first = this.#next;
-    this.#next = (first + turns) % Math.max(1, rows.length);
-    return Array.from({ length: turns }, (_, i) => rows[(first + i) % rows.length] as StoreRow);
+    this.#next = (first + turns) % Math.max(1, names.length);
+    return Array.from({ length: turns }, (_, i) => names[(first + i) % names.length] as string);
   }
 
   save(): SavedHostedStores {

@@ -4,21 +4,14 @@
  * @module
  */
 export { AntiEntropy } from "./anti-entropy.ts";
-export type { AntiEntropyOptions } from "./options.ts";
+export type { AntiEntropyOptions } from "./anti-entropy.ts";
 export { ByDigest } from "./by-digest.ts";
-export { ANTI_ENTROPY_DEFAULTS, resolveAntiEntropyConfig } from "./config.ts";
+export { ANTI_ENTROPY_DEFAULTS, ANTI_ENTROPY_OPTIONS, resolveAntiEntropyConfig } from "./config.ts";
 export type { AntiEntropyConfig } from "./config.ts";
 export { fingerprintOf, sameFingerprint } from "./fingerprint.ts";
-export { converse, turnOf } from "./research/conversation.ts";
-export type { ConversationOptions } from "./research/conversation.ts";
-export { KeyedComparison, STRATEGIES } from "./research/keyed-comparison.ts";
-export type { KeyedComparisonOptions, Strategy } from "./research/keyed-comparison.ts";
+export { converse, turnOf } from "./conversation.ts";
+export type { ConversationOptions } from "./conversation.ts";
 export type { WordCounts } from "./range-comparison.ts";
-export { KeyedStore } from "./research/keyed-store.ts";
-export { KEYED_STORE_LIMITS, resolveKeyedStoreLimits } from "./research/keyed-store-options.ts";
-export type { KeyedStoreLimits, KeyedStoreOptions } from "./research/keyed-store-options.ts";
-export type { EntryChanged, KeyedMutation } from "./research/keyed-store.ts";
-export type { Certificate, Entry } from "./research/entry.ts";
 export type {
   AntiEntropyCommand,
   AntiEntropyEvent,
@@ -64,9 +57,12 @@ export type {
   TalkPart,
 } from "./messages.ts";
 export { RangeComparison } from "./range-comparison.ts";
-export type { RangeOptions, RangeReply } from "./range-comparison.ts";
-export type { RangeStore } from "./range-store.ts";
-export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
+export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
+export type { RangeStore } from "./range-answer.ts";
+export { FingerprintTree, grown, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "./fingerprint.ts";
-export { writeField } from "./field-bytes.ts";
+export { readField, writeField, writeTagged } from "./field-bytes.ts";
 export { HASHER } from "./fingerprint.ts";
+export { RANGE_TAG, versionKey } from "./range-wire.ts";
+// Only the reference of options imports it from here.
+export { resolveKeyedStoreLimits } from "./research/keyed-store-options.ts";

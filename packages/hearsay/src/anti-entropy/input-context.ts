@@ -28,3 +28,9 @@ export function guarded<T>({ effects }: InputContext, act: () => T): T | undefin
 export function notifyApplication({ effects }: InputContext, event: AntiEntropyEvent): void {
   effects.notify(event);
 }
+
+/** A peer mentions a store that is not open here. */
+export function reportUnknown(store: string, context: InputContext): void {
+  context.effects.drop("unknownStore");
+  notifyApplication(context, { type: "storeUnknown", store });
+}

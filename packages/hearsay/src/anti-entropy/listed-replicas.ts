@@ -6,6 +6,7 @@ import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryView, PeerId, Peers } from "../kernel/index.ts";
 import { MulticastTree } from "../multicast/index.ts";
 import type { InputContext } from "./input-context.ts";
+import { ANTI_ENTROPY_CHANNEL } from "./wire.ts";
 
 const NONE: readonly PeerId[] = [];
 /* v8 ignore next -- @preserve: without a directory, a tree has no member whose place it could ask for */
@@ -72,6 +73,12 @@ export class ListedReplicas {
     const directory = this.#directory;
     if (directory === undefined || !this.#peers.has(peer)) return false;
     return this.#peers.understands(peer, HAS_DIRECTORY);
+  }
+
+  /** Whether this node has a directory and the peer has stores without one, as in 0.1 and 0.2. */
+  isTooOld(peer: PeerId): boolean {
+    if (this.#directory === undefined || this.lists(peer)) return false;
+    return this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL);
   }
 
   /** The living member with this name, if it has a directory. */

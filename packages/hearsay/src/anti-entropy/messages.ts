@@ -26,7 +26,7 @@ export interface News extends Message {
   readonly delta: Uint8Array | undefined;
 }
 
-/** News that waits for copies. Only peers with the capability `rowRanges` get it. */
+/** News that waits for copies. */
 export interface Offer extends Message {
   readonly type: "offer";
   readonly store: string;

@@ -5,8 +5,9 @@
  * that. The other side compares this range again, so that no difference is passed over, whatever its size.
  * @module
  */
+import type { Field } from "../codec/index.ts";
 import { NO_SLOT } from "./fingerprint-tree.ts";
-import type { Sum } from "./fingerprint-tree.ts";
+import type { FingerprintTree, Sum } from "./fingerprint-tree.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import {
   RANGE_BYTES,
@@ -16,8 +17,21 @@ import {
   versionKey,
 } from "./range-wire.ts";
 import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
-import type { RangeStore } from "./range-store.ts";
 import type { StoreTurn } from "./store.ts";
+
+/** What a comparison by ranges needs of a store: its items in a tree of fingerprints. */
+export interface RangeStore<E> {
+  /** The positions and fingerprints of all items, by slot. */
+  readonly tree: FingerprintTree;
+  /** Items on the wire. */
+  readonly field: Field<readonly E[]>;
+  /** The item of a slot. */
+  at(slot: number): E;
+  /** The fingerprint of an item, the same at every node. */
+  versionOf(item: E): Fingerprint;
+  /** Merges newer entries. Returns whether there were any. */
+  takeAll(items: readonly E[], turn: StoreTurn): boolean;
+}
 
 /** Bytes of a message without its contents. Its flags and headers, rounded up. */
 const OVERHEAD_BYTES = 64;

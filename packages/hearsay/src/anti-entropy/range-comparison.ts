@@ -18,7 +18,7 @@ import type { Field } from "../codec/index.ts";
 import { readField, writeTagged } from "./field-bytes.ts";
 import { sameFingerprint } from "./fingerprint.ts";
 import { RangeAnswer } from "./range-answer.ts";
-import type { RangeStore } from "./range-store.ts";
+import type { RangeStore } from "./range-answer.ts";
 import {
   ALL_POSITIONS,
   RANGE_TAG,

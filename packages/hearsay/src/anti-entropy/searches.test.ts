@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { RecordedEffects, Sfc32 } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import { Searches } from "./searches.ts";
-import type { SearchesParts } from "./searches.ts";
+import type { AntiEntropyParts } from "./parts.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
 
 test("a root does not ask a replica that has closed the store while it waited for its turn", () => {
@@ -18,9 +18,9 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const searches = new Searches({
     name: "root",
     replicas: { ...replicas, isSettled: () => true },
-    sampler: { size: 0, sample: () => [] },
+    unlisted: { size: 0, sample: () => [] },
     stores: { get: () => ({ comparison: { search } }) },
-  } as unknown as SearchesParts);
+  } as unknown as AntiEntropyParts);
   const effects = new RecordedEffects<AntiEntropyMessage>();
   const context = { now: 0 as Instant, rng: new Sfc32(1), effects };
   const asked = () => effects.take().map((one) => one.type === "send" && one.peer);

@@ -7,38 +7,20 @@
  *
  * So stores without changes cost one small packet a round together. Most summaries stay within the zone: a comparison would carry
  * changes across that are on their way already.
+ *
+ * A _busy_ store gets so many changes that some are always in flight. A comparison would find them
+ * missing and send them again, so a busy store is compared less often.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
-import type { PeerId, Peers, Rng } from "../kernel/index.ts";
-import { BusyStores } from "./busy-stores.ts";
-import type { SavedBusyStores } from "./busy-stores.ts";
-import type { AntiEntropyConfig } from "./config.ts";
+import type { PeerId, Rng } from "../kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
-import type { HostedStores, StoreRow } from "./hosted-stores.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
+import type { StoreRow } from "./hosted-stores.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ThrottledSender } from "./throttled-sender.ts";
-import type { StoreTurn } from "./store.ts";
-import { ENVELOPE_BYTES } from "./wire.ts";
 import type { Change, Summary } from "./messages.ts";
-
-export interface SummariesParts {
-  readonly config: AntiEntropyConfig;
-  readonly peers: Peers;
-  readonly replicas: ListedReplicas;
-  readonly stores: HostedStores;
-  readonly throttled: ThrottledSender;
-  /** Whether a store still looks for its contents. It then chooses its partners itself. */
-  isSearching(store: string): boolean;
-  turn(store: string, context: InputContext): StoreTurn;
-  compare(rows: readonly StoreRow[], peer: PeerId, context: InputContext): void;
-}
-
-export interface SavedSummaries {
-  readonly covered: readonly string[];
-  readonly busy: SavedBusyStores;
-}
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import { ENVELOPE_BYTES } from "./wire.ts";
 
 /**
  * Summaries that a node sends in one round. If its stores have more groups of replicas, these take
@@ -53,43 +35,61 @@ const SUM_BYTES = 10;
 const HEAD_BYTES = 16;
 /** The first message about a store take as many bytes as so many sums. That is about 90 bytes. */
 const SUMS_PER_COMPARISON = 9;
+/** A store that gets so many bytes of changes in a round is busy. About 500 small writes. */
+const BUSY_BYTES: number = 64 << 10;
+/**
+ * A busy store is compared once in so many rounds. It saves most of the cost, and a lost change
+ * still comes within seconds.
+ */
+const BUSY_ROUNDS = 4;
 
 export class Summaries {
-  readonly #parts: SummariesParts;
+  readonly #parts: AntiEntropyParts;
+  /** A store that still searches for its contents chooses its partners itself. */
+  readonly #searches: Searches;
   /** The stores that have had their turn. */
-  readonly #covered = new Set<string>();
-  readonly #busy = new BusyStores();
+  private readonly covered = new Set<string>();
+  /** By store: the bytes of the changes that have arrived in this round. */
+  private readonly changedBytes = new Map<string, number>();
+  /** For each busy store, the rounds since it was compared. */
+  private busy = new Map<string, number>();
 
-  constructor(parts: SummariesParts) {
+  constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
+    this.#searches = searches;
   }
 
   round(context: InputContext): void {
-    const { replicas, stores, isSearching } = this.#parts;
-    const busy = this.#busy;
-    busy.nextRound();
+    const { replicas, stores, compare } = this.#parts;
+    const busy = new Map<string, number>();
+    for (const [store, bytes] of this.changedBytes) {
+      if (bytes >= BUSY_BYTES) busy.set(store, (this.busy.get(store) ?? 0) + 1);
+    }
+    this.busy = busy;
+    this.changedBytes.clear();
+    const hasWaited = (store: string): boolean => (busy.get(store) ?? 0) >= BUSY_ROUNDS;
     let sent = 0;
     for (const store of stores.names) {
-      if (this.#covered.has(store) || replicas.of(store).length === 0 || isSearching(store))
-        continue;
-      if (busy.has(store) && !busy.isDue(store)) continue;
+      if (this.covered.has(store) || replicas.of(store).length === 0) continue;
+      if (this.#searches.has(store) || (busy.has(store) && !hasWaited(store))) continue;
       if (sent++ === MAX_SUMMARIES) return;
       const peer = this.#partnerOf(store, context.rng);
       const shared = this.#sharedWith(peer);
-      for (const { spec } of shared) this.#covered.add(spec.store);
+      for (const { spec } of shared) this.covered.add(spec.store);
       this.#send(this.#sumsOf(shared, 1), peer, context);
       const due = shared.filter(({ spec, comparison }) => {
-        return comparison.summary?.isDue() !== false || busy.isDue(spec.store);
+        return comparison.summary?.isDue() !== false || hasWaited(spec.store);
       });
-      const chosen = this.#some(due, context.rng);
-      for (const { spec } of chosen) busy.compared(spec.store);
-      this.#parts.compare(chosen, peer, context);
+      const chosen = namesOf(this.#some(due, context.rng));
+      for (const name of chosen) if (busy.has(name)) busy.set(name, 0);
+      compare(chosen, peer, context);
     }
-    this.#covered.clear();
+    this.covered.clear();
   }
 
   onChange({ store, delta }: Change): void {
-    if (this.#parts.stores.get(store) !== undefined) this.#busy.count(store, delta?.length ?? 0);
+    if (this.#parts.stores.get(store) === undefined) return;
+    this.changedBytes.set(store, (this.changedBytes.get(store) ?? 0) + (delta?.length ?? 0));
   }
 
   /** @throws DecodeError */
@@ -109,22 +109,13 @@ export class Summaries {
       comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
     }
     if (buckets > 1 || different.length <= 2) {
-      const calm = different.filter(({ spec }) => !this.#busy.has(spec.store));
-      return compare(this.#some(calm, context.rng), peer, context);
+      const calm = different.filter(({ spec }) => !this.busy.has(spec.store));
+      return compare(namesOf(this.#some(calm, context.rng)), peer, context);
     }
     // With this many, the sums take as many bytes as the comparisons of one bucket.
     const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
     const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
     this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
-  }
-
-  save(): SavedSummaries {
-    return { covered: [...this.#covered], busy: this.#busy.save() };
-  }
-
-  restore({ covered, busy }: SavedSummaries): void {
-    this.#busy.restore(busy);
-    for (const store of covered) this.#covered.add(store);
   }
 
   /** About one replica of each zone asks another zone in a round. */
@@ -135,9 +126,9 @@ export class Summaries {
   }
 
   #sharedWith(peer: PeerId): StoreRow[] {
-    const { replicas, stores, isSearching } = this.#parts;
+    const { replicas, stores } = this.#parts;
     const names = stores.names.filter(
-      (one) => replicas.of(one).includes(peer) && !isSearching(one),
+      (one) => replicas.of(one).includes(peer) && !this.#searches.has(one),
     );
     return names.map((name) => stores.find(name));
   }
@@ -173,6 +164,10 @@ export class Summaries {
       (_, i) => rows[(first + i) % rows.length] as StoreRow,
     );
   }
+}
+
+function namesOf(rows: readonly StoreRow[]): string[] {
+  return rows.map(({ spec }) => spec.store);
 }
 
 function bucketOf({ spec }: StoreRow, buckets: number): number {

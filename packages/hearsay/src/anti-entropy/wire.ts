@@ -62,7 +62,7 @@ import type {
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
-/** The capability of nodes that read offers and compare maps row by row. */
+/** The capability to read offers and compare maps row by row. Nodes of 0.3 look for it. */
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**

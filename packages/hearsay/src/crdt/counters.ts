@@ -12,7 +12,6 @@ import { checkInteger, HearsayError } from "../kernel/index.ts";
 import type { AbsorbedSum, Delta, RefusalReason, Row } from "./delta-crdt.ts";
 import { runsOf } from "./dots.ts";
 import { OrderedStore } from "./ordered-store.ts";
-import { absorbedSumsOf } from "./peers-before-9fb040c.ts";
 
 /** Greatest sum of a counter: the greatest safe integer. */
 const MAX_SUM = Number.MAX_SAFE_INTEGER;
@@ -97,11 +96,11 @@ export class PNCounter extends Counter {
   }
 
   /**
-   * These rows, and the emptied sums that they contain. Nodes up to commit 3613645 add the sum of a node that leaves to their own. A
+   * These rows, and the emptied sums that they contain. Builds before 0.2 added the sum of a leaving node to their own, and snapshots can still hold such rows. A
    * replica that has missed that would otherwise count it twice.
    */
   withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
-    const emptied = absorbedSumsOf(rows).map(emptiedRow);
+    const emptied = rows.flatMap(({ absorbed = [] }) => absorbed).map(emptiedRow);
     return [...rows, ...emptied.filter((row) => !this.covers(row))];
   }
 

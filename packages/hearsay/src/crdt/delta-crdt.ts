@@ -32,6 +32,14 @@ export interface Row<V> extends Dot {
   readonly absorbed?: readonly AbsorbedSum[] | undefined;
 }
 
+/**
+ * Of two copies of one row: whether only the first has its expiry time. A snapshot can hold a copy
+ * without it, because 0.1 stripped the times from the rows that it relayed.
+ */
+export function addsExpiry(row: Row<unknown>, known: Row<unknown>): boolean {
+  return row.expires !== undefined && known.expires === undefined;
+}
+
 /** A sum that another replica has taken over. The dot is that of the row that empties it. */
 export interface AbsorbedSum extends Dot {
   /** When it was taken over, in ms since 1970. */

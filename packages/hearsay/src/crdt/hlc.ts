@@ -12,7 +12,8 @@
  * was seen, is refused, and does not draw the clock: one replica with a clock of next year must not take the others there.
  * @module
  */
-import { checkInteger } from "../kernel/index.ts";
+import { checkInteger, MINUTE_MS, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 
 /** Stamps of one millisecond. A safe integer has 11 bits beside the 42 of the time. */
 const STAMPS_PER_MS = 2048;
@@ -44,6 +45,11 @@ export interface HybridClockOptions {
    */
   readonly maxDriftMs?: number;
 }
+
+/** Clocks with NTP differ by far less than a minute. */
+export const HYBRID_CLOCK_OPTIONS: OptionTable<Required<HybridClockOptions>> = optionTable({
+  maxDriftMs: option.integer<number>(0, LAST_MS, MINUTE_MS),
+});
 
 /** `ms` since 1970 and the count in it, in one number that orders as the pair does. */
 export function stampOf(ms: number, count = 0): number {
@@ -97,10 +103,8 @@ export class HybridClock {
   #refused = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ maxDriftMs = 60_000 }: HybridClockOptions = {}) {
-    // The default is our choice: clocks with NTP differ by far less than a minute.
-    checkInteger("maxDriftMs", maxDriftMs, 0, LAST_MS);
-    this.maxDriftMs = maxDriftMs;
+  constructor({ maxDriftMs }: HybridClockOptions = {}) {
+    this.maxDriftMs = HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }).maxDriftMs;
   }
 
   /** The greatest stamp made or observed. */

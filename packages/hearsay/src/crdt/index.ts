@@ -24,7 +24,7 @@ export type { Dot, DotRuns } from "./dots.ts";
 export { GSet } from "./g-set.ts";
 export { HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
 export type { AgedRow, HybridClockOptions } from "./hlc.ts";
-export { CRDT_DEFAULTS, resolveCrdtLimits } from "./limits.ts";
+export { CRDT_DEFAULTS, CRDT_OPTIONS, resolveCrdtLimits } from "./limits.ts";
 export type { CrdtLimits } from "./limits.ts";
 export { LWWMap, LWWRegister } from "./lww-map.ts";
 export type { LWWOptions } from "./lww-map.ts";

@@ -2,7 +2,8 @@
  * What one replicated value may hold.
  * @module
  */
-import { checkInteger, withDefaults } from "../kernel/index.ts";
+import { checkNames, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 
 export interface CrdtLimits {
   /**
@@ -11,7 +12,7 @@ export interface CrdtLimits {
    */
   readonly maxEntries: number;
   /**
-   * Bytes of a key, an element or a replica's name in UTF-8, 1..65535. Longer ones are refused with
+   * Bytes of a key, an element or a replica's name in UTF-8. Longer ones are refused with
    * `ERR_OPTION`, or invalid if received (`tooLarge`). @default 1024
    */
   readonly maxKeyBytes: number;
@@ -37,16 +38,21 @@ export interface CrdtLimits {
   readonly maxDeltaRows: number;
 }
 
+/** The defaults are far above ordinary use, so that they only bound the memory that a faulty peer can take. */
+export const CRDT_OPTIONS: OptionTable<CrdtLimits> = optionTable<CrdtLimits>(
+  {
+    maxEntries: option.integer(1, 1 << 30, 1_048_576),
+    maxKeyBytes: option.integer(1, 65_535, 1024),
+    maxValueBytes: option.integer(1, 1 << 30, 65_536),
+    maxReplicas: option.integer(1, 1 << 30, 16_384),
+    maxRuns: option.integer(1, 1 << 30, 131_072),
+    maxDeltaRows: option.integer(1, 1 << 30, 16_384),
+  },
+  { group: "limits", isQualified: true },
+);
+
 /** The defaults of `CrdtLimits`. */
-export const CRDT_DEFAULTS: CrdtLimits = {
-  // Far above ordinary use, so that they only bound the memory that a faulty peer can take.
-  maxEntries: 1_048_576,
-  maxKeyBytes: 1024,
-  maxValueBytes: 65_536,
-  maxReplicas: 16_384,
-  maxRuns: 131_072,
-  maxDeltaRows: 16_384,
-};
+export const CRDT_DEFAULTS: CrdtLimits = CRDT_OPTIONS.defaults;
 
 /**
  * How far a replica's number or a version may be ahead of the known one. Greater ones are refused
@@ -60,9 +66,7 @@ export const MAX_LEAP = 4_294_967_296;
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits {
-  const resolved = withDefaults(CRDT_DEFAULTS, limits);
-  for (const [name, value] of Object.entries(resolved)) {
-    checkInteger(`limits.${name}`, value, 1, name === "maxKeyBytes" ? 65_535 : 1 << 30);
-  }
-  return resolved;
+  // The error for an unknown limit names it without the group.
+  checkNames(limits, CRDT_DEFAULTS);
+  return CRDT_OPTIONS.resolve(limits);
 }

@@ -12,7 +12,6 @@ import { DotSet } from "./dots.ts";
 import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
-import { acceptedFloor } from "./peers-before-9fb040c.ts";
 import { ValueGuard } from "./values.ts";
 import type { ValueOptions } from "./values.ts";
 
@@ -82,7 +81,8 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     const forgotten = this.forgetWhere(this.deletedKeys(), (row) => {
       return this.isForgotten(row, beforeMs, nowMs);
     });
-    this.floor = acceptedFloor(this.floor, this.clock.last);
+    // `merge` refuses a delta whose floor lies in the future.
+    this.floor = Math.min(this.floor, this.clock.last);
     return forgotten;
   }
 

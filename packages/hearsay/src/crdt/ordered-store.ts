@@ -11,12 +11,12 @@
  * joiners the greatest order that was forgotten.
  * @module
  */
+import { addsExpiry } from "./delta-crdt.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
 import type { RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
-import { addsExpiry } from "./peers-before-9fb040c.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows = new Map<string, Row<V>>();

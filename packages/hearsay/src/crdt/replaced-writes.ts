@@ -12,7 +12,7 @@ import { stampMs } from "./hlc.ts";
 
 /** A write that another one replaces. */
 export interface ReplacedWrite extends Dot {
-  /** Seconds since 1970 at which it was made, or later. Only long lists have it, and nodes of c5a98ea leave it out. */
+  /** Seconds since 1970 at which it was made, or later. Only long lists have it. */
   readonly at?: number | undefined;
 }
 

@@ -8,10 +8,9 @@
  * The bytes are those of a `record` with these fields. Nodes spend most of their time with maps on rows, and this takes half as long.
  * @module
  */
-import { int, optional, record, text } from "../codec/index.ts";
+import { int, list, optional, record, text } from "../codec/index.ts";
 import type { Field, Reader, Writer } from "../codec/index.ts";
 import type { AbsorbedSum } from "./delta-crdt.ts";
-import { absorbedField } from "./peers-before-9fb040c.ts";
 
 /** A row with its writer: a replica's name, or its place in a context. */
 export interface WireRow<V, W> {
@@ -20,12 +19,13 @@ export interface WireRow<V, W> {
   readonly number: number;
   readonly order: number;
   readonly value: V | undefined;
-  /** Nodes of c5a98ea neither write nor read it. */
   readonly arrived: number | undefined;
   readonly expires: number | undefined;
   readonly absorbed: readonly AbsorbedSum[] | undefined;
 }
 
+/** Absorbed sums in a row of a counter. Only builds before 0.2 wrote them, and never more. A row with more is invalid (`tooMany`). */
+const MAX_ABSORBED_SUMS = 16;
 /** Headers of arrays of five and of seven. */
 const [SHORTEST, LONGEST] = [0x95, 0x97];
 const NUMBER: Field<number> = /* @__PURE__ */ int(1, Number.MAX_SAFE_INTEGER);
@@ -48,7 +48,8 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
     time: Field<number | undefined>,
   ) {
     const key = text(maxKeyBytes);
-    const absorbed = optional(absorbedField(key));
+    const sum = record<AbsorbedSum>({ replica: key, number: NUMBER, arrived: COUNT });
+    const absorbed = optional(list(sum, MAX_ABSORBED_SUMS));
     this.#table = record<WireRow<V, W>>(
       { key, writer, number: NUMBER, order: COUNT, value, arrived: time, expires: time, absorbed },
       3,

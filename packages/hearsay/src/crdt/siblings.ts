@@ -3,10 +3,10 @@
  * @module
  */
 import { int, list, optional, record, text } from "../codec/index.ts";
+import { addsExpiry } from "./delta-crdt.ts";
 import type { Row } from "./delta-crdt.ts";
 import type { Dot } from "./dots.ts";
 import { LAST_STAMP, stampMs } from "./hlc.ts";
-import { addsExpiry } from "./peers-before-9fb040c.ts";
 import { MAX_RECENT_AFTER, numberOf } from "./replaced-writes.ts";
 import type { ReplacedWrite } from "./replaced-writes.ts";
 import type { ValueField } from "./values.ts";

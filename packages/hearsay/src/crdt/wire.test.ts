@@ -26,7 +26,7 @@ function read(...bytes: number[]): unknown {
   return delta;
 }
 
-test("a delta has the bytes that nodes of c5a98ea and 9fb040c read and write", () => {
+test("a delta has the bytes that all versions read and write", () => {
   const bytes = [0x93, 0x92, 0x92, ...A, 0x92, ...B, 7, ...ROWS];
   const writer = new Writer(new Uint8Array(FIELD.sizeOf(DELTA)));
   FIELD.write(writer, DELTA);

@@ -9,29 +9,24 @@ export {
   AntiEntropy,
   ByDigest,
   converse,
+  resolveAntiEntropyConfig,
+} from "../anti-entropy/index.ts";
+export {
   KEYED_STORE_LIMITS,
   KeyedComparison,
   KeyedStore,
-  resolveAntiEntropyConfig,
   resolveKeyedStoreLimits,
   STRATEGIES,
-} from "../anti-entropy/index.ts";
+} from "../anti-entropy/research/index.ts";
 export type {
   AntiEntropyCommand,
   AntiEntropyConfig,
   AntiEntropyEvent,
   AntiEntropyOptions,
-  Certificate,
   Comparison,
   ConversationOptions,
   DigestStore,
   Direction,
-  Entry,
-  EntryChanged,
-  KeyedComparisonOptions,
-  KeyedMutation,
-  KeyedStoreLimits,
-  KeyedStoreOptions,
   Store,
   StoreCopies,
   StoreMaker,
@@ -40,9 +35,18 @@ export type {
   StoreSpec,
   StoreSummary,
   StoreTurn,
-  Strategy,
   WantedCopies,
 } from "../anti-entropy/index.ts";
+export type {
+  Certificate,
+  Entry,
+  EntryChanged,
+  KeyedComparisonOptions,
+  KeyedMutation,
+  KeyedStoreLimits,
+  KeyedStoreOptions,
+  Strategy,
+} from "../anti-entropy/research/index.ts";
 
 /** @tier internal */
 export {

@@ -1,26 +1,18 @@
 /**
  * Writes of this node that wait for copies: which other nodes have confirmed each of them.
  *
- *     ticket 7   ann 12   2 copies   confirmed by bob     by bob and cee: done
+ *     ticket 7   2 copies   confirmed by bob     by bob and cee: done
  *
  * Writes that are sent together are confirmed together, under a number of their own.
  * @module
  */
-import { DotSet } from "../crdt/index.ts";
-import type { Dot, DotRuns } from "../crdt/index.ts";
 import { HearsayError } from "../kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
 interface Waiting extends Awaited {
-  /** Neither of the two, if the replica only has to confirm that it holds the map. */
+  /** `undefined` if the replica only has to confirm that it holds the map. */
   readonly key: string | undefined;
-  readonly dot: Dot | undefined;
   readonly confirmers: string[];
-}
-
-export interface SavedAwaitedWrites {
-  readonly waiting: readonly Waiting[];
-  readonly groups: readonly (readonly [number: number, tickets: readonly number[]])[];
 }
 
 /** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
@@ -34,59 +26,52 @@ const FIRST_GROUP = 0x80_0000_0000;
 const SPARE_GROUPS = 1024;
 
 export class AwaitedWrites {
-  readonly #waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, Waiting>();
   /** Tickets that were sent together, by the number of their group. */
-  readonly #groups = new Map<number, readonly number[]>();
-
-  get size(): number {
-    return this.#waiting.size;
-  }
+  private readonly groups = new Map<number, readonly number[]>();
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   checkRoom(): void {
-    if (this.#waiting.size < MAX_AWAITED) return;
+    if (this.waiting.size < MAX_AWAITED) return;
     throw new HearsayError(
       "ERR_QUEUE_FULL",
       `${MAX_AWAITED} writes wait for copies already: await some of them`,
     );
   }
 
-  add({ ticket, copies, isForAll = false }: Awaited, key?: string, row?: Dot): void {
-    const dot = row && { replica: row.replica, number: row.number };
-    this.#waiting.set(ticket, { ticket, copies, isForAll, key, dot, confirmers: [] });
+  add({ ticket, copies, isForAll = false }: Awaited, key?: string): void {
+    this.waiting.set(ticket, { ticket, copies, isForAll, key, confirmers: [] });
   }
 
   /** Whether this write waits, or one of this group. */
   has(number: number): boolean {
-    const group = this.#groups.get(number);
-    return group?.some((ticket) => this.#waiting.has(ticket)) ?? this.#waiting.has(number);
+    const group = this.groups.get(number);
+    return group?.some((ticket) => this.waiting.has(ticket)) ?? this.waiting.has(number);
   }
 
   /** The keys that wait under the number of a write or a group. */
   keysOf(number: number): ReadonlySet<string> {
-    return new Set(
-      this.ticketsOf(number).flatMap((ticket) => this.#waiting.get(ticket)?.key ?? []),
-    );
+    return new Set(this.ticketsOf(number).flatMap((ticket) => this.waiting.get(ticket)?.key ?? []));
   }
 
   ticketsOf(number: number): readonly number[] {
-    return this.#groups.get(number) ?? [number];
+    return this.groups.get(number) ?? [number];
   }
 
   delete(ticket: number): void {
-    this.#waiting.delete(ticket);
-    if (this.#waiting.size === 0 && this.#groups.size > 0) this.#groups.clear();
+    this.waiting.delete(ticket);
+    if (this.waiting.size === 0 && this.groups.size > 0) this.groups.clear();
   }
 
   /** These writes are sent together. Returns what their receivers must do; `undefined` if none waits any more. */
   group(tickets: readonly number[]): Awaited | undefined {
-    const waiting = [...new Set(tickets)].flatMap((ticket) => this.#waiting.get(ticket) ?? []);
+    const waiting = [...new Set(tickets)].flatMap((ticket) => this.waiting.get(ticket) ?? []);
     const [first] = waiting;
     if (first === undefined) return undefined;
     const number = FIRST_GROUP + first.ticket;
     const sent = waiting.map(({ ticket }) => ticket);
-    this.#groups.set(number, sent);
-    if (this.#groups.size > 2 * this.#waiting.size + SPARE_GROUPS) this.#dropOldGroups();
+    this.groups.set(number, sent);
+    if (this.groups.size > 2 * this.waiting.size + SPARE_GROUPS) this.#dropOldGroups();
     const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
     return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }
@@ -95,17 +80,22 @@ export class AwaitedWrites {
   confirmed(number: number, node: string): number[] {
     const done: number[] = [];
     for (const ticket of this.ticketsOf(number)) {
-      const waiting = this.#waiting.get(ticket);
-      if (waiting !== undefined && this.#confirm(waiting, node)) done.push(ticket);
+      const waiting = this.waiting.get(ticket);
+      if (waiting === undefined) continue;
+      const { copies, isForAll, confirmers } = waiting;
+      if (!confirmers.includes(node)) confirmers.push(node);
+      if (isForAll === true || confirmers.length < copies) continue;
+      this.delete(ticket);
+      done.push(ticket);
     }
-    if (this.#groups.size > 0 && !this.has(number)) this.#groups.delete(number);
+    if (this.groups.size > 0 && !this.has(number)) this.groups.delete(number);
     return done;
   }
 
   /** So many further replicas have a write, or a group. Returns the tickets that have enough copies with them. */
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
-      const waiting = this.#waiting.get(ticket);
+      const waiting = this.waiting.get(ticket);
       return waiting?.isForAll === false && waiting.confirmers.length + further >= waiting.copies;
     });
     for (const ticket of done) this.delete(ticket);
@@ -114,49 +104,15 @@ export class AwaitedWrites {
 
   /** All replicas have a write, or a group. Returns the tickets that have waited for that. */
   everywhere(number: number): number[] {
-    const done = this.ticketsOf(number).filter((ticket) => this.#waiting.get(ticket)?.isForAll);
+    const done = this.ticketsOf(number).filter((ticket) => this.waiting.get(ticket)?.isForAll);
     for (const ticket of done) this.delete(ticket);
-    if (!this.has(number)) this.#groups.delete(number);
+    if (!this.has(number)) this.groups.delete(number);
     return done;
-  }
-
-  /** A replica has seen these writes. Returns the tickets that have enough copies now. */
-  report(node: string, context: DotRuns): number[] {
-    if (this.#waiting.size === 0) return [];
-    const seen = DotSet.from(context);
-    const done: number[] = [];
-    for (const waiting of this.#waiting.values()) {
-      const { ticket, dot } = waiting;
-      const isSeen = dot === undefined || seen.has(dot.replica, dot.number);
-      if (isSeen && this.#confirm(waiting, node)) done.push(ticket);
-    }
-    return done;
-  }
-
-  #confirm({ ticket, copies, isForAll, confirmers }: Waiting, node: string): boolean {
-    if (!confirmers.includes(node)) confirmers.push(node);
-    if (isForAll === true || confirmers.length < copies) return false;
-    this.delete(ticket);
-    return true;
   }
 
   #dropOldGroups(): void {
-    for (const [number, tickets] of this.#groups) {
-      if (!tickets.some((ticket) => this.#waiting.has(ticket))) this.#groups.delete(number);
+    for (const [number, tickets] of this.groups) {
+      if (!tickets.some((ticket) => this.waiting.has(ticket))) this.groups.delete(number);
     }
-  }
-
-  save(): SavedAwaitedWrites {
-    const waiting = Array.from(this.#waiting.values(), (one) => {
-      return { ...one, confirmers: [...one.confirmers] };
-    });
-    return { waiting, groups: [...this.#groups] };
-  }
-
-  restore({ waiting, groups }: SavedAwaitedWrites): void {
-    for (const { confirmers, ...one } of waiting) {
-      this.#waiting.set(one.ticket, { ...one, confirmers: [...confirmers] });
-    }
-    for (const [number, tickets] of groups) this.#groups.set(number, tickets);
   }
 }

@@ -88,14 +88,22 @@ test("a write gets its copy at another member when the one that had the last has
   expect([kept(), sizeAt("c")]).toEqual([[7, 8], 2]);
 });
 
-test("where some members have no directory, a write reaches all without a comparison", () => {
-  const names = "abcdefg";
-  const { world, open, set, sizeAt } = clusterOf(names, "abcd", { intervalMs: 3_600_000 });
-  open(names);
+test("a member without a directory, as in 0.1 and 0.2, is no replica, and its messages are dropped", () => {
+  const { world, machines, open, set, sizeAt, kept } = clusterOf("abc", "ab");
+  open("abc");
   world.run(2000);
-  set("x");
-  world.run(500);
-  expect(Array.from(names, (name) => sizeAt(name))).toEqual([1, 1, 1, 1, 1, 1, 1]);
+  set("x", { ticket: 7, copies: 0, isForAll: true });
+  set("y", { ticket: 8, copies: 2 });
+  const mutation = { type: "set", key: "z", value: new Uint8Array(1), awaited: undefined };
+  const write = { type: "mutate", id: 3, store: "m", mutation, wallMs: world.wallMsOf("c") };
+  world.command("c", "antiEntropy", write);
+  world.run(4 * LATENCY_MS);
+  expect(kept()).toEqual([7]);
+  world.run(10_000);
+  expect([kept(), Array.from("abc", (name) => sizeAt(name))]).toEqual([[7], [2, 2, 1]]);
+  const machine = machines.get("a") as AntiEntropy;
+  expect([machine.partners, (machine.store("m") as MapStore).holders]).toEqual([1, ["b"]]);
+  expect(world.stats("a").drops["oldVersion"]).toBeGreaterThan(0);
 });
 
 test("with more differing stores than a round may compare, each gets its turn", () => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { restoreState, saveState } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { ClusterTime } from "./cluster-time.ts";
 
@@ -64,13 +65,13 @@ describe("the time of a cluster", () => {
       offMs: HOUR,
     });
     const again = new ClusterTime(60_000);
-    again.restore(time.save());
+    restoreState(again, saveState(time));
     expect(again.read(NOON + 3 * HOUR, later).offMs).toBe(HOUR);
   });
 
   test("remembers the latest of many", () => {
     const time = new ClusterTime(60_000);
     for (let i = 0; i < 200; i++) time.heard(`n${i}`, NOON - HOUR, NOW);
-    expect(time.save().origins).toHaveLength(64);
+    expect(time["origins"].size).toBe(64);
   });
 });

@@ -12,6 +12,7 @@
  * enough for a newcomer, and if this clock was set back after it had agreed with the others.
  * @module
  */
+import { DAY_MS } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 
 /**
@@ -28,15 +29,9 @@ const AGREEING_CLOCKS = 2;
  * Other nodes can move the time of this one by no more than this, unless its own clock has shown
  * that time. A day covers a wrong time zone.
  */
-const FURTHEST_MS = 86_400_000;
+const FURTHEST_MS = DAY_MS;
 /** The beginning of 2020. A clock that shows less was never set: machines without a battery start in 1970. */
 const NEVER_SET_MS = 1_577_836_800_000;
-
-export interface SavedClusterTime {
-  readonly origins: readonly (readonly [node: string, origin: number])[];
-  readonly agreed: number | undefined;
-  readonly follows: boolean;
-}
 
 export interface ClockReading {
   /** The time of the cluster, in ms since 1970. */
@@ -48,13 +43,13 @@ export interface ClockReading {
 export class ClusterTime {
   readonly #maxDriftMs: number;
   /** The wall clock of each other node when the own monotonic clock was 0; the latest reading is the last. */
-  readonly #origins = new Map<string, number>();
+  private readonly origins = new Map<string, number>();
   /** The same, ascending. */
-  readonly #sorted: number[] = [];
+  private readonly sorted: number[] = [];
 
   /** This node's wall clock, when the own monotonic clock was 0, as it was when it last agreed with others. */
-  #agreed: number | undefined;
-  #follows = false;
+  private agreed: number | undefined;
+  private follows = false;
 
   constructor(maxDriftMs: number) {
     this.#maxDriftMs = maxDriftMs;
@@ -62,18 +57,20 @@ export class ClusterTime {
 
   /** This node is a newcomer: it takes the time of the first other node. */
   follow(): void {
-    this.#follows = true;
+    this.follows = true;
   }
 
   /** A message shows the wall clock of its sender. */
   heard(node: string, wallMs: number, now: Instant): void {
     this.#remove(node);
-    this.#add(node, wallMs - now);
-    if (this.#origins.size > MAX_CLOCKS) this.#remove(this.#origins.keys().next().value as string);
+    const origin = wallMs - now;
+    this.origins.set(node, origin);
+    this.sorted.splice(this.sorted.findLastIndex((one) => one < origin) + 1, 0, origin);
+    if (this.origins.size > MAX_CLOCKS) this.#remove(this.origins.keys().next().value as string);
   }
 
   read(wallMs: number, now: Instant): ClockReading {
-    const origins = this.#sorted;
+    const origins = this.sorted;
     const count = origins.length;
     const shown = (at: number): number => Math.max(0, (origins[at] ?? wallMs - now) + now);
     // Between two medians, the nearer one counts: a clock is wrong only if it differs from both.
@@ -84,9 +81,9 @@ export class ClusterTime {
     }
     if (earlier - wallMs <= this.#maxDriftMs) return { clusterMs: wallMs, offMs: 0 };
     /** What the own clock would show, had it not been set since it agreed with others. */
-    const unset = (this.#agreed ?? -Infinity) + now;
+    const unset = (this.agreed ?? -Infinity) + now;
     const wasSetBack = unset - wallMs > this.#maxDriftMs;
-    const needed = this.#follows || wasSetBack ? 1 : AGREEING_CLOCKS;
+    const needed = this.follows || wasSetBack ? 1 : AGREEING_CLOCKS;
     const furthest = wallMs < NEVER_SET_MS ? Infinity : Math.max(wallMs + FURTHEST_MS, unset);
     const clusterMs = count >= needed ? Math.min(earlier, furthest) : wallMs;
     return { clusterMs, offMs: wallMs - earlier };
@@ -94,27 +91,12 @@ export class ClusterTime {
 
   /** This node's clock agrees with the others. */
   agrees(wallMs: number, now: Instant): void {
-    this.#agreed = wallMs - now;
-  }
-
-  save(): SavedClusterTime {
-    return { origins: [...this.#origins], agreed: this.#agreed, follows: this.#follows };
-  }
-
-  restore({ origins, agreed, follows }: SavedClusterTime): void {
-    for (const [node, origin] of origins) this.#add(node, origin);
-    this.#agreed = agreed;
-    this.#follows = follows;
-  }
-
-  #add(node: string, origin: number): void {
-    this.#origins.set(node, origin);
-    this.#sorted.splice(this.#sorted.findLastIndex((one) => one < origin) + 1, 0, origin);
+    this.agreed = wallMs - now;
   }
 
   #remove(node: string): void {
-    const origin = this.#origins.get(node);
-    if (origin !== undefined) this.#sorted.splice(this.#sorted.indexOf(origin), 1);
-    this.#origins.delete(node);
+    const origin = this.origins.get(node);
+    if (origin !== undefined) this.sorted.splice(this.sorted.indexOf(origin), 1);
+    this.origins.delete(node);
   }
 }

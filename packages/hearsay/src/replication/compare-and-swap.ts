@@ -1,5 +1,5 @@
 /**
- * Compare-and-swap and atomic addition: the requests to the owner of a key, and the owner's decision. Values travel in base64, as nodes of 9fb040c send them.
+ * Compare-and-swap and atomic addition: the requests to the owner of a key, and the owner's decision. Values travel in base64.
  * @module
  */
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from "../codec/index.ts";
@@ -8,7 +8,7 @@ interface OfKey {
   readonly store: string;
   readonly key: string;
   readonly ttlMs?: number | undefined;
-  /** The caller's policy. Requests by the rules of 9fb040c have none. */
+  /** The caller's policy. */
   readonly rule?: string | undefined;
 }
 
@@ -17,7 +17,7 @@ export interface CompareAndSwap extends OfKey {
   readonly before: readonly string[];
   /** `undefined` deletes the key. */
   readonly after?: string | undefined;
-  /** It only asks for the values, with the turn or without, or gives the turn back. Nodes of 9fb040c delete a key that has no value. */
+  /** It only asks for the values, with the turn or without, or gives the turn back. */
   readonly turn?: "take" | "none" | "pass" | undefined;
   /** The caller has lost a turn already. */
   readonly isSlow?: boolean | undefined;

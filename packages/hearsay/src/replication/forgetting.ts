@@ -14,12 +14,13 @@
  */
 import { stampMs } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
+import { HOUR_MS } from "../kernel/index.ts";
 
 /**
  * Deletions of up to an hour are forgotten together, at the same time on all nodes. Each step costs
  * one exchange of contexts.
  */
-const LONGEST_STEP_MS = 3_600_000;
+const LONGEST_STEP_MS = HOUR_MS;
 /**
  * A deletion is remembered at least this long: until all running nodes have seen it. Ten rounds.
  */
@@ -38,133 +39,86 @@ interface PeerContext {
   readonly context: DotRuns;
 }
 
-export interface SavedForgetting {
-  readonly beforeMs: number;
-  readonly earlyMs: number;
-  readonly forgottenMs: number;
-  readonly step: number;
-  readonly learntAt: number;
-  readonly tick: number;
-  readonly learntTick: number;
-  readonly hasMissed: boolean;
-  readonly peerHasSeen: PeerContext | undefined;
-}
-
 export class Forgetting {
   readonly #afterMs: number;
   readonly #stepMs: number;
-  #beforeMs = 0;
+  /** Deletions from before this time, in ms since 1970, are forgotten. */
+  beforeMs = 0;
   /** Deletions from before this time are forgotten early, because there were too many. */
-  #earlyMs = 0;
+  earlyMs = 0;
   /** All deletions that were forgotten have stamps from before this time. */
-  #forgottenMs = 0;
-  #step = 0;
+  private forgottenMs = 0;
+  private step = 0;
   /** The step in which this node has last learnt what another one has seen. */
-  #learntAt = -1;
-  #tick = 0;
-  #learntTick = -1;
-  #hasMissed = false;
-  #peerHasSeen: PeerContext | undefined;
+  private learntAt = -1;
+  private tick = 0;
+  private learntTick = -1;
+  private hasMissed = false;
+  private peerContext: PeerContext | undefined;
 
   constructor(forgetAfterMs: number) {
     this.#afterMs = forgetAfterMs;
     this.#stepMs = Math.min(LONGEST_STEP_MS, Math.ceil(forgetAfterMs / STEPS));
   }
 
-  /** Deletions from before this time, in ms since 1970, are forgotten. */
-  get beforeMs(): number {
-    return this.#beforeMs;
-  }
-
   /** Rows from before this time may have had a deletion that is forgotten. It is later than `beforeMs` if clocks were set back. */
   get horizonMs(): number {
-    return Math.max(this.#beforeMs, this.#forgottenMs);
+    return Math.max(this.beforeMs, this.forgottenMs);
   }
 
   /** A deletion was forgotten. */
   forgot({ order }: Row<unknown>): void {
-    this.#forgottenMs = Math.max(this.#forgottenMs, stampMs(order) + 1);
-  }
-
-  get earlyMs(): number {
-    return this.#earlyMs;
+    this.forgottenMs = Math.max(this.forgottenMs, stampMs(order) + 1);
   }
 
   /** Whether this node wants to learn what others have seen. */
   get wantsContext(): boolean {
-    return this.#learntAt !== this.#step || (this.#hasMissed && this.#learntTick !== this.#tick);
+    return this.learntAt !== this.step || (this.hasMissed && this.learntTick !== this.tick);
   }
 
   /** The next comparison asks what the other node has seen. */
   askAgain(): void {
-    this.#learntAt = -1;
+    this.learntAt = -1;
   }
 
   /** A comparison has brought rows. This node has not seen those that they replaced, and the nodes that have may end soon. */
   missed(): void {
-    this.#hasMissed = true;
+    this.hasMissed = true;
   }
 
   /** The cluster's time goes on, or back if it was wrong. Returns whether there is more to forget. */
   advance(clusterMs: number): boolean {
-    this.#step = Math.max(0, Math.floor((clusterMs - this.#afterMs) / this.#stepMs));
-    this.#tick = Math.floor((clusterMs * TICKS) / this.#stepMs);
-    const before = Math.max(this.#step * this.#stepMs, this.#earlyMs);
-    const isLater = before > this.#beforeMs;
-    this.#beforeMs = before;
+    this.step = Math.max(0, Math.floor((clusterMs - this.#afterMs) / this.#stepMs));
+    this.tick = Math.floor((clusterMs * TICKS) / this.#stepMs);
+    const before = Math.max(this.step * this.#stepMs, this.earlyMs);
+    const isLater = before > this.beforeMs;
+    this.beforeMs = before;
     return isLater;
   }
 
   /** There are too many deletions, here or at another node: all nodes forget those from before this time. */
   forgetEarly(beforeMs: number, clusterMs: number): void {
-    this.#earlyMs = Math.max(this.#earlyMs, Math.min(beforeMs, clusterMs - MIN_REMEMBERED_MS));
+    this.earlyMs = Math.max(this.earlyMs, Math.min(beforeMs, clusterMs - MIN_REMEMBERED_MS));
   }
 
   /** Another node reports what it has seen. */
   peerHasSeen(comparisonId: number, context: DotRuns): void {
-    this.#peerHasSeen = { comparisonId, context };
+    this.peerContext = { comparisonId, context };
   }
 
   /** Not all rows of others find room here: what they have seen does not count. */
   refused(): void {
-    this.#peerHasSeen = undefined;
+    this.peerContext = undefined;
   }
 
   /** A comparison is over, and all rows of the other node are here: what it had seen before counts from now on. */
   seenBefore(comparisonId: number): DotRuns {
-    const peerHasSeen = this.#peerHasSeen;
+    const peerHasSeen = this.peerContext;
     if (peerHasSeen?.comparisonId !== comparisonId) return [];
-    this.#peerHasSeen = undefined;
-    this.#learntAt = this.#step;
-    this.#learntTick = this.#tick;
-    this.#hasMissed = false;
+    this.peerContext = undefined;
+    this.learntAt = this.step;
+    this.learntTick = this.tick;
+    this.hasMissed = false;
     return peerHasSeen.context;
-  }
-
-  save(): SavedForgetting {
-    return {
-      beforeMs: this.#beforeMs,
-      earlyMs: this.#earlyMs,
-      forgottenMs: this.#forgottenMs,
-      step: this.#step,
-      learntAt: this.#learntAt,
-      tick: this.#tick,
-      learntTick: this.#learntTick,
-      hasMissed: this.#hasMissed,
-      peerHasSeen: this.#peerHasSeen,
-    };
-  }
-
-  restore(saved: SavedForgetting): void {
-    const { beforeMs, earlyMs, forgottenMs, step, learntAt, peerHasSeen } = saved;
-    this.#tick = saved.tick;
-    this.#learntTick = saved.learntTick;
-    this.#hasMissed = saved.hasMissed;
-    this.#beforeMs = beforeMs;
-    this.#earlyMs = earlyMs;
-    this.#forgottenMs = forgottenMs;
-    this.#step = step;
-    this.#learntAt = learntAt;
-    this.#peerHasSeen = peerHasSeen;
   }
 }

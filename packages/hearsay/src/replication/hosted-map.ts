@@ -16,8 +16,7 @@ import type { KindNames } from "./kinds/map-kind.ts";
 import type { MapMutation } from "./map-events.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
-import type { MapStore } from "./map-store.ts";
-import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
+import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 
 /**
  * Time until the first check whether a map is ready. Events of the machine cause earlier checks.

@@ -12,7 +12,7 @@ import type { MapKind } from "./kinds/map-kind.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import { MapStore } from "./map-store.ts";
-import type { MapStoreOptions } from "./map-store-options.ts";
+import type { MapStoreOptions } from "./map-store.ts";
 
 const KIND: MapKind = kindOf("last-writer-wins");
 const NOON = 1_700_000_000_000;

@@ -4,7 +4,7 @@ import { sized } from "../../../../scripts/gate.mjs";
 import { turnOf } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { DecodeError, Sfc32 } from "../kernel/index.ts";
-import { MapComparison } from "./map-comparison.ts";
+import { RowComparison } from "./row-comparison.ts";
 import { KINDS } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
 import type { MapMutation } from "./map-events.ts";
@@ -17,7 +17,7 @@ const TURN = turnOf({ rng: new Sfc32(1), wallMs: 1_700_000_000_000, maxBytes: 65
 function scene(kind: MapKind, replica: string) {
   const store = new MapStore("map", kind, { replica, ...OPTIONS });
   store.mutate(writeOf(kind, replica), TURN);
-  return { store, comparison: new MapComparison(replica, store) };
+  return { store, comparison: new RowComparison(replica, store) };
 }
 
 function writeOf({ label }: MapKind, key: string): MapMutation {
@@ -78,7 +78,7 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
     const again = new MapStore("map", kind, { replica: "ann", ...OPTIONS });
     again.restore(ann.store.save());
     expect(again.save()).toEqual(ann.store.save());
-    const answer = new MapComparison("ann", again).answer(words, TURN);
+    const answer = new RowComparison("ann", again).answer(words, TURN);
     expect(answer).toEqual(ann.comparison.answer(words, TURN));
     expect(again.mutate(writeOf(kind, "y"), TURN)).toEqual(
       ann.store.mutate(writeOf(kind, "y"), TURN),

@@ -3,12 +3,12 @@
  *
  *     application ── mutation ──▶ MapStore ──▶ its kind ──▶ replicated type (crdt/)
  *                                    ▲
- *     other nodes ── anti-entropy ───┴─ MapComparison
+ *     other nodes ── anti-entropy ───┴─ RowComparison
  *
  * @see docs/maps.md
  * @module
  */
-export { hasCheckpoint, writeAgreedRows } from "./agreed-rows.ts";
+export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
 export { replicaOfSum } from "./counter/sum-names.ts";
 export { kindOf, KINDS } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
@@ -39,10 +39,10 @@ export { mapMachine, mapMaker } from "./map-machine.ts";
 export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
 export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
-export type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
-export { mapValue } from "./kinds/map-value.ts";
+export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
-export { RecentWrites } from "./api-of-9fb040c.ts";
+export { RecentWrites } from "./api-0.2.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
 export { UpdateTurns } from "./update-turns.ts";
 export type { UpdateCall } from "./update-turns.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { StoreTurn } from "../anti-entropy/index.ts";
-import { Sfc32 } from "../kernel/index.ts";
+import { restoreState, saveState, Sfc32 } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { LastKeys } from "./last-keys.ts";
 
@@ -22,7 +22,7 @@ test("a key that was written again during the hand-over counts once", () => {
 
 test("a restored hand-over sends each unsent key once", () => {
   const restored = new LastKeys(() => now);
-  restored.restore(structuredClone(begunTwice().save()));
+  restoreState(restored, structuredClone(saveState(begunTwice())));
   expect([...restored.takeUnsent()]).toEqual([
     ["a", true],
     ["b", true],

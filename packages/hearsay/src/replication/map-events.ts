@@ -31,7 +31,7 @@ export type MapWrite = (
 /** In a counter, this key stands for the latest sums of this node, whose names change. */
 export const OWN_SUMS = "";
 
-/** What the members of a map have agreed on: see `agreed-rows.ts`. */
+/** What the members of a map have agreed on: see `MapStore`. */
 export type AgreedMutation =
   /** Committed rows. */
   | { readonly type: "agreed"; readonly records: readonly Uint8Array[] }

@@ -7,10 +7,10 @@ import type { AntiEntropyConfig, StoreMaker } from "../anti-entropy/index.ts";
 import type { DirectoryView, Peers, PeerSampler } from "../kernel/index.ts";
 import { Speakers } from "../overlay/index.ts";
 import { kindNamed } from "./kinds/kinds.ts";
-import { MapComparison } from "./map-comparison.ts";
 import { MapMemory } from "./map-room.ts";
 import { MapStore } from "./map-store.ts";
-import type { MapStoreConfig, MapStoreOptions } from "./map-store-options.ts";
+import type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+import { RowComparison } from "./row-comparison.ts";
 
 /** What the machine is made from: plain data. */
 export interface MapsConfig extends MapStoreConfig {
@@ -35,7 +35,7 @@ export function mapMaker(holder: string): StoreMaker {
   const memory = new MapMemory();
   return ({ store: name, kind, options }) => {
     const store = new MapStore(name, kindNamed(kind), options as MapStoreOptions, holder, memory);
-    return { store, comparison: new MapComparison(holder, store) };
+    return { store, comparison: new RowComparison(holder, store) };
   };
 }
 

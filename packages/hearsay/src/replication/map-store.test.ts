@@ -4,8 +4,7 @@ import type { StoreCopies, StoreTurn } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../codec/index.ts";
 import { Sfc32 } from "../kernel/index.ts";
 import type { Instant, NodeEvent } from "../kernel/index.ts";
-import { ContextComparison } from "./peers-of-c5a98ea/context-comparison.ts";
-import { MapComparison } from "./map-comparison.ts";
+import { RowComparison } from "./row-comparison.ts";
 import { LAST_WRITER } from "./kinds/last-writer.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
 import { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
@@ -34,7 +33,7 @@ function scene(kind: MapKind) {
   });
   const node = (replica: string) => {
     const store = new MapStore("map", kind, { replica, ...OPTIONS });
-    return { store, comparison: new MapComparison(replica, store) };
+    return { store, comparison: new RowComparison(replica, store) };
   };
   const [ann, bob] = [node("ann"), node("bob")];
   const compare = (from = ann, to = bob): void => {
@@ -121,18 +120,6 @@ describe.each([
     expect(kept()).toEqual([{ type: "mapKept", map: "map", ticket: 7 }]);
     ann.copies.confirmed(second, "bob", turn());
     expect(kept()).toHaveLength(2);
-  });
-
-  test("reports a write as kept when nodes of an earlier version have seen it", () => {
-    const { ann, bob, events, act, turn } = scene(kind);
-    const [ours, theirs] = [new ContextComparison("ann", ann), new ContextComparison("bob", bob)];
-    for (const store of [ann, bob]) store.needsContexts(turn());
-    act({ type: "set", key: "x", value: VALUE, awaited: { ticket: 7, copies: 1 } });
-    let words: Uint8Array | undefined = ours.begin(turn());
-    for (let i = 0; words !== undefined; i++) {
-      words = (i % 2 === 0 ? theirs : ours).answer(words, turn());
-    }
-    expect(events).toContainEqual({ type: "mapKept", map: "map", ticket: 7 });
   });
 
   test("takes up what was kept when it has been compared, or when patience is over", () => {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { NodeMapHost } from "./node-map-host.ts";
 import type { MapNode } from "./node-map-host.ts";
 
-test("a member of 9fb040c is a replica if it was heard of, and any other only if it is listed", () => {
+test("an unlisted member is a replica if it was heard of, and any other only if it is listed", () => {
   const machine = {
     unlistedMembers: ["old", "old without the map"],
     listedHolders: () => ["new"],

@@ -54,7 +54,7 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.listedStores ?? [];
   }
 
-  /** Whether a member of 9fb040c or c5a98ea lives. These do not say what they have open. */
+  /** Whether there are members that do not say what they have open. */
   get hasMembersOf9fb040c(): boolean {
     return (this.#node.machine()?.unlistedMembers.length ?? 0) > 0;
   }
@@ -64,7 +64,7 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.isListed(store) === true;
   }
 
-  /** The other living members that have a store open. */
+  /** The other living members that have a store open. Without a directory, those that have sent a message about it. */
   replicasOf(store: string): string[] {
     const machine = this.#node.machine();
     if (machine === undefined) return [];

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { WantedCopies } from "../anti-entropy/index.ts";
 import { Sfc32 } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { RecentWrites } from "./api-of-9fb040c.ts";
+import { RecentWrites } from "./api-0.2.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import { KINDS, kindOf } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
@@ -88,7 +88,7 @@ test("a counter has a value, and no keys", () => {
   expect([...store.keys()]).toEqual([]);
 });
 
-test("a program of 9fb040c can wait for the copy of an earlier write, and offer it again", () => {
+test("a program of 0.2 can wait for the copy of an earlier write, and offer it again", () => {
   const { scene, node, sent, mutate, confirm, kept } = writerOf();
   scene.write(node, "x");
   mutate({ type: "await", key: "x", awaited: { ticket: 7, copies: 1 } });
@@ -108,7 +108,7 @@ test("groups of writes that no longer wait are dropped, and a group with a waiti
     awaited.group([ticket]);
     awaited.delete(ticket);
   }
-  expect(awaited.save().groups.length).toBeLessThan(1100);
+  expect(awaited["groups"].size).toBeLessThan(1100);
   expect(awaited.confirmed(group, "b")).toEqual([1]);
 });
 
@@ -124,7 +124,7 @@ test.each(["written", "copied"] as const)(
   },
 );
 
-test("`RecentWrites` of 9fb040c has the keys of the last seconds, until they are taken", () => {
+test("`RecentWrites` of 0.2 has the keys of the last seconds, until they are taken", () => {
   const recent = new RecentWrites();
   const times = { old: 0, earlier: 10_000, next: 12_000, latest: 14_000 };
   for (const [key, at] of Object.entries(times)) recent.add(key, at as Instant);

@@ -4,24 +4,21 @@
  *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
  *     handOn ──▶ the latest keys ─────▶ other nodes ──▶ confirmed ──▶ mapHandedOn
  *
+ * Writes can be _gathered_, so that a program that writes a thousand keys at once sends few packets.
+ * Only their keys are kept, and `spread` sends what the map has at that moment.
  * @module
  */
 import type { StoreCopies, StoreOffering, StoreTurn } from "../anti-entropy/index.ts";
 import { DotSet } from "../crdt/index.ts";
-import type { DotRuns, Row } from "../crdt/index.ts";
+import type { Row } from "../crdt/index.ts";
 import { optionError } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { mutateAs9fb040c } from "./api-of-9fb040c.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
-import type { SavedAwaitedWrites } from "./awaited-writes.ts";
+import type { CounterFolding } from "./counter/folding.ts";
 import type { Forgetting } from "./forgetting.ts";
-import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
-import { GatheredWrites } from "./gathered-writes.ts";
-import type { SavedGatheredWrites } from "./gathered-writes.ts";
-import type { Folding } from "./kinds/folding.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import { LastKeys } from "./last-keys.ts";
-import type { SavedLastKeys } from "./last-keys.ts";
+import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import type {
   AgreedMutation,
   AwaitedCopies,
@@ -39,7 +36,7 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly map: C;
   readonly codec: MapCodec<unknown>;
   readonly forgetting: Forgetting;
-  readonly folding: Folding | undefined;
+  readonly folding: CounterFolding | undefined;
   readonly room: MapRoom;
   /** When another replica has last sent a message. */
   heardAt(): Instant;
@@ -51,13 +48,6 @@ export interface WrittenMap<C extends SharedCrdt> {
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
-export interface SavedOwnWrites {
-  readonly copies: SavedAwaitedWrites;
-  readonly gathered: SavedGatheredWrites;
-  readonly lastKeys: SavedLastKeys;
-  readonly isEnding: boolean;
-}
-
 /** All mutations but those of snapshots and of agreement. */
 export type OwnMutation = Exclude<
   MapMutation,
@@ -66,46 +56,34 @@ export type OwnMutation = Exclude<
 
 /** One slice of a hand-over. Encoding it for a dozen peers takes about 1 ms. */
 const SLICE = { keys: 128, bytes: 32 << 10 } as const;
+/** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
+const HEAD_BYTES = 144;
+/** Bytes that each further writer adds to the context of a change, at most. From the wire format. */
+const WRITER_BYTES = 12;
 
-export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
+/** The gathered writes that fit into one packet. */
+interface Part {
+  readonly rows: Row<unknown>[];
+  /** Of the writes that wait for copies. */
+  readonly tickets: number[];
+}
+
+export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOffering {
   wanted: StoreCopies["wanted"];
   isEnding = false;
   readonly last: LastKeys;
-  readonly offering: StoreOffering = {
-    awaits: (ticket) => this.#awaited.has(ticket),
-    delta: (ticket) => {
-      const keys = [...this.#awaited.keysOf(ticket)];
-      return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
-    },
-    unplaced: (number, ending, isAnswered, turn) => {
-      if (this.#awaited.ticketsOf(number).some((ticket) => this.last.has(ticket))) {
-        // A replica that ends, or that is not complete yet, still gets the other slices.
-        const isTaken = ending > 0 || this.#awaited.keysOf(number).size === 0;
-        if (isAnswered && !(isTaken && this.last.hasUnsent)) this.#endHandOn(turn, ending > 0);
-        return;
-      }
-      // When a whole cluster ends, its last writes must not wait for a node that stays.
-      for (const kept of this.#awaited.settle(number, ending)) this.#notifyKept(kept, turn);
-    },
-    everywhere: (number, turn) => {
-      for (const kept of this.#awaited.everywhere(number)) this.#notifyKept(kept, turn);
-    },
-  };
+  readonly offering: StoreOffering = this;
   readonly #store: WrittenMap<C>;
   readonly #self: string;
-  readonly #awaited = new AwaitedWrites();
-  readonly #gathered = new GatheredWrites();
+  private readonly awaited = new AwaitedWrites();
+  /** By gathered key: the tickets of its writes that wait for copies. */
+  private readonly gathered = new Map<string, number[] | undefined>();
 
   /** `self` is the name of this node. */
   constructor(store: WrittenMap<C>, self: string) {
     this.#store = store;
     this.#self = self;
     this.last = new LastKeys(() => store.heardAt());
-  }
-
-  /** Whether there are writes that wait for copies. */
-  get areAwaited(): boolean {
-    return this.#awaited.size > 0;
   }
 
   /**
@@ -132,14 +110,21 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
         this.isEnding = asked.isEnding;
         return undefined;
       case "await":
+        if (this.#store.map.rowsAt(asked.key).length === 0)
+          this.#notifyKept(asked.awaited.ticket, turn);
+        else {
+          this.awaited.checkRoom();
+          this.awaited.add(asked.awaited, asked.key);
+        }
+        return undefined;
       case "offer":
-        mutateAs9fb040c(asked, this.#store.map, this.#awaited, this.#gathered, {
-          spread: (isMany) => this.#spread(turn, isMany),
-          kept: (ticket) => this.#notifyKept(ticket, turn),
-        });
+        for (const ticket of asked.tickets) {
+          for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
+        }
+        this.#spread(turn, asked.tickets.length >= MANY_WRITES);
         return undefined;
       case "unawait":
-        this.#awaited.delete(asked.ticket);
+        this.awaited.delete(asked.ticket);
         return undefined;
       default:
         throw optionError(
@@ -174,32 +159,39 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   }
 
   confirmed(ticket: number, node: string, turn: StoreTurn): void {
-    this.#store.folding?.handle({ type: "peerHas", peer: node, ticket }, turn);
-    for (const kept of this.#awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);
+    this.#store.folding?.peerHas(node, turn, ticket);
+    for (const kept of this.awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);
   }
 
-  /** A replica has seen these writes. */
-  report(node: string, context: DotRuns, turn: StoreTurn): void {
-    for (const kept of this.#awaited.report(node, context)) this.#notifyKept(kept, turn);
+  awaits(ticket: number): boolean {
+    return this.awaited.has(ticket);
   }
 
-  save(): SavedOwnWrites {
-    const [copies, gathered] = [this.#awaited.save(), this.#gathered.save()];
-    return { copies, gathered, lastKeys: this.last.save(), isEnding: this.isEnding };
+  delta(ticket: number): Uint8Array {
+    const keys = [...this.awaited.keysOf(ticket)];
+    return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
   }
 
-  restore({ copies, gathered, lastKeys, isEnding }: SavedOwnWrites): void {
-    this.last.restore(lastKeys);
-    this.isEnding = isEnding;
-    this.#awaited.restore(copies);
-    this.#gathered.restore(gathered);
+  unplaced(number: number, ending: number, isAnswered: boolean, turn: StoreTurn): void {
+    if (this.awaited.ticketsOf(number).some((ticket) => this.last.has(ticket))) {
+      // A replica that is shutting down, or that is not complete yet, still gets the other slices.
+      const isTaken = ending > 0 || this.awaited.keysOf(number).size === 0;
+      if (isAnswered && !(isTaken && this.last.hasUnsent)) this.#endHandOn(turn, ending > 0);
+      return;
+    }
+    // When a whole cluster shuts down, its last writes must not wait for a node that keeps running.
+    for (const kept of this.awaited.settle(number, ending)) this.#notifyKept(kept, turn);
+  }
+
+  everywhere(number: number, turn: StoreTurn): void {
+    for (const kept of this.awaited.everywhere(number)) this.#notifyKept(kept, turn);
   }
 
   /** Returns no delta if nothing changes, as when a missing key is deleted. */
   #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
     const { kind, map, codec, forgetting } = this.#store;
     const { awaited } = asked;
-    if (awaited !== undefined) this.#awaited.checkRoom();
+    if (awaited !== undefined) this.awaited.checkRoom();
     this.#checkRoom(asked);
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
@@ -210,12 +202,12 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     const { key } = row;
     // An addition may be in another sum of this node by the time it is offered again.
     const offered = asked.type === "add" ? OWN_SUMS : key;
-    if (awaited !== undefined) this.#awaited.add(awaited, offered, row);
+    if (awaited !== undefined) this.awaited.add(awaited, offered);
     (awaited === undefined ? this.last.written : this.last.copied).add(offered, turn.now);
     this.last.wroteAt = turn.now;
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
-      this.#gathered.add(key, awaited?.ticket);
+      this.#gather(key, awaited?.ticket);
       return undefined;
     }
     const bytes = codec.writeDelta(delta);
@@ -240,11 +232,44 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
     }
   }
 
-  #spread(turn: StoreTurn, isMany: boolean | undefined, isLast = false): void {
+  #gather(key: string, ticket: number | undefined): void {
+    const tickets = this.gathered.get(key);
+    if (ticket === undefined) this.gathered.set(key, tickets);
+    else if (tickets === undefined) this.gathered.set(key, [ticket]);
+    else tickets.push(ticket);
+  }
+
+  /** All gathered writes, in parts that fit into a packet if their rows do. */
+  #takeGathered(packetBytes: number): readonly Part[] {
     const { map, codec } = this.#store;
-    for (const { rows, tickets } of this.#gathered.take(map, codec.rows, turn.packetBytes)) {
+    const parts: Part[] = [];
+    let left = 0;
+    let writer = "";
+    for (const [key, tickets] of this.gathered) {
+      const rows = map.rowsAt(key);
+      let bytes = codec.rows.sizeOf(rows);
+      for (const { replica } of rows) {
+        if (replica !== writer) bytes += WRITER_BYTES;
+        writer = replica;
+      }
+      let part = parts.at(-1);
+      if (part === undefined || bytes > left) {
+        part = { rows: [], tickets: [] };
+        parts.push(part);
+        left = packetBytes - HEAD_BYTES;
+      }
+      part.rows.push(...rows);
+      if (tickets !== undefined) part.tickets.push(...tickets);
+      left -= bytes;
+    }
+    this.gathered.clear();
+    return parts;
+  }
+
+  #spread(turn: StoreTurn, isMany: boolean | undefined, isLast = false): void {
+    for (const { rows, tickets } of this.#takeGathered(turn.packetBytes)) {
       if (rows.length === 0) continue;
-      const wanted = this.#toConfirm(this.#awaited.group(tickets));
+      const wanted = this.#toConfirm(this.awaited.group(tickets));
       turn.spread(this.#deltaOf(rows), wanted && isLast ? { ...wanted, isLast } : wanted, isMany);
     }
   }
@@ -259,14 +284,14 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
       const rows = map.rowsAt(key);
       if (rows.length === 0) continue;
       const ticket = this.last.add(isWritten);
-      this.#awaited.add({ ticket, copies: 1 }, key, rows[0]);
-      this.#gathered.add(key, ticket);
+      this.awaited.add({ ticket, copies: 1 }, key);
+      this.#gather(key, ticket);
       keys++;
       for (const { value } of rows) bytes += key.length + kind.sizeOf(value);
       if (isSliced && (keys >= SLICE.keys || bytes >= SLICE.bytes)) break;
     }
     const probe = needsHolder ? this.last.add(false) : undefined;
-    if (probe !== undefined) this.#awaited.add({ ticket: probe, copies: 1 });
+    if (probe !== undefined) this.awaited.add({ ticket: probe, copies: 1 });
     if (!this.last.isWaiting) return this.#endHandOn(turn);
     this.#spread(turn, keys >= MANY_WRITES, true);
     if (probe === undefined || !this.last.has(probe)) return;
@@ -276,7 +301,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies {
   /** `isHeldByEnding`: all other replicas end too, so a write that they have is as safe as it can be. */
   #endHandOn(turn: StoreTurn, isHeldByEnding = false): void {
     const { isComplete, unconfirmed } = this.last.outcome;
-    for (const ticket of this.last.end(turn.now)) this.#awaited.delete(ticket);
+    for (const ticket of this.last.end(turn.now)) this.awaited.delete(ticket);
     const outcome = { isComplete, unconfirmed: isHeldByEnding ? 0 : unconfirmed };
     turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, ...outcome });
   }

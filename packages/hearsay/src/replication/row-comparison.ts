@@ -12,17 +12,24 @@
  * @see anti-entropy/range-comparison.ts
  * @module
  */
-import { RangeComparison } from "../anti-entropy/index.ts";
-import type { RangeStore, StoreTurn } from "../anti-entropy/index.ts";
+import { HASHER, RangeComparison } from "../anti-entropy/index.ts";
+import type {
+  Comparison,
+  RangeStore,
+  StoreSearch,
+  StoreSuccession,
+  StoreSummary,
+  StoreTurn,
+} from "../anti-entropy/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
+import type { ChannelSet } from "../kernel/index.ts";
+import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 import { ROW_HEAD_BYTES, wallOf } from "./wire.ts";
 import type { RowMessage } from "./wire.ts";
 import { rowVersion } from "./row-index.ts";
 
-/**
- * Our choice, as in `KeyedComparison`: 16 sums, or 32 versions, take 256 bytes and fit a packet.
- */
+/** 16 sums, or 32 versions, take 256 bytes and fit a packet. */
 const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
 
 /**
@@ -47,7 +54,10 @@ interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
   readonly isPull?: boolean;
 }
 
-export class RowComparison {
+export class RowComparison implements Comparison {
+  readonly summary: StoreSummary;
+  readonly search: StoreSearch;
+  readonly succession: StoreSuccession;
   readonly #self: string;
   readonly #store: MapStore;
   readonly #ranges: RangeComparison<Row<unknown>>;
@@ -57,6 +67,9 @@ export class RowComparison {
     this.#self = self;
     this.#store = store;
     this.#ranges = new RangeComparison(rangesOf(store), RANGES);
+    this.summary = summaryOf(store);
+    this.search = searchOf(store);
+    this.succession = successionOf(store, this, this.search);
   }
 
   begin(turn: StoreTurn): Uint8Array {
@@ -67,6 +80,12 @@ export class RowComparison {
       comparisonId,
       this.#ranges.begin("ranges", true, takes, roomFor(turn)),
     );
+  }
+
+  /** Sends nothing while another node sends its rows, because a second node would send the same. */
+  beginWith(_peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined {
+    const store = this.#store;
+    return store.transfer.isUnderWay(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
   }
 
   /** Begins a comparison whose end this node awaits, or begins it again. */
@@ -86,7 +105,7 @@ export class RowComparison {
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     store.heard(sender, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
-    if (total !== undefined) store.folding?.handle({ type: "peerHasTotal", name: total }, turn);
+    if (total !== undefined) store.folding?.peerHasTotal(total, turn);
     if (heard.context !== undefined)
       store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
     if (store.rests(turn)) return undefined;
@@ -124,7 +143,7 @@ export class RowComparison {
   #hasEverythingOf(heard: RowMessage, turn: StoreTurn): void {
     const { sender, comparisonId, asks } = heard;
     if (this.#isPull(heard)) this.#store.transfer.pulls.delete(sender);
-    if (!asks) this.#store.copies.last.matched(sender);
+    if (!asks) this.#store.copies.last.matched = sender;
     this.#store.transfer.ends(sender);
     this.#store.map.noteSeen(this.#store.forgetting.seenBefore(comparisonId));
     this.#store.nothingMissing(sender, turn, asks);
@@ -190,5 +209,56 @@ function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
       if (gained) store.forgetting.missed();
       return gained;
     },
+  };
+}
+
+function summaryOf(store: MapStore): StoreSummary {
+  return {
+    fingerprint() {
+      const { high, low } = store.index.tree.total;
+      const rows = HASHER.begin(5).word(high).word(low);
+      return rows
+        .number(Math.floor(store.forgetting.earlyMs))
+        .text(store.folding?.totalName ?? "")
+        .end();
+    },
+    isDue: () => store.forgetting.wantsContext,
+    agreed(holder, wallMs, turn) {
+      store.heard(holder, wallOf({ wallMs }), turn);
+      store.nothingMissing(holder, turn);
+      store.copies.last.matched = holder;
+    },
+  };
+}
+
+function searchOf(store: MapStore): StoreSearch {
+  return {
+    isOn: () => store.search.isOn,
+    isFound: () => store.isInStep,
+    isReceiving: (now) => store.transfer.mayGoOn(now),
+    isStalled: (now) => store.transfer.isStalled(now),
+    isFull: () => store.map.isFull || store.room.shortage !== undefined,
+    rows: () => store.index.tree.size + store.loadedRows,
+    others: () => store.search.others,
+    end(turn, lostRows = 0) {
+      store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
+      turn.notify<MapEvent>({ type: "mapSearchEnded", map: store.name });
+      if (lostRows > 0) turn.notify<MapEvent>({ type: "mapPartial", map: store.name, lostRows });
+    },
+  };
+}
+
+function successionOf(store: MapStore, rows: RowComparison, search: StoreSearch): StoreSuccession {
+  const { pulls } = store.transfer;
+  return {
+    // A store that searches has only its latest keys of its own, and a full one hardly answers comparisons.
+    isNeeded: () => store.index.tree.size > 0 && !search.isOn() && !search.isFull(),
+    fingerprint: () => store.index.tree.total,
+    unlistedAt: () => store.copies.last.unlistedAt,
+    wroteAt: () => store.copies.last.wroteAt,
+    witness: () => store.copies.last.witness,
+    pull: (holder, turn) => rows.pull(holder, turn),
+    isPulling: (holder) => pulls.has(holder),
+    endPull: (holder) => void pulls.delete(holder),
   };
 }

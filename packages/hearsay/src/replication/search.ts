@@ -8,56 +8,37 @@
  * @module
  */
 
-/** @internal */
-export interface SavedSearch {
-  readonly isOn: boolean;
-  readonly others: readonly string[];
-}
-
 export class Search {
   /** Whether the application waits for the contents at all. */
   readonly isWanted: boolean;
-  #isOn: boolean;
+  isOn: boolean;
   /** Nodes that search too, and had nothing more than this one. */
-  #others = new Set<string>();
+  private readonly searching = new Set<string>();
 
   constructor(isWanted: boolean) {
     this.isWanted = isWanted;
-    this.#isOn = isWanted;
-  }
-
-  get isOn(): boolean {
-    return this.#isOn;
+    this.isOn = isWanted;
   }
 
   /** How many nodes search too, and had nothing more than this one since it last gained something. */
   get others(): number {
-    return this.#others.size;
+    return this.searching.size;
   }
 
   /** Another node searches too. Returns whether that is news. */
   met(node: string): boolean {
-    const known = this.#others.size;
-    this.#others.add(node);
-    return this.#others.size > known;
+    const known = this.searching.size;
+    this.searching.add(node);
+    return this.searching.size > known;
   }
 
   /** This node has got new rows. The other searching nodes may have got some too, so their answers no longer count. */
   gained(): void {
-    if (this.#others.size > 0) this.#others.clear();
+    if (this.searching.size > 0) this.searching.clear();
   }
 
   end(): void {
-    this.#isOn = false;
-    this.#others.clear();
-  }
-
-  save(): SavedSearch {
-    return { isOn: this.#isOn, others: [...this.#others] };
-  }
-
-  restore({ isOn, others }: SavedSearch): void {
-    this.#isOn = isOn;
-    this.#others = new Set(others);
+    this.isOn = false;
+    this.searching.clear();
   }
 }

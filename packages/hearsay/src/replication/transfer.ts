@@ -16,53 +16,45 @@ import type { Instant } from "../kernel/index.ts";
  */
 const SILENCE_MS = 1500;
 
-export interface SavedTransfer {
-  readonly from: string;
-  readonly comparisonId: number;
-  readonly until: Instant;
-  readonly streamedAt: Instant | undefined;
-  readonly pulls: readonly (readonly [holder: string, comparisonId: number])[];
-}
-
 export class Transfer {
   /** The comparisons whose end this node awaits, by the name of the other node. */
   readonly pulls: Map<string, number> = new Map();
-  #from = "";
+  private from = "";
   /** The number of the comparison. */
-  #comparisonId = 0;
-  #until: Instant = 0 as Instant;
+  private comparisonId = 0;
+  private until: Instant = 0 as Instant;
   /** When a stream was last heard of; `undefined` if none carries a comparison. */
-  #streamedAt: Instant | undefined;
+  private streamedAt: Instant | undefined;
 
   /** A part has come, and there is more. */
   goesOn(from: string, comparisonId: number, now: Instant): void {
-    this.#from = from;
-    this.#comparisonId = comparisonId;
-    this.#until = later(now, SILENCE_MS);
+    this.from = from;
+    this.comparisonId = comparisonId;
+    this.until = later(now, SILENCE_MS);
   }
 
   /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
-    this.#streamedAt = isOpen ? now : undefined;
-    if (hasCome && this.#until > 0) this.#until = later(now, SILENCE_MS);
+    this.streamedAt = isOpen ? now : undefined;
+    if (hasCome && this.until > 0) this.until = later(now, SILENCE_MS);
   }
 
   /** The last part has come. */
   ends(from: string): void {
-    if (from === this.#from) this.#until = 0 as Instant;
+    if (from === this.from) this.until = 0 as Instant;
   }
 
   isUnderWay(now: Instant): boolean {
-    return now < this.#until;
+    return now < this.until;
   }
 
   /** Whether the rest may still come: on a busy node, or from one, that takes long. A silent stream is ended by the node. */
   mayGoOn(now: Instant): boolean {
-    return this.#streamedAt !== undefined || this.isUnderWay(now);
+    return this.streamedAt !== undefined || this.isUnderWay(now);
   }
 
   isStalled(now: Instant): boolean {
-    return !this.isUnderWay(now) && now - (this.#streamedAt ?? now) >= SILENCE_MS;
+    return !this.isUnderWay(now) && now - (this.streamedAt ?? now) >= SILENCE_MS;
   }
 
   /**
@@ -70,24 +62,6 @@ export class Transfer {
    * so both nodes choose the same.
    */
   isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
-    return this.isUnderWay(now) && (from !== this.#from || comparisonId > this.#comparisonId);
-  }
-
-  save(): SavedTransfer {
-    return {
-      from: this.#from,
-      comparisonId: this.#comparisonId,
-      until: this.#until,
-      streamedAt: this.#streamedAt,
-      pulls: [...this.pulls],
-    };
-  }
-
-  restore({ from, comparisonId, until, streamedAt, pulls }: SavedTransfer): void {
-    for (const [holder, id] of pulls) this.pulls.set(holder, id);
-    this.#from = from;
-    this.#comparisonId = comparisonId;
-    this.#until = until;
-    this.#streamedAt = streamedAt;
+    return this.isUnderWay(now) && (from !== this.from || comparisonId > this.comparisonId);
   }
 }

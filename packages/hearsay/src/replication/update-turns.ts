@@ -7,7 +7,7 @@
  * write is still a compare-and-swap, so a late caller does no harm.
  * @module
  */
-import { Deadlines, later } from "../kernel/index.ts";
+import { Deadlines, later, RESPONSE_MS } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { AskedUpdate } from "./compare-and-swap.ts";
 
@@ -30,8 +30,8 @@ interface Line<Call> {
  * How long others wait for the caller that has the turn, and for one that was too slow before. Both
  * are well within the 10 s of an update.
  */
-const TURN_MS = 1000;
-const SLOW_TURN_MS = 4000;
+const TURN_MS = RESPONSE_MS;
+const SLOW_TURN_MS = 4 * RESPONSE_MS;
 
 /** @internal */
 export class UpdateTurns<Call extends UpdateCall> {

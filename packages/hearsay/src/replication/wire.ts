@@ -3,7 +3,7 @@
  *
  *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total] · message about ranges, or nothing
  *
- * See `RowComparison`. Nodes of c5a98ea have other messages: see `ContextComparison`.
+ * See `RowComparison`.
  * @module
  */
 import { bool, int, optional, Reader, record, text, uint32, Writer } from "../codec/index.ts";
@@ -12,7 +12,7 @@ import { writeField } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
-import { Slab } from "../kernel/index.ts";
+import { DecodeError, Slab } from "../kernel/index.ts";
 import { MAX_NAME_BYTES } from "../membership/index.ts";
 import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
 
@@ -45,12 +45,8 @@ interface RowHead {
   readonly total?: string | undefined;
 }
 
-/** First byte of message about rows. Messages about contexts begin with the header of an array, which is greater. */
+/** The first byte of a message about rows. */
 const ROW_TAG = 2;
-
-export function isRowMessage([tag]: Uint8Array): boolean {
-  return tag === ROW_TAG;
-}
 
 /** The wall clock as messages show it. */
 export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
@@ -58,7 +54,7 @@ export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
 }
 
 /** Far beyond this year, and within what a stamp can hold. */
-export const LAST_WALL_MS = 4_000_000_000_000;
+const LAST_WALL_MS = 4_000_000_000_000;
 
 /** Bytes of a replica's name. Nodes make names of up to eleven. The rest is spare. */
 const MAX_REPLICA_BYTES = 64;
@@ -111,6 +107,7 @@ export class MapCodec<V> {
 
   /** @throws DecodeError */
   readRowMessage(bytesRead: Uint8Array): RowMessage {
+    if (bytesRead[0] !== ROW_TAG) throw new DecodeError("unknownType", "not a message about rows");
     const reader = new Reader(bytesRead, 1);
     const head = this.#head.read(reader);
     return { ...head, ranges: reader.left === 0 ? undefined : reader.view(reader.left) };

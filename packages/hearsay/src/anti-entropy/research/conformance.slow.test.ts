@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 import { Sfc32 } from "../../kernel/index.ts";
 import { isNewer } from "./entry.ts";
 import type { Entry } from "./entry.ts";
-import { STRATEGIES } from "../index.ts";
 import type { Direction } from "../index.ts";
-import { TwoStores } from "../test/two-stores.ts";
+import { STRATEGIES } from "./index.ts";
+import { TwoStores } from "./test/two-stores.ts";
 
 const DIRECTIONS: readonly Direction[] = ["push", "pull", "pushPull"];
 const CASES = STRATEGIES.flatMap((strategy) =>

@@ -6,7 +6,7 @@
  * About a hundred bytes an entry beside its key and value: there may be millions.
  * @module
  */
-import { FingerprintTree, grown } from "../fingerprint-tree.ts";
+import { FingerprintTree, grown } from "../index.ts";
 import { positionOf, versionOf } from "./entry.ts";
 import type { Certificate, Entry } from "./entry.ts";
 import { TimeIndex } from "./time-index.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { TwoStores } from "../test/two-stores.ts";
-import { converse } from "./conversation.ts";
+import { TwoStores } from "./test/two-stores.ts";
+import { converse } from "../index.ts";
 
 test.each([
   { strategy: "recent", sums: [1], entries: [3] },

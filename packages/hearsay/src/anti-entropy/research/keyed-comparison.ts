@@ -5,15 +5,20 @@
  *
  * @module
  */
-import { checkInteger, DecodeError, optionError } from "../../kernel/index.ts";
+import { DAY_MS, DecodeError, MINUTE_MS, option, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
 import { versionOf } from "./entry.ts";
 import type { Entry } from "./entry.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import { RangeComparison } from "../range-comparison.ts";
-import type { RangeStrategy, WordCounts } from "../range-comparison.ts";
-import type { RangeStore } from "../range-store.ts";
-import { RANGE_TAG } from "../range-wire.ts";
-import type { Comparison, Direction, StoreTurn } from "../store.ts";
+import { RANGE_TAG, RangeComparison } from "../index.ts";
+import type {
+  Comparison,
+  Direction,
+  RangeStore,
+  RangeStrategy,
+  StoreTurn,
+  WordCounts,
+} from "../index.ts";
 import { TIME_TAG, TimeComparison } from "./time-comparison.ts";
 import type { TimeStrategy } from "./time-comparison.ts";
 import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";
@@ -38,15 +43,27 @@ export interface KeyedComparisonOptions {
   readonly strategy?: Strategy;
   /** The direction of entries. @default "pushPull" */
   readonly direction?: Direction;
-  /** Of `merkle`: children of a node, 2, 4, 8 … 256. @default 16 */
+  /** Of `merkle`: children of a node. @default 16 */
   readonly fanOut?: number;
-  /** Of `ranges`: parts into which a range is split, 2..256. @default 16 */
+  /** Of `ranges`: parts into which a range is split. @default 16 */
   readonly branching?: number;
-  /** Of `ranges`: entries of a range that are listed, not split, 1..4096. @default 32 */
+  /** Of `ranges`: entries of a range that are listed, not split. @default 32 */
   readonly listed?: number;
   /** Of `recent`: what counts as such; more than news takes to be everywhere. @default 60,000 */
   readonly recentMs?: number;
 }
+
+/** 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute. */
+export const KEYED_COMPARISON_OPTIONS: OptionTable<Required<KeyedComparisonOptions>> = optionTable<
+  Required<KeyedComparisonOptions>
+>({
+  strategy: option.oneOf(STRATEGIES, "ranges"),
+  direction: option.oneOf(["push", "pull", "pushPull"], "pushPull"),
+  fanOut: option.oneOf<number>([2, 4, 8, 16, 32, 64, 128, 256], 16),
+  branching: option.integer(2, 256, 16),
+  listed: option.integer(1, 4096, 32),
+  recentMs: option.integer(1, DAY_MS, MINUTE_MS),
+});
 
 export class KeyedComparison<V> implements Comparison {
   readonly #strategy: Strategy;
@@ -58,22 +75,11 @@ export class KeyedComparison<V> implements Comparison {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
-    // 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute.
-    const { strategy = "ranges", direction = "pushPull", fanOut = 16 } = options;
-    const { branching = 16, listed = 32, recentMs = 60_000 } = options;
-    if (!STRATEGIES.includes(strategy)) {
-      throw optionError("strategy", STRATEGIES.join(", "), strategy);
-    }
-    if (direction !== "push" && direction !== "pull" && direction !== "pushPull") {
-      throw optionError("direction", "push, pull or pushPull", direction);
-    }
+    const { rows, resolve } = KEYED_COMPARISON_OPTIONS;
+    // One object may also hold the options of the store.
+    const own = Object.fromEntries(Object.entries(options).filter(([name]) => name in rows));
+    const { strategy, direction, fanOut, branching, listed, recentMs } = resolve(own);
     const fanOutBits = 31 - Math.clz32(fanOut);
-    if (fanOut !== 1 << fanOutBits || fanOutBits < 1 || fanOutBits > 8) {
-      throw optionError("fanOut", "2, 4, 8 … 256", fanOut);
-    }
-    checkInteger("branching", branching, 2, 256);
-    checkInteger("listed", listed, 1, 4096);
-    checkInteger("recentMs", recentMs, 1, 86_400_000);
     this.#strategy = strategy;
     this.#gives = direction !== "pull";
     this.#wants = direction !== "push";

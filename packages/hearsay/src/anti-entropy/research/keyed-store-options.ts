@@ -4,8 +4,8 @@
  */
 import { utf8Size } from "../../codec/index.ts";
 import type { Field } from "../../codec/index.ts";
-import { checkInteger, optionError } from "../../kernel/index.ts";
-import type { Rng } from "../../kernel/index.ts";
+import { DAY_MS, MINUTE_MS, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { OptionTable, Rng } from "../../kernel/index.ts";
 import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 
 /** Limits of a `KeyedStore`. */
@@ -26,19 +26,25 @@ export interface KeyedStoreLimits {
   readonly maxOrigins: number;
   /** Dormant death certificates. Beyond it, the oldest is removed. @default 65536 */
   readonly maxDormant: number;
-  /** Levels of the Merkle tree, 4..24. Beyond it, leaves hold more keys. @default 20 */
+  /** Levels of the Merkle tree. Beyond it, leaves hold more keys. @default 20 */
   readonly maxDepth: number;
 }
 
+/** The defaults leave room for experiments with millions of keys, at four keys to a leaf. */
+export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
+  optionTable<KeyedStoreLimits>(
+    {
+      maxEntries: option.integer(1, 1 << 30, 4_194_304),
+      maxValueBytes: option.integer(1, 1 << 24, 65_536),
+      maxOrigins: option.integer(1, 1 << 24, 65_536),
+      maxDormant: option.integer(1, 1 << 24, 65_536),
+      maxDepth: option.integer(4, 24, 20),
+    },
+    { group: "limits", isQualified: true },
+  );
+
 /** The defaults of `KeyedStoreLimits`. */
-export const KEYED_STORE_LIMITS: KeyedStoreLimits = {
-  // Room for experiments with millions of keys, at four keys to a leaf.
-  maxEntries: 4_194_304,
-  maxValueBytes: 65_536,
-  maxOrigins: 65_536,
-  maxDormant: 65_536,
-  maxDepth: 20,
-};
+export const KEYED_STORE_LIMITS: KeyedStoreLimits = KEYED_STORE_LIMIT_OPTIONS.defaults;
 
 export interface KeyedStoreOptions<V> {
   /** This node's name, which its writes carry. */
@@ -51,7 +57,7 @@ export interface KeyedStoreOptions<V> {
   readonly activeMs?: number;
   /** How much longer retention sites remember it. @default 30 days */
   readonly dormantMs?: number;
-  /** Retention sites of each deletion, 0..16. All are lost with the probability that so many nodes are. @default 4 */
+  /** Retention sites of each deletion. All are lost with the probability that so many nodes are. @default 4 */
   readonly retentionSites?: number;
   /** Names of some other nodes, chosen at random, to be retention sites. @default none: nothing is kept asleep */
   readonly drawSites?: (count: number, rng: Rng) => readonly string[];
@@ -60,38 +66,41 @@ export interface KeyedStoreOptions<V> {
 }
 
 /** A century: stamps stay safe integers. */
-const LONGEST_MS = 100 * 365 * 86_400_000;
+const LONGEST_MS = 100 * 365 * DAY_MS;
 
-type ResolvedKeyedStoreOptions<V> = Required<Omit<KeyedStoreOptions<V>, "value" | "limits">> & {
-  readonly value: Field<V> | undefined;
+export type KeyedStoreConfig = Required<
+  Omit<KeyedStoreOptions<unknown>, "origin" | "value" | "limits">
+> & {
   readonly limits: KeyedStoreLimits;
 };
 
+/** Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. */
+export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>({
+  activeMs: option.integer(1, LONGEST_MS, DAY_MS),
+  dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
+  retentionSites: option.integer(0, MAX_SITES, 4),
+  drawSites: option.function<KeyedStoreConfig["drawSites"]>(() => []),
+  maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
+  limits: option.table(KEYED_STORE_LIMIT_OPTIONS),
+});
+
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveKeyedStoreOptions<V>(
-  options: KeyedStoreOptions<V>,
-): ResolvedKeyedStoreOptions<V> {
-  // Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. The values are our choices.
-  const { origin, value, activeMs = 86_400_000, dormantMs = 30 * 86_400_000 } = options;
-  const { retentionSites = 4, drawSites = () => [], maxAheadMs = 60_000 } = options;
+export function resolveKeyedStoreOptions<V>(options: KeyedStoreOptions<V>): KeyedStoreConfig {
+  const { origin, activeMs, dormantMs, retentionSites, drawSites, maxAheadMs, limits } = options;
   if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {
     throw optionError("origin", `a name of 1..${MAX_ORIGIN_BYTES} bytes`, origin);
   }
-  checkInteger("activeMs", activeMs, 1, LONGEST_MS);
-  checkInteger("dormantMs", dormantMs, 0, LONGEST_MS);
-  checkInteger("retentionSites", retentionSites, 0, MAX_SITES);
-  checkInteger("maxAheadMs", maxAheadMs, 0, LONGEST_MS);
-  const limits = resolveKeyedStoreLimits(options.limits);
-  return { origin, value, activeMs, dormantMs, retentionSites, drawSites, maxAheadMs, limits };
+  return KEYED_STORE_OPTIONS.resolve({
+    activeMs,
+    dormantMs,
+    retentionSites,
+    drawSites,
+    maxAheadMs,
+    limits,
+  });
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveKeyedStoreLimits(partial: Partial<KeyedStoreLimits> = {}): KeyedStoreLimits {
-  const limits = { ...KEYED_STORE_LIMITS, ...partial };
-  checkInteger("limits.maxEntries", limits.maxEntries, 1, 1 << 30);
-  checkInteger("limits.maxValueBytes", limits.maxValueBytes, 1, 1 << 24);
-  checkInteger("limits.maxOrigins", limits.maxOrigins, 1, 1 << 24);
-  checkInteger("limits.maxDormant", limits.maxDormant, 1, 1 << 24);
-  checkInteger("limits.maxDepth", limits.maxDepth, 4, 24);
-  return limits;
+export function resolveKeyedStoreLimits(partial?: Partial<KeyedStoreLimits>): KeyedStoreLimits {
+  return KEYED_STORE_LIMIT_OPTIONS.resolve(partial);
 }

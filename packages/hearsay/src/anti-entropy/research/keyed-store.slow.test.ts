@@ -3,10 +3,10 @@ import { describe, expect, test } from "vitest";
 import { text } from "../../codec/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
 import { TICKS_PER_MS } from "./entry.ts";
-import { writeField } from "../field-bytes.ts";
+import { writeField } from "../index.ts";
+import { KeyedComparison, KeyedStore, STRATEGIES } from "./index.ts";
 import type { Entry } from "./entry.ts";
-import { KeyedComparison, KeyedStore, STRATEGIES } from "../index.ts";
-import { Side, TwoStores } from "../test/two-stores.ts";
+import { Side, TwoStores } from "./test/two-stores.ts";
 
 const DAY = 86_400_000;
 const STORE = {

@@ -21,11 +21,11 @@ import { Deadlines, HearsayError, optionError } from "../../kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
 import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
-import { readField, writeField } from "../field-bytes.ts";
+import { readField, writeField } from "../index.ts";
+import type { Store, StoreTurn } from "../index.ts";
 import type { Entry } from "./entry.ts";
 import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
-import type { KeyedStoreLimits, KeyedStoreOptions } from "./keyed-store-options.ts";
-import type { Store, StoreTurn } from "../store.ts";
+import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.ts";
 
 /** A change of a keyed store. */
 export type KeyedMutation<V> =
@@ -55,13 +55,8 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   readonly table: EntryTable<V>;
   /** Entries on the wire. */
   readonly field: Field<readonly Entry<V>[]>;
-  readonly #limits: KeyedStoreLimits;
+  readonly #config: KeyedStoreConfig;
   readonly #value: Field<V>;
-  readonly #activeMs: number;
-  readonly #dormantMs: number;
-  readonly #retentionSites: number;
-  readonly #drawSites: (count: number, rng: Rng) => readonly string[];
-  readonly #maxAheadMs: number;
   readonly #dormant = new Map<string, Entry<V>>();
   /** When each certificate, young or dormant, is to be looked at: on the wall clock. */
   readonly #expiries = new Deadlines<string>();
@@ -74,18 +69,12 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: KeyedStoreOptions<V>) {
-    const resolved = resolveKeyedStoreOptions(options);
-    const { origin, limits, value, drawSites } = resolved;
-    this.origin = origin;
-    this.#value = value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
+    this.#config = resolveKeyedStoreOptions(options);
+    const { limits } = this.#config;
+    this.origin = options.origin;
+    this.#value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
     this.field = entriesField(this.#value);
     this.table = new EntryTable<V>(limits.maxDepth);
-    this.#limits = limits;
-    this.#activeMs = resolved.activeMs;
-    this.#dormantMs = resolved.dormantMs;
-    this.#retentionSites = resolved.retentionSites;
-    this.#drawSites = drawSites;
-    this.#maxAheadMs = resolved.maxAheadMs;
   }
 
   /** Keys with values. */
@@ -111,7 +100,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL` */
   set(key: string, value: V, wallMs: number): Entry<V> {
     this.#checkKey(key);
-    const { maxValueBytes } = this.#limits;
+    const { maxValueBytes } = this.#config.limits;
     if (value === undefined)
       throw optionError("value", "a value; delete is another mutation", value);
     const size = this.#value.sizeOf(value);
@@ -127,7 +116,10 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   /** Leaves a certificate, also where nothing is known: what others have set until now is to go as well. */
   delete(key: string, wallMs: number, rng: Rng): Entry<V> {
     this.#checkKey(key);
-    const sites = this.#retentionSites === 0 ? [] : this.#drawSites(this.#retentionSites, rng);
+    const sites =
+      this.#config.retentionSites === 0
+        ? []
+        : this.#config.drawSites(this.#config.retentionSites, rng);
     const certificate = { activation: 0, by: this.origin, sites };
     return this.#write({ key, value: undefined, certificate }, wallMs);
   }
@@ -199,7 +191,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   /** All that an origin made news until then is here now. */
   raise(origin: string, time: number): void {
     if (time <= (this.#vector.get(origin) ?? 0)) return;
-    if (this.#vector.has(origin) || this.#vector.size < this.#limits.maxOrigins) {
+    if (this.#vector.has(origin) || this.#vector.size < this.#config.limits.maxOrigins) {
       this.#vector.set(origin, time);
     }
   }
@@ -224,7 +216,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   #write(written: Pick<Entry<V>, "key" | "value" | "certificate">, wallMs: number): Entry<V> {
-    const { maxEntries } = this.#limits;
+    const { maxEntries } = this.#config.limits;
     const { key, value } = written;
     if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
       throw new HearsayError(
@@ -255,7 +247,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   #expiryOf(entry: Entry<V>): Instant {
-    return (newsTimeOf(entry) / TICKS_PER_MS + this.#activeMs) as Instant;
+    return (newsTimeOf(entry) / TICKS_PER_MS + this.#config.activeMs) as Instant;
   }
 
   /** A certificate's time has come: to sleep, or to be forgotten. */
@@ -266,18 +258,18 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.table.delete(this.table.slotOf(key) as number);
     this.#expiries.delete(key);
     const isSite = entry.certificate.sites.includes(this.origin);
-    if (isSite && wallMs < this.#expiryOf(entry) + this.#dormantMs) this.#sleep(entry);
+    if (isSite && wallMs < this.#expiryOf(entry) + this.#config.dormantMs) this.#sleep(entry);
   }
 
   #sleep(entry: Entry<V>): void {
-    if (this.#dormant.size >= this.#limits.maxDormant) {
+    if (this.#dormant.size >= this.#config.limits.maxDormant) {
       // The one that has slept longest is nearest to its end.
       const [longest] = this.#dormant.keys();
       this.#dormant.delete(longest as string);
       this.#expiries.delete(longest as string);
     }
     this.#dormant.set(entry.key, entry);
-    this.#expiries.set(entry.key, (this.#expiryOf(entry) + this.#dormantMs) as Instant);
+    this.#expiries.set(entry.key, (this.#expiryOf(entry) + this.#config.dormantMs) as Instant);
   }
 
   /**
@@ -300,8 +292,8 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     if ((value === undefined) !== (certificate !== undefined) || origin === "") return "illFormed";
     const time = certificate?.activation ?? stamp;
     if (time < stamp || stamp === 0) return "illFormed";
-    if (time > (wallMs + this.#maxAheadMs) * TICKS_PER_MS) return "clockAhead";
-    const { maxEntries, maxOrigins } = this.#limits;
+    if (time > (wallMs + this.#config.maxAheadMs) * TICKS_PER_MS) return "clockAhead";
+    const { maxEntries, maxOrigins } = this.#config.limits;
     if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
       return "tooManyEntries";
     }

@@ -14,13 +14,10 @@ import { bool, int, record, uint32 } from "../../codec/index.ts";
 import type { Field } from "../../codec/index.ts";
 import { assertNever } from "../../kernel/index.ts";
 import { TICKS_PER_MS, versionOf } from "./entry.ts";
-import { readField, writeTagged } from "../field-bytes.ts";
+import { readField, sameFingerprint, versionKey, writeTagged } from "../index.ts";
+import type { StoreTurn, WordCounts } from "../index.ts";
 import type { Entry } from "./entry.ts";
-import { sameFingerprint } from "../fingerprint.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import type { WordCounts } from "../range-comparison.ts";
-import { versionKey } from "../range-wire.ts";
-import type { StoreTurn } from "../store.ts";
 
 export type TimeStrategy = "recent" | "peelBack";
 

@@ -16,12 +16,10 @@
 import { bool, int, list, record, text, uint32, utf8Size } from "../../codec/index.ts";
 import type { Field } from "../../codec/index.ts";
 import { MAX_ORIGIN_BYTES } from "./entry.ts";
-import { readField, writeTagged } from "../field-bytes.ts";
+import { readField, sameFingerprint, writeTagged } from "../index.ts";
+import type { StoreTurn, WordCounts } from "../index.ts";
 import type { Entry } from "./entry.ts";
-import { sameFingerprint } from "../fingerprint.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import type { WordCounts } from "../range-comparison.ts";
-import type { StoreTurn } from "../store.ts";
 
 interface OriginTime {
   readonly origin: string;

@@ -11,12 +11,11 @@
  * @see docs/decisions/0029-counters-fold-old-sums.md
  * @module
  */
-import { PNCounter, sumRow } from "../../crdt/index.ts";
+import { emptiedRow, PNCounter, sumRow } from "../../crdt/index.ts";
 import type { CrdtOptions, Delta, RefusalReason, Row } from "../../crdt/index.ts";
 import { OWN_SUMS } from "../map-events.ts";
-import { emptyingRow, isEmptied } from "../peers-of-c5a98ea/emptied-sums.ts";
 import { StartTimes } from "./start-times.ts";
-import type { Added } from "./own-additions.ts";
+import { OwnAdditions } from "./own-additions.ts";
 import {
   beganAt,
   compareTotals,
@@ -37,6 +36,9 @@ export const MAX_KEPT_SUMS = 1024;
  */
 const RECENT = 16;
 
+/** The number of a row that empties a sum is a multiple of this: half of `MAX_LEAP`. Snapshots and nodes of 0.3 rely on it. */
+const EMPTYING_STEP = 0x8000_0000;
+
 /** What a later total has changed. */
 export interface Replacement {
   /** Whether the total is not what this replica had in the sums that it replaces. */
@@ -46,10 +48,7 @@ export interface Replacement {
 }
 
 export class FoldingCounter extends PNCounter {
-  /** The names of this replica's last two sums, the latest first. */
-  ownSums: readonly string[] = [];
-  /** What the program has added here. */
-  added: Added = [0, 0];
+  readonly own: OwnAdditions = new OwnAdditions();
   readonly #kept: number;
   readonly #startTimes = new StartTimes();
   #total = NO_TOTAL;
@@ -67,20 +66,20 @@ export class FoldingCounter extends PNCounter {
   /** An addition of the program. @throws HearsayError `ERR_STATE` */
   addOwn(amount: number, nowMs: number): Delta<number> {
     const delta = this.count(amount, nowMs);
-    this.added = [this.added[0] + 1, this.added[1] + amount];
+    this.own.added = [this.own.added[0] + 1, this.own.added[1] + amount];
     return delta;
   }
 
   /** Adds to this replica's open sum, or begins one. @throws HearsayError `ERR_STATE` */
   count(amount: number, nowMs: number): Delta<number> {
-    const [own] = this.ownSums;
+    const [own] = this.own.sums;
     if (own !== undefined && this.#isOpen(own)) return this.addTo(own, amount);
     // With a clock that is behind, the new sum must not be final at once.
     const earliest = Math.max(this.#total.before, this.#startTimes.ofLatest(this.#kept / 8) + 1);
     const began = Math.max(Math.floor(nowMs / 1000), earliest);
     const name = sumName(began, this.replica, own === undefined);
     const delta = this.addTo(name, amount);
-    this.ownSums = own === undefined ? [name] : [name, own];
+    this.own.sums = own === undefined ? [name] : [name, own];
     return delta;
   }
 
@@ -102,7 +101,7 @@ export class FoldingCounter extends PNCounter {
   fold(total: Total): Replacement | undefined {
     if (compareTotals(total, this.#total) <= 0) return undefined;
     const { before } = total;
-    const [own] = this.ownSums;
+    const [own] = this.own.sums;
     const wasOpen = own !== undefined && this.#isOpen(own);
     const whole = this.#totalOf(before, before);
     const final = this.#totalOf(before, Math.min(before, this.#openFrom)) ?? total;
@@ -140,7 +139,7 @@ export class FoldingCounter extends PNCounter {
   }
 
   override rowsAt(key: string): readonly Row<number>[] {
-    return (key === OWN_SUMS ? this.ownSums : [key]).flatMap((name) => super.rowsAt(name));
+    return (key === OWN_SUMS ? this.own.sums : [key]).flatMap((name) => super.rowsAt(name));
   }
 
   /** A total need not contain the latest additions to a sum that it has replaced. */
@@ -212,4 +211,17 @@ export class FoldingCounter extends PNCounter {
 function totalOfRow({ key, number, value }: Row<number>): Total | undefined {
   const total = totalNamed(key);
   return number === 1 && total?.value === value ? total : undefined;
+}
+
+/** The row that empties a sum; `undefined` if its numbers are used up. */
+function emptyingRow(row: Row<number>, nowMs: number): Row<number> | undefined {
+  const least = isEmptied(row) ? row.number : row.number + 1;
+  const number = Math.ceil(least / EMPTYING_STEP) * EMPTYING_STEP;
+  if (number >= Number.MAX_SAFE_INTEGER) return undefined;
+  return emptiedRow({ replica: row.key, number, arrived: nowMs });
+}
+
+/** 0.1 stripped the times from the rows that it relayed, so the number shows it too. */
+function isEmptied({ value, arrived, number }: Row<number>): boolean {
+  return value === 0 && (arrived !== undefined || number % EMPTYING_STEP === 0);
 }

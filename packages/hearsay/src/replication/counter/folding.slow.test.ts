@@ -261,20 +261,6 @@ describe("sums of earlier versions", () => {
     expect(valueOf(ann)).toBe(scene.total + 6);
   });
 
-  test("their nodes are never told of an emptied sum without its row", () => {
-    const { scene, ann, bob } = cluster();
-    const stale = bob.store.map.context();
-    scene.churn(100, ann);
-    const [counter, { folding }] = [counterOf(ann), ann.store];
-    folding?.handle({ type: "peerHasSeen", context: stale }, scene.turn);
-    const emptied = counter.delta(stale).rows.filter(({ value }) => value === 0);
-    expect(emptied.map(({ key }) => key).toSorted()).toEqual(stale.map(([name]) => name));
-    counter.forget(Infinity);
-    folding?.handle({ type: "peerHasSeen", context: [] }, scene.turn);
-    const { rows, context } = counter.delta([]);
-    expect(context.map(([name]) => name)).toEqual(rows.map(({ key }) => key).toSorted());
-  });
-
   test("count once when another node has taken them over", () => {
     const scene = new Counting();
     const ann = scene.start();
@@ -308,7 +294,7 @@ test("rows and names that no node makes change nothing", () => {
   ann.store.takeRows([sumRow(total, 1, 8), sumRow(total, 2, 7), timed], scene.turn);
   ann.store.takeRows([emptiedRow({ replica: total, number: 2, arrived: 1 })], scene.turn);
   const names = ["", "=", "=5,1,7", "=0000005,1", "=0000005,-1,7", "=0000005,1,7,", "=0000005,1,!"];
-  for (const name of names) ann.store.folding?.handle({ type: "peerHasTotal", name }, scene.turn);
+  for (const name of names) ann.store.folding?.peerHasTotal(name, scene.turn);
   expect(names.map(totalNamed)).toEqual(names.map(() => undefined));
   expect([valueOf(ann), ann.store.folding?.totalName]).toEqual([scene.total, undefined]);
 });

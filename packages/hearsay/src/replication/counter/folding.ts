@@ -12,20 +12,22 @@
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";
 import type { Row } from "../../crdt/index.ts";
-import { assertNever } from "../../kernel/index.ts";
-import type { Saved } from "../../kernel/index.ts";
-import type { FoldedStore, Folding, FoldingInput } from "../kinds/folding.ts";
 import type { AwaitedCopies, MapEvent } from "../map-events.ts";
-import { emptyFolded } from "../peers-of-c5a98ea/emptied-sums.ts";
 import type { FoldingCounter } from "./folding-counter.ts";
-import { OwnAdditions } from "./own-additions.ts";
-import type { Added, SavedOwnAdditions } from "./own-additions.ts";
+import type { OwnAdditions } from "./own-additions.ts";
 import { NO_TOTAL, totalName, totalNamed } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-interface SavedFolding extends SavedOwnAdditions {
-  readonly ownSums: readonly string[];
-  readonly added: Added;
+/** The store, as folding sees it. */
+export interface FoldedStore {
+  readonly name: string;
+  readonly forgetAfterMs: number;
+  /** Whether it has received only a part of what another node has. */
+  isPartial(turn: StoreTurn): boolean;
+  /** The time of the cluster, in whole ms since 1970. */
+  clusterMs(turn: StoreTurn): number;
+  /** Reports changed keys, if there are any, and counts the change. */
+  changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
 /**
@@ -34,16 +36,18 @@ interface SavedFolding extends SavedOwnAdditions {
  */
 const OWN_TICKETS = 0x20_0000_0000;
 
-export class CounterFolding implements Folding {
+export class CounterFolding {
   readonly #counter: FoldingCounter;
   readonly #store: FoldedStore;
-  readonly #own: OwnAdditions;
+  readonly #lostAfterMs: number;
+  private readonly own: OwnAdditions;
 
   /** Processes count as former ones `forgetAfterMs` after their first addition. */
   constructor(counter: FoldingCounter, store: FoldedStore) {
     this.#counter = counter;
     this.#store = store;
-    this.#own = new OwnAdditions(() => counter.added, store.forgetAfterMs / 2);
+    this.#lostAfterMs = store.forgetAfterMs / 2;
+    this.own = counter.own;
   }
 
   /** The name of the total, for other nodes; `undefined` if nothing is folded. */
@@ -55,13 +59,14 @@ export class CounterFolding implements Folding {
   /** Called when this node sends its sum. Returns the confirmations to wait for: one, if the application asks for none. */
   sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
     const wanted = awaited ?? {
-      ticket: OWN_TICKETS + (this.#counter.added[0] % OWN_TICKETS),
+      ticket: OWN_TICKETS + (this.own.added[0] % OWN_TICKETS),
       copies: 1,
     };
-    this.#own.sent(wanted.ticket);
+    this.own.sent(wanted.ticket);
     return wanted;
   }
 
+  /** Folds what the rows show to be folded, and returns the rows to merge. */
   admit(
     given: readonly Row<unknown>[],
     from: "peer" | "snapshot",
@@ -73,36 +78,21 @@ export class CounterFolding implements Folding {
     return rows;
   }
 
-  handle(input: FoldingInput, turn: StoreTurn): void {
-    const [counter, store] = [this.#counter, this.#store];
-    switch (input.type) {
-      case "round": {
-        if (store.isPartial(turn)) return;
-        const total = counter.dueTotal(store.clusterMs(turn) - store.forgetAfterMs);
-        return total && this.#fold(total, turn);
-      }
-      case "peerHas":
-        return this.#own.received(input.peer, turn.wallMs, input.ticket);
-      case "peerHasTotal":
-        return this.#fold(totalNamed(input.name) ?? NO_TOTAL, turn);
-      case "peerHasSeen":
-        if (counter.total !== NO_TOTAL) emptyFolded(counter, input.context, store.clusterMs(turn));
-        return;
-      default:
-        assertNever(input);
-    }
+  /** Folds the oldest sums if there are too many. Call it in each round. */
+  tend(turn: StoreTurn): void {
+    const store = this.#store;
+    if (store.isPartial(turn)) return;
+    const total = this.#counter.dueTotal(store.clusterMs(turn) - store.forgetAfterMs);
+    if (total !== undefined) this.#fold(total, turn);
   }
 
-  save(): SavedFolding {
-    const { ownSums, added } = this.#counter;
-    return { ...this.#own.save(), ownSums, added };
+  /** A peer has what was sent with this ticket; without one, all that this node has. */
+  peerHas(peer: string, turn: StoreTurn, ticket?: number): void {
+    this.own.received(peer, turn.wallMs, this.#lostAfterMs, ticket);
   }
 
-  restore(given: Saved): void {
-    const saved = given as SavedFolding;
-    this.#own.restore(saved);
-    this.#counter.ownSums = saved.ownSums;
-    this.#counter.added = saved.added;
+  peerHasTotal(name: string, turn: StoreTurn): void {
+    this.#fold(totalNamed(name) ?? NO_TOTAL, turn);
   }
 
   /** Treats a snapshot like a node that returns from a separation: either side may have folded sums that the other still has. */
@@ -123,7 +113,9 @@ export class CounterFolding implements Folding {
     const before = counter.value();
     const replacement = counter.fold(total);
     if (replacement === undefined) return;
-    const missing = replacement.hasEndedOwn ? this.#own.sinceSeparation(turn.wallMs) : 0;
+    const missing = replacement.hasEndedOwn
+      ? this.own.sinceSeparation(turn.wallMs, this.#lostAfterMs)
+      : 0;
     const again = Number.isSafeInteger(missing) ? missing : 0;
     if (again !== 0) counter.count(again, this.#store.clusterMs(turn));
     if (replacement.differs && !this.#store.isPartial(turn)) this.#notifySeparated(again, turn);

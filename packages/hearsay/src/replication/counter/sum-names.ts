@@ -4,9 +4,9 @@
  *     @0t7xk2mq3f9a     the first sum of a process: the second in which it began, and the replica
  *     +0t80a1cq3f9a     a later sum of that process
  *     =0t7w000,2n9,-5   the total of all sums that began before that second: how many additions, and their value
- *     q3f9a             a sum of c5a98ea: it stays
+ *     q3f9a             a sum of 0.1: it is never folded
  *
- * Numbers have base 36. Nodes of c5a98ea pass names on unchanged, and count each row like any other.
+ * Numbers have base 36.
  * @module
  */
 

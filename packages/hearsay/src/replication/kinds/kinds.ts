@@ -5,9 +5,8 @@
 import { optionError } from "../../kernel/index.ts";
 import { LAST_WRITER } from "./last-writer.ts";
 import type { KindLabel, MapKind } from "./map-kind.ts";
-import { OBSERVED_REMOVE } from "./observed-remove.ts";
+import { OBSERVED_REMOVE, SHARED_SET } from "./observed-remove.ts";
 import { SHARED_COUNTER } from "./shared-counter.ts";
-import { SHARED_SET } from "./shared-set.ts";
 
 export const KINDS: readonly MapKind[] = [LAST_WRITER, OBSERVED_REMOVE, SHARED_SET, SHARED_COUNTER];
 

@@ -6,8 +6,7 @@ import { LWWMap } from "../../crdt/index.ts";
 import type { Delta } from "../../crdt/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { MapWrite } from "../map-events.ts";
-import { mapValue } from "./map-value.ts";
-import { expiresAt } from "./map-kind.ts";
+import { expiresAt, mapValue } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
 

@@ -7,6 +7,8 @@
  * A kind has no state of its own: the replicated type holds all of it.
  * @module
  */
+import { bytes } from "../../codec/index.ts";
+import type { Field } from "../../codec/index.ts";
 import type {
   CrdtLimits,
   CrdtOptions,
@@ -19,8 +21,8 @@ import type {
   RowsOutcome,
   ValueField,
 } from "../../crdt/index.ts";
+import type { CounterFolding, FoldedStore } from "../counter/folding.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
-import type { FoldedStore, Folding } from "./folding.ts";
 
 /** What a store needs of a replicated type. */
 export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
@@ -100,7 +102,7 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
   /** Makes an empty replica. */
   make(options: KindOptions): C;
   /** @default its rows are never folded */
-  folding?(crdt: C, store: FoldedStore): Folding;
+  folding?(crdt: C, store: FoldedStore): CounterFolding;
   /**
    * Changes the replicated type and returns the delta, which has no rows if nothing changes. `writeMs` is the time of the
    * cluster. Deletions from before `forgottenMs` are forgotten.
@@ -128,3 +130,8 @@ export function expiresAt(
 ): number | undefined {
   return ttlMs === undefined ? undefined : Math.floor(writeMs) + ttlMs;
 }
+
+/** A value is the bytes that the application has encoded. */
+export const mapValue = (maxBytes: number): Field<Uint8Array> => {
+  return bytes(maxBytes) as Field<Uint8Array>;
+};

@@ -6,8 +6,7 @@ import { ORMap, siblingField } from "../../crdt/index.ts";
 import type { Delta, Sibling } from "../../crdt/index.ts";
 import { optionError } from "../../kernel/index.ts";
 import type { MapWrite } from "../map-events.ts";
-import { mapValue } from "./map-value.ts";
-import { expiresAt } from "./map-kind.ts";
+import { expiresAt, mapValue } from "./map-kind.ts";
 import { KIND_NAMES } from "./names.ts";
 import type { KindOptions, MapKind } from "./map-kind.ts";
 
@@ -42,6 +41,14 @@ export const OBSERVED_REMOVE: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = 
   countOf: (map: ObservedRemoveMap) => map.size,
   values: valuesOf,
   contested: (map: ObservedRemoveMap) => map.contested(),
+};
+
+/** A set is an observed-remove map whose keys are the elements. */
+export const SHARED_SET: MapKind<Sibling<Uint8Array>, ObservedRemoveMap> = {
+  ...OBSERVED_REMOVE,
+  ...KIND_NAMES.set,
+  // All nodes that add an element set the same value.
+  contested: () => [],
 };
 
 /** Two nodes that set the same value make no conflict. */

@@ -1,11 +1,13 @@
 /**
  * Two keyed stores that talk to each other directly, every word counted.
  */
-import { Sfc32 } from "../../kernel/index.ts";
-import type { Instant, NodeEvent } from "../../kernel/index.ts";
-import { converse, KeyedComparison, KeyedStore } from "../index.ts";
-import type { KeyedComparisonOptions, KeyedStoreOptions, StoreTurn } from "../index.ts";
-import { text } from "../../codec/index.ts";
+import { text } from "../../../codec/index.ts";
+import { Sfc32 } from "../../../kernel/index.ts";
+import type { Instant, NodeEvent } from "../../../kernel/index.ts";
+import { converse } from "../../index.ts";
+import type { StoreTurn } from "../../index.ts";
+import { KeyedComparison, KeyedStore } from "../index.ts";
+import type { KeyedComparisonOptions, KeyedStoreOptions } from "../index.ts";
 
 export interface Talked {
   readonly messages: number;

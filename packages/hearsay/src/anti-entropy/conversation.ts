@@ -5,8 +5,8 @@
  *
  * @module
  */
-import type { Instant, Rng } from "../../kernel/index.ts";
-import type { Comparison, StoreTurn } from "../store.ts";
+import type { Instant, Rng } from "../kernel/index.ts";
+import type { Comparison, StoreTurn } from "./store.ts";
 
 export interface ConversationOptions {
   /** Source of randomness. */

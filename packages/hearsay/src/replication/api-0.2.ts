@@ -1,17 +1,12 @@
 /**
- * What programs of 9fb040c can use, and no node does: two mutations, and a class for recent keys.
+ * A class that 0.2 exported, and that no node uses.
  * @module
  */
 import type { Instant } from "../kernel/index.ts";
-import type { AwaitedWrites } from "./awaited-writes.ts";
-import type { GatheredWrites } from "./gathered-writes.ts";
-import type { SharedCrdt } from "./kinds/map-kind.ts";
-import { MANY_WRITES } from "./map-events.ts";
-import type { MapMutation } from "./map-events.ts";
 
 /** Older writes have been part of several comparisons. */
 const RECENT_MS = 3000;
-/** Keys in one generation. Both values are those of 9fb040c. */
+/** Keys in one generation. Both values are those of 0.2. */
 const GENERATION = 8192;
 
 /** @deprecated A `MapStore` keeps its latest keys itself, and sends them at the mutation `handOn`. */
@@ -47,24 +42,4 @@ export class RecentWrites {
     this.#lastAt = -Infinity;
     return keys;
   }
-}
-
-/** @internal */
-export function mutateAs9fb040c(
-  asked: Extract<MapMutation, { type: "await" | "offer" }>,
-  map: SharedCrdt,
-  awaited: AwaitedWrites,
-  gathered: GatheredWrites,
-  writes: { spread(isMany: boolean): void; kept(ticket: number): void },
-): void {
-  if (asked.type === "offer") {
-    for (const ticket of asked.tickets) {
-      for (const key of awaited.keysOf(ticket)) gathered.add(key, ticket);
-    }
-    return writes.spread(asked.tickets.length >= MANY_WRITES);
-  }
-  const [row] = map.rowsAt(asked.key);
-  if (row === undefined) return writes.kept(asked.awaited.ticket);
-  awaited.checkRoom();
-  awaited.add(asked.awaited, asked.key, row);
 }

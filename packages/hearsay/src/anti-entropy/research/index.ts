@@ -1,0 +1,12 @@
+/**
+ * Demers' keyed store and the strategies to compare two of them. No node uses them.
+ * @see docs/protocols/anti-entropy.md
+ * @module
+ */
+export { KeyedComparison, STRATEGIES } from "./keyed-comparison.ts";
+export type { KeyedComparisonOptions, Strategy } from "./keyed-comparison.ts";
+export { KeyedStore } from "./keyed-store.ts";
+export { KEYED_STORE_LIMITS, resolveKeyedStoreLimits } from "./keyed-store-options.ts";
+export type { KeyedStoreLimits, KeyedStoreOptions } from "./keyed-store-options.ts";
+export type { EntryChanged, KeyedMutation } from "./keyed-store.ts";
+export type { Certificate, Entry } from "./entry.ts";
