@@ -17,7 +17,8 @@ import type { SavedNode, SavedPeers } from "../composition/index.ts";
 import { HearsayError } from "../kernel/index.ts";
 import type { Address, Command, Instant, Saved, SavedRng } from "../kernel/index.ts";
 import type { StreamFailure, StreamId } from "../kernel/index.ts";
-import { writePlain } from "./plain-text.ts";
+import { withoutKeys } from "./key-filter.ts";
+import { writeFiltered } from "./plain-text.ts";
 
 /**
  * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
@@ -26,7 +27,7 @@ import { writePlain } from "./plain-text.ts";
 export const RECORDING_VERSION = 29;
 
 /**
- * The version of c5a98ea. Recordings from it on can be shown; only those of `RECORDING_VERSION` can
+ * The version that hearsay 0.1 writes. Recordings from it on can be shown; only those of `RECORDING_VERSION` can
  * be replayed.
  */
 export const OLDEST_READABLE_VERSION = 8;
@@ -101,6 +102,8 @@ export interface InputRecord {
   readonly name?: string;
   readonly at: Instant;
   readonly input: RecordedInput;
+  /** Whether the bytes of the input are left out, because they are a compressed key. */
+  readonly isWithheld?: boolean;
   /** The answers of the application's hooks, in order. */
   readonly answers?: readonly boolean[];
   readonly out: readonly RecordedOutput[];
@@ -111,9 +114,9 @@ export interface InputRecord {
 /** A line of a recording. */
 export type RecordingRecord = HeadRecord | StateRecord | InputRecord;
 
-/** A line of the file, with its ending. */
+/** A line of the file, with its ending. Keys in its bytes are overwritten. */
 export function lineOf(record: RecordingRecord): string {
-  const json = writePlain(record);
+  const json = writeFiltered(record, withoutKeys);
   return `${checksumOf(json)} ${json}\n`;
 }
 

@@ -6,11 +6,14 @@ import type { NodeEffects, Packet } from "../composition/index.ts";
 import type { Address, NodeEvent, PeerId, Saved, StreamId, StreamPart } from "../kernel/index.ts";
 import { crcOf } from "./format.ts";
 import type { BytesDigest, RecordedOutput } from "./format.ts";
+import { StreamKeyFilter, withoutKeys } from "./key-filter.ts";
 
 export class Outputs implements NodeEffects {
   readonly #payloads: boolean;
   #host: NodeEffects | undefined;
   #taken: RecordedOutput[] = [];
+  readonly #received = new Map<StreamId, StreamKeyFilter>();
+  readonly #written = new Map<StreamId, StreamKeyFilter>();
 
   /** `payloads` keeps the bytes beside their digests. */
   constructor(payloads: boolean) {
@@ -28,6 +31,22 @@ export class Outputs implements NodeEffects {
     return this.#taken;
   }
 
+  /** @internal Whether a stream is in the middle of a key. */
+  get isInKey(): boolean {
+    return [...this.#received.values(), ...this.#written.values()].some((one) => one.isInKey);
+  }
+
+  /** @internal A received chunk without keys; `undefined` if it must be left out. */
+  filterChunk(stream: StreamId, bytes: Uint8Array): Uint8Array | undefined {
+    return filterOf(this.#received, stream).filter(bytes);
+  }
+
+  /** @internal No more chunks will arrive on a stream. */
+  endStream(stream: StreamId, hasFailed: boolean): void {
+    this.#received.delete(stream);
+    if (hasFailed) this.#written.delete(stream);
+  }
+
   datagram(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void {
     const messages = packet.parts.map(({ message }) => message.type);
     const content = this.#digest(packetBytes(packet));
@@ -41,7 +60,7 @@ export class Outputs implements NodeEffects {
   }
 
   write(stream: StreamId, bytes: Uint8Array): void {
-    this.#taken.push({ type: "write", stream, content: this.#digest(bytes) });
+    this.#recordWrite(stream, bytes);
     this.#host?.write(stream, bytes);
   }
 
@@ -49,17 +68,19 @@ export class Outputs implements NodeEffects {
     const bytes = part.encode();
     const host = this.#host;
     if (host?.writePart === undefined) return this.write(stream, bytes);
-    this.#taken.push({ type: "write", stream, content: this.#digest(bytes) });
+    this.#recordWrite(stream, bytes);
     host.writePart(stream, part);
   }
 
   finish(stream: StreamId): void {
     this.#taken.push({ type: "finish", stream });
+    this.#written.delete(stream);
     this.#host?.finish(stream);
   }
 
   abort(stream: StreamId): void {
     this.#taken.push({ type: "abort", stream });
+    this.endStream(stream, true);
     this.#host?.abort(stream);
   }
 
@@ -74,10 +95,23 @@ export class Outputs implements NodeEffects {
     return payload instanceof Uint8Array ? { ...event, payload: this.#digest(payload) } : event;
   }
 
-  #digest(bytes: Uint8Array): BytesDigest {
+  #recordWrite(stream: StreamId, bytes: Uint8Array): void {
+    const filtered = filterOf(this.#written, stream).filter(bytes) ?? new Uint8Array(bytes.length);
+    this.#taken.push({ type: "write", stream, content: this.#digest(filtered) });
+  }
+
+  /** The checksum covers the filtered bytes: it reveals nothing of a key, and a replay matches it. */
+  #digest(original: Uint8Array): BytesDigest {
+    const bytes = withoutKeys(original);
     const [size, hash] = [bytes.length, crcOf(bytes)];
     return this.#payloads ? { size, hash, bytes } : { size, hash };
   }
+}
+
+function filterOf(filters: Map<StreamId, StreamKeyFilter>, stream: StreamId): StreamKeyFilter {
+  let filter = filters.get(stream);
+  if (filter === undefined) filters.set(stream, (filter = new StreamKeyFilter()));
+  return filter;
 }
 
 /** The bytes of a packet without its envelope. */

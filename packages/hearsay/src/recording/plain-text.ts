@@ -13,10 +13,16 @@ import { decodeBase64, encodeBase64 } from "../codec/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+type BytesFilter = (bytes: Uint8Array) => Uint8Array;
 
 /** One line, without its ending. */
 export function writePlain(value: Saved): string {
-  return JSON.stringify(toJson(value));
+  return writeFiltered(value, (bytes) => bytes);
+}
+
+/** As `writePlain`, with all bytes passed through `filter`. */
+export function writeFiltered(value: Saved, filter: BytesFilter): string {
+  return JSON.stringify(toJson(value, filter));
 }
 
 /**
@@ -27,29 +33,30 @@ export function readPlain(text: string): Saved {
   return fromJson(JSON.parse(text));
 }
 
-function toJson(value: Saved): unknown {
+function toJson(value: Saved, filter: BytesFilter): unknown {
   switch (typeof value) {
     case "number":
       return Number.isFinite(value) && !Object.is(value, -0) ? value : { $: numberName(value) };
     case "undefined":
       return { $: "undefined" };
     case "object":
-      return value === null ? null : objectToJson(value);
+      return value === null ? null : objectToJson(value, filter);
     default:
       return value;
   }
 }
 
-function objectToJson(value: object): unknown {
-  if (Array.isArray(value)) return value.map(toJson);
-  if (value instanceof Uint8Array) return { $bytes: encodeBase64(value) };
-  if (value instanceof Map) return { $map: Array.from(value, (pair) => pair.map(toJson)) };
-  if (value instanceof Set) return { $set: Array.from(value, toJson) };
+function objectToJson(value: object, filter: BytesFilter): unknown {
+  const convert = (inner: Saved): unknown => toJson(inner, filter);
+  if (Array.isArray(value)) return value.map(convert);
+  if (value instanceof Uint8Array) return { $bytes: encodeBase64(filter(value)) };
+  if (value instanceof Map) return { $map: Array.from(value, (pair) => pair.map(convert)) };
+  if (value instanceof Set) return { $set: Array.from(value, convert) };
   const fields = Object.entries(value).filter(([, field]) => field !== undefined);
   if (fields.some(([key]) => key.startsWith("$"))) {
-    return { $object: fields.map(([key, field]) => [key, toJson(field)]) };
+    return { $object: fields.map(([key, field]) => [key, convert(field)]) };
   }
-  return Object.fromEntries(fields.map(([key, field]) => [key, toJson(field)]));
+  return Object.fromEntries(fields.map(([key, field]) => [key, convert(field)]));
 }
 
 function numberName(value: number): string {

@@ -10,11 +10,13 @@
  * A host that does not record has no recorder, and no overhead.
  * @module
  */
+import { NO_BYTES } from "../codec/index.ts";
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
-import type { Instant, Rng, Saved, Sfc32 } from "../kernel/index.ts";
+import type { Address, Instant, Rng, Saved, Sfc32, StreamId } from "../kernel/index.ts";
 import type { Answers } from "./answers.ts";
 import { lineOf, RECORDING_VERSION, shapeOf } from "./format.ts";
-import type { HeadRecord, InputRecord, RecordedInput, StateRecord } from "./format.ts";
+import type { HeadRecord, InputRecord, StateRecord } from "./format.ts";
+import { clearBuffers, packetWithoutKeys } from "./key-filter.ts";
 import { DEFAULT_RECORDING_BYTES } from "./limits.ts";
 import { packetBytes, Outputs } from "./outputs.ts";
 
@@ -80,7 +82,7 @@ export class Recorder {
 
   /** The machine uses the recorded source of randomness, not the host's. */
   handle(input: NodeInput, now: Instant, _hosts: Rng, host: NodeEffects): void {
-    if (this.#written > this.#maxBytes) this.#begin(now);
+    if (this.#written > this.#maxBytes && !this.#outputs.isInKey) this.#begin(now);
     const { machine, answers, rng } = this.#node;
     const { record, failure } = handled(machine, input, now, rng, answers, this.#outputs, host);
     const line = lineOf(record);
@@ -111,6 +113,7 @@ export function stateOf(
   at: Instant,
 ): StateRecord {
   const node = machine.save();
+  clearBuffers(node);
   const shape = shapeOf(node);
   return { record: "state", at, shape, rng: rng.save(), peers: peers.save(), node };
 }
@@ -126,7 +129,7 @@ export function handled(
   host?: NodeEffects,
 ): { readonly record: InputRecord; readonly failure?: { readonly error: unknown } } {
   outputs.begin(host);
-  const plain = plainInput(input);
+  const plain = recordedInput(input, outputs);
   let failure: { readonly error: unknown } | undefined;
   try {
     machine.handle(input, now, rng, outputs);
@@ -137,7 +140,7 @@ export function handled(
   const record: InputRecord = {
     record: "input",
     at: now,
-    input: plain,
+    ...plain,
     ...(answered.length > 0 && { answers: answered }),
     out: outputs.take(),
     ...(failure !== undefined && { threw: String(failure.error) }),
@@ -145,13 +148,24 @@ export function handled(
   return failure === undefined ? { record } : { record, failure };
 }
 
-function plainInput(input: NodeInput): RecordedInput {
-  switch (input.type) {
-    case "packet":
-      return { type: "datagram", from: input.from, bytes: packetBytes(input.packet) };
-    case "chunk":
-      return { type: "chunk", stream: input.stream, bytes: input.bytes };
-    default:
-      return input;
+/** The input as plain data. Packets and chunks need more than the key filter of `lineOf`. */
+function recordedInput(
+  input: NodeInput,
+  outputs: Outputs,
+): Pick<InputRecord, "input" | "isWithheld"> {
+  let source: { type: "datagram"; from: Address } | { type: "chunk"; stream: StreamId };
+  let bytes: Uint8Array | undefined;
+  if (input.type === "chunk") {
+    source = { type: "chunk", stream: input.stream };
+    bytes = outputs.filterChunk(input.stream, input.bytes);
+  } else if (input.type === "packet" || input.type === "datagram") {
+    source = { type: "datagram", from: input.from };
+    bytes = packetWithoutKeys(input.type === "packet" ? packetBytes(input.packet) : input.bytes);
+  } else {
+    const { type } = input;
+    if (type === "ended" || type === "failed") outputs.endStream(input.stream, type === "failed");
+    return { input };
   }
+  if (bytes !== undefined) return { input: { ...source, bytes } };
+  return { input: { ...source, bytes: NO_BYTES }, isWithheld: true };
 }

@@ -36,6 +36,8 @@ export interface Difference {
   /** As text of the file; `undefined` if that side has no more outputs. */
   readonly recorded: string | undefined;
   readonly replayed: string | undefined;
+  /** Whether an input up to here was left out because of a key, which can be the cause. */
+  readonly isAfterWithheld?: boolean;
 }
 
 /** One input, run again. */
@@ -67,6 +69,7 @@ export class Replayer {
   #now: Instant;
   #number = 0;
   #differences = 0;
+  #hasWithheld = false;
 
   /**
    * @throws RecordingError when the recording is of an older version, has no state, or one that such a machine cannot read
@@ -136,7 +139,9 @@ export class Replayer {
     const { machine } = this.node;
     const parts = [this.#answers, this.#outputs, this.#listener] as const;
     const { record } = handled(machine, input as NodeInput, at, this.#rng, ...parts);
-    const difference = firstDifference(recorded, record);
+    this.#hasWithheld ||= recorded.isWithheld === true;
+    const first = firstDifference(recorded, record);
+    const difference = first && this.#hasWithheld ? { ...first, isAfterWithheld: true } : first;
     if (difference !== undefined) this.#differences++;
     const [number, events] = [this.#number, [...this.#events]];
     return { number, at, input, outputs: record.out, events, difference };
