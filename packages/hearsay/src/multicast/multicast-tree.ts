@@ -10,7 +10,7 @@
  * @see El-Ansary, Alima, Brand, Haridi 2003, Efficient broadcast in structured P2P networks
  * @module
  */
-import type { MemberPlaces, PeerId } from "../kernel/index.ts";
+import type { MemberPlaces, PeerId, Rng } from "../kernel/index.ts";
 import { WHOLE_RING } from "./ring-place.ts";
 
 /** The reach of a message at its origin. */
@@ -45,7 +45,10 @@ export class MulticastTree {
   #fromOrigin: readonly Branch[] | undefined;
 
   /** @param members the group, without this node */
-  constructor(members: Iterable<PeerId>, places: MemberPlaces) {
+  constructor(
+    members: Iterable<PeerId>,
+    places: Pick<MemberPlaces, "zone" | "zoneOf" | "distanceTo">,
+  ) {
     const ring = Array.from(members, (peer) => {
       return { peer, zone: places.zoneOf(peer), distance: places.distanceTo(peer) };
     });
@@ -61,9 +64,28 @@ export class MulticastTree {
     return (this.#fromOrigin ??= [...this.#gateways(), ...this.#inZone(WHOLE_RING)]);
   }
 
+  /**
+   * Splits the members within `reach`, of any zone, into about `fanout` parts of equal size. This
+   * suits datagrams: there are no connections to save, and each hop can lose the message. The first
+   * part has a random size, so that different members forward each message.
+   */
+  evenBranches(reach: number, fanout: number, rng: Rng): Branch[] {
+    const end = this.#indexAt(reach);
+    const size = Math.ceil(end / fanout);
+    const branches: Branch[] = [];
+    for (let at = 0, next = 1 + rng.below(Math.max(1, size)); at < end; at = next, next += size) {
+      const place = this.#ring[at] as Place;
+      const limit = next < end ? (this.#ring[next] as Place).distance : reach;
+      branches.push({ ...place, reach: limit - place.distance });
+    }
+    return branches;
+  }
+
   /** The branch for the rest of a part whose receiver does not pass the message on. */
   substitute({ zone, distance, reach }: Branch): Branch | undefined {
-    const next = this.#ring.find((place) => place.zone === zone && place.distance > distance);
+    let at = this.#indexAt(distance + 1);
+    while (at < this.#ring.length && this.#ring[at]?.zone !== zone) at++;
+    const next = this.#ring[at];
     if (next === undefined || next.distance >= distance + reach) return undefined;
     return { ...next, reach: distance + reach - next.distance };
   }
@@ -71,6 +93,17 @@ export class MulticastTree {
   /** The next members on the ring, of any zone. */
   successors(count: number): PeerId[] {
     return this.#ring.slice(0, count).map(({ peer }) => peer);
+  }
+
+  /** The number of members that are nearer than `distance`. */
+  #indexAt(distance: number): number {
+    let [low, high] = [0, this.#ring.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#ring[middle] as Place).distance < distance) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   #gateways(): Branch[] {

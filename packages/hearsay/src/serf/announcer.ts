@@ -10,7 +10,6 @@ import { later, NEVER, NO_CHANNELS } from "../kernel/index.ts";
 import type { Instant, NodeSignal, TenantEffects } from "../kernel/index.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { Intents } from "./intents.ts";
-import type { Intent } from "./intents.ts";
 import { LamportClock } from "./lamport-clock.ts";
 import { done } from "./outcomes.ts";
 import type { SharedState } from "./shared-state.ts";
@@ -28,16 +27,6 @@ const LEAVE_KEY = "leave";
  */
 const JOIN_STEP = 16;
 
-/** @internal */
-export interface SavedIntentAnnouncer {
-  readonly intents: readonly Intent[];
-  readonly hasPlainMembers: boolean;
-  readonly hasAnnounced: boolean;
-  readonly isLeaving: boolean;
-  readonly leaves: readonly number[];
-  readonly leaveBy: Instant;
-}
-
 type Effects = TenantEffects<SerfMessage>;
 
 export class IntentAnnouncer {
@@ -45,29 +34,29 @@ export class IntentAnnouncer {
   readonly #options: SerfLayerOptions;
   readonly #announceTimeoutMs: number;
   readonly #spreader: Spreader;
-  readonly #intents: Intents;
+  private readonly intents: Intents;
   /** Whether this node has met a member that is no hearsay node: most likely a Serf agent. */
-  #hasPlainMembers = false;
-  #hasAnnounced = false;
-  #isLeaving = false;
+  private hasPlainMembers = false;
+  private hasAnnounced = false;
+  private isSelfLeaving = false;
   /** Commands that wait until the leave is announced. */
-  #leaves: number[] = [];
-  #leaveBy: Instant = NEVER;
+  private leaves: number[] = [];
+  private leaveBy: Instant = NEVER;
 
   constructor(options: SerfLayerOptions, announceTimeoutMs: number, spreader: Spreader) {
     this.#options = options;
     this.#announceTimeoutMs = announceTimeoutMs;
     this.#spreader = spreader;
-    this.#intents = new Intents(options.name, options.members);
+    this.intents = new Intents(options.name, options.members);
   }
 
   get deadline(): Instant {
-    return this.#leaveBy;
+    return this.leaveBy;
   }
 
   /** Whether a member has announced that it leaves, and is still there. */
   isLeaving(name: string): boolean {
-    return this.#intents.isLeaving(name);
+    return this.intents.isLeaving(name);
   }
 
   /**
@@ -76,7 +65,7 @@ export class IntentAnnouncer {
    */
   share(): Pick<SharedState, "statusTimes" | "left"> {
     const hasLeft = (name: string): boolean => this.#options.members.stateOf(name) === "left";
-    const intents = this.#intents
+    const intents = this.intents
       .known()
       .filter(({ isLeaving, name }) => !isLeaving || hasLeft(name));
     return {
@@ -93,17 +82,17 @@ export class IntentAnnouncer {
     const gone = new Set(left);
     for (const [node, ltime] of statusTimes) {
       if (!gone.has(node)) {
-        const outcome = this.#intents.handleJoin({ type: "joinIntent", ltime, node }, now);
+        const outcome = this.intents.handleJoin({ type: "joinIntent", ltime, node }, now);
         // The time can also be that of a leave intent that has not arrived here yet. After this state
         // it would be ignored, so it is refuted now.
-        const isOwn = node === this.#options.name && !this.#isLeaving;
+        const isOwn = node === this.#options.name && !this.isSelfLeaving;
         if (isOwn && outcome === "taken") this.#announce(now, effects);
         continue;
       }
-      if (this.#intents.isLeaving(node)) continue;
+      if (this.intents.isLeaving(node)) continue;
       // If a leave and a join have the same time, the leave is the later one.
       const leave = { type: "leaveIntent", ltime: ltime + 1, node, prune: false } as const;
-      const outcome = this.#intents.handleLeave(leave, this.#isLeaving, now);
+      const outcome = this.intents.handleLeave(leave, this.isSelfLeaving, now);
       if (outcome === "refute") this.#announce(now, effects);
       if (outcome === "departed") this.#depart(node, effects);
     }
@@ -111,13 +100,13 @@ export class IntentAnnouncer {
 
   handleJoin(message: JoinIntent, now: Instant, effects: Effects): void {
     this.clock.witness(message.ltime);
-    const outcome = this.#intents.handleJoin(message, now, true);
+    const outcome = this.intents.handleJoin(message, now, true);
     if (outcome === "taken") this.#spreader.gossip(message, effects);
   }
 
   handleLeave(message: LeaveIntent, now: Instant, effects: Effects): void {
     this.clock.witness(message.ltime);
-    const outcome = this.#intents.handleLeave(message, this.#isLeaving, now);
+    const outcome = this.intents.handleLeave(message, this.isSelfLeaving, now);
     if (outcome === "refute") return this.#announce(now, effects);
     const hasLeft = this.#options.members.stateOf(message.node) === "left";
     const isPruned = message.prune && outcome === "taken" && hasLeft;
@@ -133,18 +122,18 @@ export class IntentAnnouncer {
 
   /** A state exchange has taken place. */
   handleExchange(isJoining: boolean, now: Instant, effects: Effects): void {
-    this.#intents.sweep(now);
-    const isNews = isJoining || !this.#hasAnnounced;
-    if (this.#hasPlainMembers && isNews && !this.#isLeaving) this.#announce(now, effects);
+    this.intents.sweep(now);
+    const isNews = isJoining || !this.hasAnnounced;
+    if (this.hasPlainMembers && isNews && !this.isSelfLeaving) this.#announce(now, effects);
   }
 
   handleSignal(signal: Exclude<NodeSignal, { type: "stateMerged" }>, effects: Effects): void {
     const { peers } = this.#options;
     if (signal.type === "peerUp" && peers.channelsOf(signal.peer) === NO_CHANNELS) {
-      this.#hasPlainMembers = true;
+      this.hasPlainMembers = true;
     }
-    if (this.#intents.size === 0) return;
-    const hasDeparted = this.#intents.handleSignal(signal, peers);
+    if (this.intents.size === 0) return;
+    const hasDeparted = this.intents.handleSignal(signal, peers);
     if (hasDeparted) this.#depart(peers.nameOf(signal.peer), effects);
   }
 
@@ -153,57 +142,37 @@ export class IntentAnnouncer {
    * spread.
    */
   leave(id: number, now: Instant, effects: Effects): void {
-    if (this.#leaves.length > 0) return void this.#leaves.push(id);
+    if (this.leaves.length > 0) return void this.leaves.push(id);
     const isAlone = this.#options.sampler.size === 0;
-    const isKnown = this.#isLeaving;
-    this.#isLeaving = true;
-    if (isKnown || isAlone || !this.#hasPlainMembers) return done(id, effects);
-    this.#leaves.push(id);
-    this.#leaveBy = later(now, this.#announceTimeoutMs);
+    const isKnown = this.isSelfLeaving;
+    this.isSelfLeaving = true;
+    if (isKnown || isAlone || !this.hasPlainMembers) return done(id, effects);
+    this.leaves.push(id);
+    this.leaveBy = later(now, this.#announceTimeoutMs);
     const node = this.#options.name;
     const message = { type: "leaveIntent", ltime: this.clock.tick(), node, prune: false } as const;
-    this.#intents.handleLeave(message, true, now);
+    this.intents.handleLeave(message, true, now);
     this.#spreader.gossip(message, effects, LEAVE_KEY);
   }
 
   /** A message was sent for the last time. The members that have it pass it on. */
   handleSpent(key: string, now: Instant): void {
-    if (key === LEAVE_KEY) this.#leaveBy = later(now, this.#spreader.spreadingMs);
+    if (key === LEAVE_KEY) this.leaveBy = later(now, this.#spreader.spreadingMs);
   }
 
   handleTimeout(now: Instant, effects: Effects): void {
-    if (this.#leaveBy > now) return;
-    this.#leaveBy = NEVER;
-    for (const id of this.#leaves.splice(0)) done(id, effects);
-  }
-
-  save(): SavedIntentAnnouncer {
-    return {
-      intents: this.#intents.save(),
-      hasPlainMembers: this.#hasPlainMembers,
-      hasAnnounced: this.#hasAnnounced,
-      isLeaving: this.#isLeaving,
-      leaves: [...this.#leaves],
-      leaveBy: this.#leaveBy,
-    };
-  }
-
-  restore(saved: SavedIntentAnnouncer): void {
-    this.#intents.restore(saved.intents);
-    this.#hasPlainMembers = saved.hasPlainMembers;
-    this.#hasAnnounced = saved.hasAnnounced;
-    this.#isLeaving = saved.isLeaving;
-    this.#leaves = [...saved.leaves];
-    this.#leaveBy = saved.leaveBy;
+    if (this.leaveBy > now) return;
+    this.leaveBy = NEVER;
+    for (const id of this.leaves.splice(0)) done(id, effects);
   }
 
   /** Announces that this node is a member, which cancels an earlier leave. */
   #announce(now: Instant, effects: Effects): void {
-    this.#hasAnnounced = true;
+    this.hasAnnounced = true;
     const ltime = (Math.ceil(this.clock.time / JOIN_STEP) + 1) * JOIN_STEP;
     this.clock.witness(ltime);
     const message = { type: "joinIntent", ltime, node: this.#options.name } as const;
-    this.#intents.handleJoin(message, now);
+    this.intents.handleJoin(message, now);
     this.#spreader.gossip(message, effects);
   }
 

@@ -19,7 +19,7 @@ import type { Query } from "./wire.ts";
 /** Whether an expression in RE2's syntax is found anywhere in a text, in linear time; `undefined` for one that it does not understand. */
 export type PatternMatcher = (pattern: string, text: string) => boolean | undefined;
 
-// Our choice, here and below: they bound the work of one query. 1024 is Serf's `QuerySizeLimit`.
+// No longer expression fits into Serf's `QuerySizeLimit`.
 /** Bytes of an expression in a filter of a query. */
 export const MAX_PATTERN_BYTES = 1024;
 

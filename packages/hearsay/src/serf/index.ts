@@ -3,6 +3,7 @@
  * @module
  */
 export * from "./commands.ts";
+export { SERF_DEFAULTS } from "./config.ts";
 export type { SerfConfig, SerfLayerOptions } from "./config.ts";
 export { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "./filters.ts";
 export type { PatternMatcher, QueryFilter } from "./filters.ts";
@@ -12,7 +13,12 @@ export { NetworkMap } from "./network-map.ts";
 export type { Distance } from "./network-map.ts";
 export * from "./key-messages.ts";
 export { decodeConflictAnswer } from "./conflict.ts";
-export { CONFLICT_QUERY, INTERNAL_PREFIX, PING_QUERY } from "./internal-queries.ts";
 export { SerfLayer } from "./serf.ts";
-export { MAX_LAMPORT_TIME, SERF_MESSAGES } from "./wire.ts";
+export {
+  CONFLICT_QUERY,
+  INTERNAL_PREFIX,
+  MAX_LAMPORT_TIME,
+  PING_QUERY,
+  SERF_MESSAGES,
+} from "./wire.ts";
 export type { SerfMessage } from "./wire.ts";

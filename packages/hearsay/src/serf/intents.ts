@@ -7,11 +7,12 @@
  * Intents have Lamport times. The latest one about a member wins, in whatever order they arrive.
  * @module
  */
+import { MINUTE_MS } from "../kernel/index.ts";
 import type { Instant, NodeSignal, Peers } from "../kernel/index.ts";
 import type { JoinIntent, LeaveIntent } from "./wire.ts";
 
 /** Ms for which an intent of an unknown node is kept: Serf's `RecentIntentTimeout`. */
-const RECENT_INTENT_MS = 5 * 60_000;
+const RECENT_INTENT_MS = 5 * MINUTE_MS;
 
 /**
  * Members whose latest join or leave intent is remembered. Beyond it, the oldest is removed. It
@@ -64,8 +65,8 @@ export class Intents {
   readonly #self: string;
   readonly #members: SerfMembers;
   /** The oldest one first. */
-  readonly #byName = new Map<string, Intent>();
-  #sweepAt = 0;
+  private readonly byName = new Map<string, Intent>();
+  private sweepAt = 0;
 
   constructor(self: string, members: SerfMembers) {
     this.#self = self;
@@ -73,12 +74,12 @@ export class Intents {
   }
 
   get size(): number {
-    return this.#byName.size;
+    return this.byName.size;
   }
 
   /** Whether a member has announced that it leaves. */
   isLeaving(name: string): boolean {
-    return this.#byName.get(name)?.isLeaving === true;
+    return this.byName.get(name)?.isLeaving === true;
   }
 
   handleLeave({ node, ltime }: LeaveIntent, isSelfLeaving: boolean, now: Instant): IntentOutcome {
@@ -108,49 +109,41 @@ export class Intents {
   /** A member has joined or died. Returns whether its death is a leave. */
   handleSignal(signal: NodeSignal, peers: Peers): boolean {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return false;
-    const intent = this.#byName.get(peers.nameOf(signal.peer));
+    const intent = this.byName.get(peers.nameOf(signal.peer));
     if (intent === undefined) return false;
     if (signal.type === "peerDown") return signal.reason === "failed" && intent.isLeaving;
     const isLeaving = intent.isLeaving && intent.isEarly;
-    this.#byName.set(intent.name, { ...intent, isLeaving, isEarly: false });
+    this.byName.set(intent.name, { ...intent, isLeaving, isEarly: false });
     return false;
   }
 
   /** The intents of all members in the table. */
   known(): Intent[] {
-    return [...this.#byName.values()].filter(({ name }) => {
+    return [...this.byName.values()].filter(({ name }) => {
       return this.#members.stateOf(name) !== undefined;
     });
   }
 
   /** Forgets intents of nodes that have not been members for long. */
   sweep(now: Instant): void {
-    if (now < this.#sweepAt) return;
-    this.#sweepAt = now + RECENT_INTENT_MS / 5;
-    for (const [name, { at }] of this.#byName) {
+    if (now < this.sweepAt) return;
+    this.sweepAt = now + RECENT_INTENT_MS / 5;
+    for (const [name, { at }] of this.byName) {
       const isOld = now - at > RECENT_INTENT_MS;
-      if (isOld && this.#members.stateOf(name) === undefined) this.#byName.delete(name);
+      if (isOld && this.#members.stateOf(name) === undefined) this.byName.delete(name);
     }
   }
 
-  save(): readonly Intent[] {
-    return [...this.#byName.values()];
-  }
-
-  restore(saved: readonly Intent[]): void {
-    for (const intent of saved) this.#byName.set(intent.name, intent);
-  }
-
   #ltimeOf(name: string): number {
-    return this.#byName.get(name)?.ltime ?? 0;
+    return this.byName.get(name)?.ltime ?? 0;
   }
 
   #remember(name: string, ltime: number, isLeaving: boolean, at: Instant): void {
-    this.#byName.delete(name);
+    this.byName.delete(name);
     const isEarly = this.#members.stateOf(name) === undefined;
-    this.#byName.set(name, { name, ltime, isLeaving, at, isEarly });
-    if (this.#byName.size <= MAX_INTENTS) return;
-    const [longest] = this.#byName.keys();
-    if (longest !== undefined) this.#byName.delete(longest);
+    this.byName.set(name, { name, ltime, isLeaving, at, isEarly });
+    if (this.byName.size <= MAX_INTENTS) return;
+    const [longest] = this.byName.keys();
+    if (longest !== undefined) this.byName.delete(longest);
   }
 }

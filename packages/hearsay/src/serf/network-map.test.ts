@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { PeerTable } from "../composition/index.ts";
-import { parseAddress, Sfc32 } from "../kernel/index.ts";
+import { parseAddress, restoreState, saveState, Sfc32 } from "../kernel/index.ts";
 import type { NodeSignal, Rng } from "../kernel/index.ts";
 import { encodeCoordinate, ORIGIN } from "./coordinate.ts";
 import { NetworkMap } from "./network-map.ts";
@@ -39,7 +39,7 @@ test("a restored map moves like the original", () => {
   const [original, restored] = [new NetworkMap("self"), new NetworkMap("self")];
   for (const rttMs of [80, 300]) probe(original, "b", 0.1, rttMs);
   probe(original, "c", 0.3, 250);
-  restored.restore(structuredClone(original.save()));
+  restoreState(restored, structuredClone(saveState(original)));
   for (const map of [original, restored]) probe(map, "b", 0.1, 20);
   expect(restored.payload()).toEqual(original.payload());
   expect(restored.distances()).toEqual(original.distances());

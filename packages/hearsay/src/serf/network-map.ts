@@ -7,7 +7,6 @@ import type { NodeSignal, Peers, Rng } from "../kernel/index.ts";
 import { decodeCoordinate, distance, encodeCoordinate } from "./coordinate.ts";
 import type { Coordinate } from "./coordinate.ts";
 import { Vivaldi } from "./vivaldi.ts";
-import type { SavedVivaldi } from "./vivaldi.ts";
 
 /** An estimated round-trip time to a member. */
 export interface Distance {
@@ -15,16 +14,10 @@ export interface Distance {
   readonly rttMs: number;
 }
 
-/** @internal */
-export interface SavedNetworkMap {
-  readonly own: SavedVivaldi;
-  readonly others: ReadonlyMap<string, Coordinate>;
-}
-
 export class NetworkMap {
   readonly #self: string;
-  readonly #own = new Vivaldi();
-  readonly #others = new Map<string, Coordinate>();
+  private readonly own = new Vivaldi();
+  private readonly others = new Map<string, Coordinate>();
 
   constructor(self: string) {
     this.#self = self;
@@ -32,27 +25,27 @@ export class NetworkMap {
 
   /** The coordinate of this node, for acks. */
   payload(): Uint8Array {
-    return encodeCoordinate(this.#own.coordinate);
+    return encodeCoordinate(this.own.coordinate);
   }
 
   handleSignal(signal: NodeSignal, peers: Peers, rng: Rng): void {
     if (signal.type === "peerDown") {
       const name = peers.nameOf(signal.peer);
-      this.#others.delete(name);
-      this.#own.forget(name);
+      this.others.delete(name);
+      this.own.forget(name);
     }
     if (signal.type !== "probed") return;
     const { payload, rttMs, peer } = signal;
     const other = payload && decodeCoordinate(payload);
     const name = peers.nameOf(peer);
     // The member's program may have set a payload of its own since.
-    if (other === undefined) return void this.#others.delete(name);
-    this.#others.set(name, other);
-    this.#own.update(name, other, rttMs / 1000, rng);
+    if (other === undefined) return void this.others.delete(name);
+    this.others.set(name, other);
+    this.own.update(name, other, rttMs / 1000, rng);
   }
 
   coordinateOf(name: string): Coordinate | undefined {
-    return name === this.#self ? this.#own.coordinate : this.#others.get(name);
+    return name === this.#self ? this.own.coordinate : this.others.get(name);
   }
 
   /** @throws HearsayError `ERR_UNKNOWN_MEMBER` */
@@ -63,20 +56,11 @@ export class NetworkMap {
 
   /** All members with a coordinate, the nearest first. */
   distances(): Distance[] {
-    const { coordinate } = this.#own;
-    const all = Array.from(this.#others, ([name, other]) => {
+    const { coordinate } = this.own;
+    const all = Array.from(this.others, ([name, other]) => {
       return { name, rttMs: 1000 * distance(coordinate, other) };
     });
     return all.sort((a, b) => a.rttMs - b.rttMs || (a.name < b.name ? -1 : 1));
-  }
-
-  save(): SavedNetworkMap {
-    return { own: this.#own.save(), others: new Map(this.#others) };
-  }
-
-  restore({ own, others }: SavedNetworkMap): void {
-    this.#own.restore(own);
-    for (const [name, coordinate] of others) this.#others.set(name, coordinate);
   }
 
   #need(name: string): Coordinate {

@@ -1,6 +1,6 @@
 /** Queries are sent again to silent members in short bursts. */
 import { expect, test } from "vitest";
-import { NEVER } from "../kernel/index.ts";
+import { NEVER, restoreState, saveState } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import { OwnQueries } from "./own-queries.ts";
 import type { Query } from "./wire.ts";
@@ -40,7 +40,7 @@ test("four queries that are due together reach 64 members each, 16 at a time", (
 test("a saved state goes on with the bursts that wait", () => {
   const [own, copy] = [started(1, 4000), new OwnQueries()];
   wake(own);
-  copy.restore(own.save());
+  restoreState(copy, saveState(own));
   expect(copy.deadline).toBe(1002);
   expect(burstsBefore(copy, 2000)).toEqual(burstsBefore(own, 2000));
 });

@@ -5,8 +5,7 @@
 import { Deadlines, earlier, later, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { SerfQueryProgress } from "./commands.ts";
-import { PING_QUERY } from "./internal-queries.ts";
-import { ANSWER_IS_ACK, payloadOf } from "./wire.ts";
+import { ANSWER_IS_ACK, payloadOf, PING_QUERY } from "./wire.ts";
 import type { QueryAnswer, Query } from "./wire.ts";
 
 /**
@@ -43,14 +42,6 @@ interface OwnQuery {
 
 type Repeat = readonly [id: number, member: string];
 
-/** @internal */
-export interface SavedOwnQueries {
-  readonly queries: readonly OwnQuery[];
-  readonly deadlines: readonly (readonly [id: number, at: Instant])[];
-  /** Only while some wait. */
-  readonly repeats?: readonly [at: Instant, waiting: readonly Repeat[]];
-}
-
 export interface OwnQueriesEffects {
   notify(event: SerfQueryProgress): void;
   /** Sends the query to a single member. */
@@ -59,17 +50,17 @@ export interface OwnQueriesEffects {
 }
 
 export class OwnQueries {
-  readonly #byId = new Map<number, OwnQuery>();
-  readonly #deadlines = new Deadlines<number>();
-  #repeats: Repeat[] = [];
-  #nextBurst = NEVER;
+  private readonly byId = new Map<number, OwnQuery>();
+  private readonly deadlines = new Deadlines<number>();
+  private repeats: Repeat[] = [];
+  private nextBurst = NEVER;
 
   get deadline(): Instant {
-    return earlier(this.#deadlines.next, this.#nextBurst);
+    return earlier(this.deadlines.next, this.nextBurst);
   }
 
   get size(): number {
-    return this.#byId.size;
+    return this.byId.size;
   }
 
   start(id: number, message: Query, members: readonly string[], now: Instant, ms: number): void {
@@ -78,8 +69,8 @@ export class OwnQueries {
       acked: new Set<string>(),
       answered: new Set<string>(),
     };
-    this.#byId.set(id, { id, message, deadline: later(now, ms), ...sets });
-    this.#deadlines.set(id, members.length === 0 ? now : later(now, ms / ROUNDS));
+    this.byId.set(id, { id, message, deadline: later(now, ms), ...sets });
+    this.deadlines.set(id, members.length === 0 ? now : later(now, ms / ROUNDS));
   }
 
   handleAnswer(answer: QueryAnswer, effects: OwnQueriesEffects): void {
@@ -101,34 +92,13 @@ export class OwnQueries {
 
   handleTimeout(now: Instant, effects: OwnQueriesEffects): void {
     for (;;) {
-      const id = this.#deadlines.takeDue(now);
+      const id = this.deadlines.takeDue(now);
       if (id === undefined) return this.#sendBurst(now, effects);
-      const query = this.#byId.get(id);
+      const query = this.byId.get(id);
       if (query === undefined) continue;
       if (query.deadline <= now || query.waiting.size === 0) this.#end(query, effects);
       else this.#askAgain(query, now);
     }
-  }
-
-  save(): SavedOwnQueries {
-    const queries = Array.from(this.#byId.values(), (query) => ({
-      id: query.id,
-      message: query.message,
-      deadline: query.deadline,
-      waiting: new Set(query.waiting),
-      acked: new Set(query.acked),
-      answered: new Set(query.answered),
-    }));
-    const saved = { queries, deadlines: this.#deadlines.entries() };
-    if (this.#repeats.length === 0) return saved;
-    return { ...saved, repeats: [this.#nextBurst, [...this.#repeats]] };
-  }
-
-  restore({ queries, deadlines, repeats = [NEVER, []] }: SavedOwnQueries): void {
-    this.#nextBurst = repeats[0];
-    this.#repeats = [...repeats[1]];
-    for (const query of queries) this.#byId.set(query.id, query);
-    for (const [id, at] of deadlines) this.#deadlines.set(id, at);
   }
 
   /**
@@ -136,33 +106,33 @@ export class OwnQueries {
    */
   #askAgain({ id, message, deadline, waiting, acked }: OwnQuery, now: Instant): void {
     const silent = [...waiting].filter((name) => !acked.has(name));
-    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) this.#repeats.push([id, name]);
+    for (const name of silent.slice(0, MAX_ASKED_AGAIN)) this.repeats.push([id, name]);
     const round = message.timeoutNs / 1_000_000 / ROUNDS;
-    this.#deadlines.set(id, earlier(deadline, later(now, round)));
+    this.deadlines.set(id, earlier(deadline, later(now, round)));
   }
 
   #sendBurst(now: Instant, effects: OwnQueriesEffects): void {
-    if (this.#nextBurst !== NEVER && now < this.#nextBurst) return;
-    const burst = this.#repeats.splice(0, BURST);
-    this.#nextBurst = this.#repeats.length > 0 ? later(now, BURST_GAP_MS) : NEVER;
+    if (this.nextBurst !== NEVER && now < this.nextBurst) return;
+    const burst = this.repeats.splice(0, BURST);
+    this.nextBurst = this.repeats.length > 0 ? later(now, BURST_GAP_MS) : NEVER;
     for (const [id, name] of burst) {
-      const query = this.#byId.get(id);
+      const query = this.byId.get(id);
       if (query?.waiting.has(name) === true) effects.askAgain(name, query.message);
     }
   }
 
   #find({ ltime, id }: QueryAnswer): OwnQuery | undefined {
-    for (const query of this.#byId.values()) {
+    for (const query of this.byId.values()) {
       if (query.message.ltime === ltime && query.message.id === id) return query;
     }
     return undefined;
   }
 
   #end({ id, waiting }: OwnQuery, effects: OwnQueriesEffects): void {
-    this.#byId.delete(id);
-    this.#deadlines.delete(id);
-    this.#repeats = this.#repeats.filter(([of]) => of !== id);
-    if (this.#repeats.length === 0) this.#nextBurst = NEVER;
+    this.byId.delete(id);
+    this.deadlines.delete(id);
+    this.repeats = this.repeats.filter(([of]) => of !== id);
+    if (this.repeats.length === 0) this.nextBurst = NEVER;
     effects.notify({ type: "serfQueryDone", id, unanswered: [...waiting].toSorted() });
   }
 }

@@ -41,12 +41,6 @@ export interface ItemTraits<T> {
   hashOf?(item: T): number;
 }
 
-/** @internal */
-export interface SavedSeenBuffer<T> {
-  readonly items: readonly T[];
-  readonly minimum: number;
-}
-
 interface Slot<T> {
   readonly ltime: number;
   readonly items: T[];
@@ -59,10 +53,10 @@ export class SeenBuffer<T extends Timed> {
   readonly #traits: ItemTraits<T>;
   readonly #limits: SeenLimits;
   /** By Lamport time modulo the number of times. */
-  readonly #slots = new Map<number, Slot<T>>();
-  #bytes = 0;
+  private readonly slots = new Map<number, Slot<T>>();
+  private bytes = 0;
   /** Older items count as seen. */
-  #minimum = 0;
+  private minimum = 0;
 
   constructor(
     clock: LamportClock,
@@ -81,7 +75,7 @@ export class SeenBuffer<T extends Timed> {
 
   /** From now on, items older than `ltime` count as seen. */
   ignoreBefore(ltime: number): void {
-    this.#minimum = Math.max(this.#minimum, ltime);
+    this.minimum = Math.max(this.minimum, ltime);
   }
 
   /** Whether items of this time count as seen, and are not remembered. */
@@ -99,12 +93,12 @@ export class SeenBuffer<T extends Timed> {
     if (slot === undefined) {
       this.#forget(ltime);
       slot = { ltime, items: [], sum: 0 };
-      this.#slots.set(ltime % this.#limits.times, slot);
+      this.slots.set(ltime % this.#limits.times, slot);
     }
     slot.items.push(item);
     if (hashOf !== undefined) slot.sum += 1 + (hashOf(item) % 254);
-    this.#bytes += this.#sizeOf(item);
-    while (this.#bytes > this.#limits.bytes) {
+    this.bytes += this.#sizeOf(item);
+    while (this.bytes > this.#limits.bytes) {
       const oldest = this.#first;
       this.#forget(oldest);
       this.ignoreBefore(oldest + 1);
@@ -133,33 +127,22 @@ export class SeenBuffer<T extends Timed> {
     return items;
   }
 
-  save(): SavedSeenBuffer<T> {
-    const items = [...this.#slots.values()].flatMap((slot) => slot.items);
-    return { items, minimum: this.#minimum };
-  }
-
-  /** Called on a new buffer after its clock was restored. */
-  restore({ items, minimum }: SavedSeenBuffer<T>): void {
-    for (const item of items) this.see(item);
-    this.#minimum = minimum;
-  }
-
   /** The earliest time that is remembered. */
   get #first(): number {
-    return Math.max(this.#minimum, this.#clock.time - this.#limits.times);
+    return Math.max(this.minimum, this.#clock.time - this.#limits.times);
   }
 
   #slotAt(ltime: number): Slot<T> | undefined {
-    const slot = this.#slots.get(ltime % this.#limits.times);
+    const slot = this.slots.get(ltime % this.#limits.times);
     return slot?.ltime === ltime ? slot : undefined;
   }
 
   /** Empties the slot of a time, whatever time it was last used for. */
   #forget(ltime: number): void {
     const place = ltime % this.#limits.times;
-    const items = this.#slots.get(place)?.items ?? [];
-    for (const item of items) this.#bytes -= this.#sizeOf(item);
-    this.#slots.delete(place);
+    const items = this.slots.get(place)?.items ?? [];
+    for (const item of items) this.bytes -= this.#sizeOf(item);
+    this.slots.delete(place);
   }
 
   #sizeOf(item: T): number {

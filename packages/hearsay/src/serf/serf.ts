@@ -5,7 +5,7 @@
  *     leave and join intents             IntentAnnouncer leaving, left or failed?
  *     user events, digests               UserEvents      each is delivered and passed on once
  *     queries, answers                   Queries         until all have answered
- *     multicasts                         Multicaster     events and queries on their way to all
+ *     multicasts                         Spreader        events and queries on their way to all
  *     signal stateMerged                 shared-state    repairs what was missed for long
  *
  * Every node passes on what it receives, also if its program does not use the layer. Otherwise
@@ -14,7 +14,7 @@
  * @see docs/wire/serf.md; docs/serf.md
  * @module
  */
-import { assertNever, DecodeError, earlier } from "../kernel/index.ts";
+import { assertNever, DecodeError, earlier, restoreState, saveState } from "../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -31,27 +31,15 @@ import { SERF_DEFAULTS } from "./config.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { MULTICAST_MESSAGES, SERF_MULTICAST, unpack } from "./multicast-wire.ts";
 import type { LayerMessage, Multicast } from "./multicast-wire.ts";
-import type { SavedMulticaster } from "./multicaster.ts";
 import { NetworkMap } from "./network-map.ts";
-import type { SavedNetworkMap } from "./network-map.ts";
 import { done } from "./outcomes.ts";
 import { IntentAnnouncer } from "./announcer.ts";
-import type { SavedIntentAnnouncer } from "./announcer.ts";
 import { Queries } from "./queries.ts";
-import type { SavedQueries } from "./queries.ts";
 import { decodeState, encodeState } from "./shared-state.ts";
 import type { SharedState } from "./shared-state.ts";
 import { Spreader } from "./spreader.ts";
 import { UserEvents } from "./user-events.ts";
-import type { SavedUserEvents } from "./user-events.ts";
 import { SERF_MESSAGES } from "./wire.ts";
-
-interface SavedSerfLayer extends SavedIntentAnnouncer, SavedUserEvents, SavedQueries {
-  readonly clocks: readonly [members: number, events: number, queries: number];
-  readonly multicaster: SavedMulticaster;
-  readonly hasJoined: boolean;
-  readonly map: SavedNetworkMap | undefined;
-}
 
 type Effects = TenantEffects<LayerMessage>;
 
@@ -68,22 +56,22 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     queue: { maxMessages: 4096, maxBytes: 4 << 20 },
   };
   readonly #options: SerfLayerOptions;
-  readonly #announcer: IntentAnnouncer;
-  readonly #events: UserEvents;
-  readonly #queries: Queries;
-  readonly #spreader: Spreader;
+  private readonly announcer: IntentAnnouncer;
+  private readonly events: UserEvents;
+  private readonly queries: Queries;
+  private readonly spreader: Spreader;
   /** The coordinates of members, if this node keeps them. */
   readonly networkMap: NetworkMap | undefined;
-  #hasJoined = false;
+  private hasJoined = false;
 
   constructor(options: SerfLayerOptions) {
     const config = { ...SERF_DEFAULTS, ...options.config };
     const spreader = new Spreader(config, options);
     this.#options = options;
-    this.#spreader = spreader;
-    this.#announcer = new IntentAnnouncer(options, config.announceTimeoutMs, spreader);
-    this.#events = new UserEvents(config.maxEventBytes, spreader);
-    this.#queries = new Queries(options, config.maxQueryBytes, spreader);
+    this.spreader = spreader;
+    this.announcer = new IntentAnnouncer(options, config.announceTimeoutMs, spreader);
+    this.events = new UserEvents(config.maxEventBytes, spreader);
+    this.queries = new Queries(options, config.maxQueryBytes, spreader);
     this.networkMap = config.coordinates ? new NetworkMap(options.name) : undefined;
   }
 
@@ -93,21 +81,21 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   }
 
   get deadline(): Instant {
-    const own = earlier(this.#queries.deadline, this.#announcer.deadline);
-    return earlier(own, earlier(this.#events.deadline, this.#spreader.multicaster.deadline));
+    const own = earlier(this.queries.deadline, this.announcer.deadline);
+    return earlier(own, earlier(this.events.deadline, this.spreader.deadline));
   }
 
   /** Whether a member has announced that it leaves, and is still there. */
   isLeaving(name: string): boolean {
-    return this.#announcer.isLeaving(name);
+    return this.announcer.isLeaving(name);
   }
 
   /** Lamport times: of intents, events and queries. */
   get clocks(): { readonly members: number; readonly events: number; readonly queries: number } {
     return {
-      members: this.#announcer.clock.time,
-      events: this.#events.clock.time,
-      queries: this.#queries.clock.time,
+      members: this.announcer.clock.time,
+      events: this.events.clock.time,
+      queries: this.queries.clock.time,
     };
   }
 
@@ -117,9 +105,9 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     if (members + events + queries === 3) return undefined;
     return encodeState({
       ltime: members,
-      ...this.#announcer.share(),
+      ...this.announcer.share(),
       eventTime: events,
-      events: this.#events.share(),
+      events: this.events.share(),
       queryTime: queries,
     });
   }
@@ -137,44 +125,27 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
         return this.#handleCommand(input.command, now, rng, effects);
       case "signal":
         this.networkMap?.handleSignal(input.signal, this.#options.peers, rng);
-        this.#spreader.tree.handleSignal(input.signal);
+        this.spreader.ring.handleSignal(input.signal);
         return this.#handleSignal(input.signal, now, effects);
       case "timeout":
-        this.#spreader.multicaster.handleTimeout(now, rng, effects);
-        this.#events.handleTimeout(now, effects);
-        this.#queries.handleTimeout(now, effects);
-        return this.#announcer.handleTimeout(now, effects);
+        this.spreader.handleTimeout(now, rng, effects);
+        this.events.handleTimeout(now, effects);
+        this.queries.handleTimeout(now, effects);
+        return this.announcer.handleTimeout(now, effects);
       case "spent":
-        return this.#announcer.handleSpent(input.key, now);
+        return this.announcer.handleSpent(input.key, now);
       default:
     }
   }
 
-  save(): SavedSerfLayer {
-    const { members, events, queries } = this.clocks;
-    return {
-      clocks: [members, events, queries],
-      ...this.#announcer.save(),
-      ...this.#events.save(),
-      ...this.#queries.save(),
-      multicaster: this.#spreader.multicaster.save(),
-      hasJoined: this.#hasJoined,
-      map: this.networkMap?.save(),
-    };
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
   }
 
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void {
-    const state = saved as SavedSerfLayer;
-    const [members, events, queries] = state.clocks;
-    this.#announcer.clock.time = members;
-    this.#events.clock.time = events;
-    this.#queries.clock.time = queries;
-    this.#announcer.restore(state);
-    this.#events.restore(state);
-    this.#queries.restore(state);
-    this.#spreader.multicaster.restore(state.multicaster);
-    this.#hasJoined = state.hasJoined;
-    if (state.map !== undefined) this.networkMap?.restore(state.map);
+    restoreState(this, saved);
   }
 
   #handleMessage(
@@ -186,19 +157,19 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   ): void {
     switch (message.type) {
       case "leaveIntent":
-        return this.#announcer.handleLeave(message, now, effects);
+        return this.announcer.handleLeave(message, now, effects);
       case "joinIntent":
-        return this.#announcer.handleJoin(message, now, effects);
+        return this.announcer.handleJoin(message, now, effects);
       case "userEvent":
-        return this.#events.handle(message, peer, now, rng, effects);
+        return this.events.handle(message, peer, now, rng, effects);
       case "query":
-        return this.#queries.take(message, false, now, rng, effects);
+        return this.queries.take(message, false, now, rng, effects);
       case "answer":
-        return this.#queries.handleAnswer(message, effects);
+        return this.queries.handleAnswer(message, effects);
       case "relay":
-        return this.#queries.passOn(message, effects);
+        return this.queries.passOn(message, effects);
       case "digest":
-        return this.#events.handleDigest(message, peer, effects);
+        return this.events.handleDigest(message, peer, effects);
       case "multicast":
         return this.#handleMulticast(message, now, rng, effects);
       case "bundle":
@@ -214,12 +185,12 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
 
   #handleMulticast(message: Multicast, now: Instant, rng: Rng, effects: Effects): void {
     if (message.to !== this.#options.name) return effects.drop("newsOfAnother");
-    this.#spreader.multicaster.passOn(message, rng, effects);
+    this.spreader.passOn(message, rng, effects);
     unpack(
       message.packet,
       (one) => {
-        if (one.type === "userEvent") this.#events.handleMulticast(one, now, effects);
-        else this.#queries.take(one, true, now, rng, effects);
+        if (one.type === "userEvent") this.events.handleMulticast(one, now, effects);
+        else this.queries.take(one, true, now, rng, effects);
       },
       (reason) => effects.drop(reason),
     );
@@ -228,24 +199,24 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   #handleCommand(command: SerfCommand, now: Instant, rng: Rng, effects: Effects): void {
     switch (command.type) {
       case "event":
-        return this.#events.send(command, now, rng, effects);
+        return this.events.send(command, now, rng, effects);
       case "query":
-        return this.#queries.ask(command, now, rng, effects);
+        return this.queries.ask(command, now, rng, effects);
       case "respond":
-        return this.#queries.respond(command, now, rng, effects);
+        return this.queries.respond(command, now, rng, effects);
       case "announceLeave":
-        return this.#announcer.leave(command.id, now, effects);
+        return this.announcer.leave(command.id, now, effects);
       case "replay":
         // Only a first join leaves out earlier events.
-        this.#hasJoined = true;
+        this.hasJoined = true;
         return done(command.id, effects);
       case "resume":
-        this.#announcer.clock.witness(command.members);
-        this.#events.resume(command.events);
-        this.#queries.resume(command.queries);
+        this.announcer.clock.witness(command.members);
+        this.events.resume(command.events);
+        this.queries.resume(command.queries);
         return done(command.id, effects);
       case "announceGone":
-        this.#announcer.announceGone(command.name, command.prune, now, effects);
+        this.announcer.announceGone(command.name, command.prune, now, effects);
         return done(command.id, effects);
       default:
         assertNever(command);
@@ -254,15 +225,15 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
 
   #handleSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
     if (signal.type !== "stateMerged") {
-      return this.#announcer.handleSignal(signal, effects);
+      return this.announcer.handleSignal(signal, effects);
     }
     const { application, joining, healing = false } = signal;
     // A node that looks for lost members has been in the cluster before, so this is not its first
     // join.
-    const isFirst = joining && !healing && !this.#hasJoined;
-    this.#hasJoined ||= joining;
+    const isFirst = joining && !healing && !this.hasJoined;
+    this.hasJoined ||= joining;
     this.#mergeState(application, isFirst, now, effects);
-    this.#announcer.handleExchange(joining, now, effects);
+    this.announcer.handleExchange(joining, now, effects);
   }
 
   #mergeState(
@@ -279,12 +250,12 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
       if (!(error instanceof DecodeError)) throw error;
       return effects.drop(error.reason);
     }
-    this.#announcer.clock.witness(state.ltime - 1);
-    this.#events.clock.witness(state.eventTime - 1);
-    this.#queries.clock.witness(state.queryTime - 1);
-    this.#announcer.merge(state, now, effects);
+    this.announcer.clock.witness(state.ltime - 1);
+    this.events.clock.witness(state.eventTime - 1);
+    this.queries.clock.witness(state.queryTime - 1);
+    this.announcer.merge(state, now, effects);
     // A node that joins should not get events from before its join.
-    if (isFirst) this.#events.ignoreBefore(state.eventTime);
-    this.#events.merge(state.events, now, effects);
+    if (isFirst) this.events.ignoreBefore(state.eventTime);
+    this.events.merge(state.events, now, effects);
   }
 }

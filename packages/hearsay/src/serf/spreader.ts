@@ -4,16 +4,19 @@
  *     events, queries    to hearsay nodes along a tree; to other members by gossip, too
  *     intents            by gossip
  *
+ * The first multicast goes at once. Those that follow within 20 ms go together, so that many cost few
+ * packets. Packets can be lost: the digests of `UserEvents` bring what was in them.
  * @module
  */
-import { retransmitLimit } from "../kernel/index.ts";
-import type { Instant, PeerId, PeerSampler, Rng, TenantEffects } from "../kernel/index.ts";
+import { MAX_COMPOUND_PARTS } from "../codec/index.ts";
+import { later, NEVER, retransmitLimit } from "../kernel/index.ts";
+import type { Instant, PeerId, Rng, TenantEffects } from "../kernel/index.ts";
 import { SERF_DEFAULTS } from "./config.ts";
 import type { SerfConfig, SerfLayerOptions } from "./config.ts";
-import { SerfMulticastTree } from "./multicast-tree.ts";
-import { encodeNews } from "./multicast-wire.ts";
-import type { LayerMessage, SerfNews } from "./multicast-wire.ts";
-import { Multicaster } from "./multicaster.ts";
+import { encodeNews, pack } from "./multicast-wire.ts";
+import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
+import { NameRing } from "./name-ring.ts";
+import { done } from "./outcomes.ts";
 import { SERF_MESSAGES } from "./wire.ts";
 import type { SerfMessage } from "./wire.ts";
 
@@ -33,19 +36,47 @@ const URGENT_RETRANSMIT_MULT = 8;
  */
 const SPREADING_ROUNDS = 3;
 
+/** Ms between two rounds of sending. Longer packs more messages together, and delays them more. */
+const ROUND_MS = 20;
+
+/** Packets of one round. Each goes to a dozen members, and more could overflow socket buffers. */
+const ROUND_PACKETS = 16;
+
+/**
+ * Queued messages above which a program's commands wait (back-pressure). A short burst never waits.
+ */
+const MAX_QUEUED = 1024;
+
+/**
+ * Bytes of a packet beside its messages, at most: two names of `MAX_NAME_BYTES`, and 16 of headers.
+ */
+const HEADER_BYTES = 272;
+
+/** The length prefix of a message in a compound. */
+const LENGTH_BYTES = 2;
+
 type Effects = TenantEffects<LayerMessage>;
 
 export class Spreader {
-  readonly tree: SerfMulticastTree;
-  readonly multicaster: Multicaster;
+  readonly ring: NameRing;
   readonly #config: SerfConfig;
-  readonly #sampler: PeerSampler;
+  readonly #options: SerfLayerOptions;
+  readonly #packetBytes: number;
+  private waiting: Uint8Array[] = [];
+  /** Commands that wait until there is room. */
+  private commands: number[] = [];
+  /** Nothing is sent before this time. */
+  private nextRound = 0 as Instant;
 
   constructor(config: SerfConfig, options: SerfLayerOptions) {
-    this.tree = new SerfMulticastTree(options);
-    this.multicaster = new Multicaster(options, this.tree, config.datagramBytes);
+    this.ring = new NameRing(options);
     this.#config = config;
-    this.#sampler = options.sampler;
+    this.#options = options;
+    this.#packetBytes = config.datagramBytes - HEADER_BYTES;
+  }
+
+  get deadline(): Instant {
+    return this.waiting.length > 0 ? this.nextRound : NEVER;
   }
 
   /**
@@ -63,20 +94,21 @@ export class Spreader {
 
   /** Spreads an event or a query that no hearsay node has spread yet. */
   spread(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
-    if (!this.multicaster.hasRoomFor(sizeOf(message))) return this.gossip(message, effects);
-    this.multicaster.post(message, now, rng, effects);
+    if (sizeOf(message) + LENGTH_BYTES > this.#packetBytes) return this.gossip(message, effects);
+    this.waiting.push(encodeNews(message));
+    this.handleTimeout(now, rng, effects);
     this.gossipToPlain(message, effects);
   }
 
   /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
   gossipToPlain(message: SerfNews, effects: Effects): void {
-    if (this.tree.hasPlain) this.gossip(message, effects);
+    if (this.ring.hasPlain) this.gossip(message, effects);
   }
 
   /** Sends a query to one member, which does not spread it. */
   sendToMember(peer: PeerId, message: SerfNews, effects: Effects): void {
-    if (!this.tree.reads(peer)) return effects.send(peer, message);
-    this.multicaster.sendToMember(peer, [encodeNews(message)], 1, effects);
+    if (!this.ring.reads(peer)) return effects.send(peer, message);
+    this.sendPackets(peer, [encodeNews(message)], 1, effects);
   }
 
   /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */
@@ -87,8 +119,73 @@ export class Spreader {
     effects.offer(message, times, key);
   }
 
+  /** Back-pressure: a command finishes at once unless the queue is too long. */
+  admit(id: number, effects: Effects): void {
+    if (this.waiting.length <= MAX_QUEUED) done(id, effects);
+    else this.commands.push(id);
+  }
+
+  handleTimeout(now: Instant, rng: Rng, effects: Effects): void {
+    if (now < this.deadline) return;
+    this.nextRound = later(now, ROUND_MS);
+    for (let packets = 0; packets < ROUND_PACKETS && this.waiting.length > 0; packets++) {
+      const messages = this.waiting.splice(0, this.#fitting(this.waiting, 0));
+      this.#send(pack(messages), this.#options.name, rng, effects);
+    }
+    if (this.waiting.length > MAX_QUEUED) return;
+    for (const id of this.commands.splice(0, MAX_QUEUED)) done(id, effects);
+  }
+
+  /** Passes on what another node has sent. */
+  passOn({ until, packet }: Multicast, rng: Rng, effects: Effects): void {
+    if (until !== undefined) this.#send(packet, until, rng, effects);
+  }
+
+  /** Sends messages to one member, in so many packets at most. */
+  sendPackets(
+    peer: PeerId,
+    messages: readonly Uint8Array[],
+    packets: number,
+    effects: Effects,
+  ): void {
+    const to = this.#options.peers.nameOf(peer);
+    for (let at = 0, sent = 0; at < messages.length && sent < packets; sent++) {
+      const end = at + this.#fitting(messages, at);
+      const packet = pack(messages.slice(at, end));
+      effects.send(peer, { type: "multicast", to, until: undefined, packet });
+      at = end;
+    }
+  }
+
+  #send(packet: Uint8Array, until: string, rng: Rng, effects: Effects): void {
+    for (const receiver of this.ring.receivers(until, rng)) {
+      const { peer, isPlain } = receiver;
+      if (isPlain) {
+        // With news in each packet, too, Serf agents would get more than they can handle, and drop some.
+        const address = this.#options.peers.addressOf(peer);
+        effects.sendTo(address, { type: "bundle", packet }, "alone");
+      } else {
+        const to = this.#options.peers.nameOf(peer);
+        effects.send(peer, { type: "multicast", to, until: receiver.until, packet });
+      }
+    }
+  }
+
+  /** How many messages from `first` on go into a packet; at least one. */
+  #fitting(messages: readonly Uint8Array[], first: number): number {
+    const most = Math.min(messages.length, first + MAX_COMPOUND_PARTS);
+    let left = this.#packetBytes;
+    let at = first;
+    while (at < most) {
+      left -= (messages[at] as Uint8Array).length + LENGTH_BYTES;
+      if (left < 0 && at > first) break;
+      at++;
+    }
+    return at - first;
+  }
+
   #transmits(times: number): number {
-    return retransmitLimit(times, this.#sampler.size + 1);
+    return retransmitLimit(times, this.#options.sampler.size + 1);
   }
 }
 

@@ -33,27 +33,19 @@ const ZERO = 1e-6;
 /** Seconds of a round trip. Longer measurements are ignored: Serf's `maxRTT`. */
 const MAX_RTT_S = 10;
 
-/** @internal */
-export interface SavedVivaldi {
-  readonly coordinate: Coordinate;
-  readonly adjustments: readonly number[];
-  readonly adjusted: number;
-  readonly samples: ReadonlyMap<string, readonly number[]>;
-}
-
 export class Vivaldi {
   coordinate: Coordinate = ORIGIN;
   /** The last adjustments, and the index of the next one. */
-  #adjustments: number[] = Array.from({ length: ADJUSTMENTS }, () => 0);
-  #adjusted = 0;
+  private adjustments: number[] = Array.from({ length: ADJUSTMENTS }, () => 0);
+  private adjusted = 0;
   /** The last round-trip times of each member. */
-  readonly #samples = new Map<string, readonly number[]>();
+  private readonly samples = new Map<string, readonly number[]>();
 
   /** A member at `other` has answered after `rtt` seconds. */
   update(name: string, other: Coordinate, rtt: number, rng: Rng): void {
     if (!(rtt >= 0 && rtt <= MAX_RTT_S)) return;
-    const samples = [...(this.#samples.get(name) ?? []), rtt].slice(-SAMPLES);
-    this.#samples.set(name, samples);
+    const samples = [...(this.samples.get(name) ?? []), rtt].slice(-SAMPLES);
+    this.samples.set(name, samples);
     const median = samples.toSorted((a, b) => a - b)[samples.length >> 1] as number;
     this.#approach(other, median, rng);
     this.#adjust(other, median);
@@ -62,23 +54,7 @@ export class Vivaldi {
   }
 
   forget(name: string): void {
-    this.#samples.delete(name);
-  }
-
-  save(): SavedVivaldi {
-    return {
-      coordinate: this.coordinate,
-      adjustments: [...this.#adjustments],
-      adjusted: this.#adjusted,
-      samples: new Map(this.#samples),
-    };
-  }
-
-  restore({ coordinate, adjustments, adjusted, samples }: SavedVivaldi): void {
-    this.coordinate = coordinate;
-    this.#adjustments = [...adjustments];
-    this.#adjusted = adjusted;
-    for (const [name, some] of samples) this.#samples.set(name, some);
+    this.samples.delete(name);
   }
 
   #approach(other: Coordinate, rtt: number, rng: Rng): void {
@@ -95,10 +71,10 @@ export class Vivaldi {
   }
 
   #adjust(other: Coordinate, rtt: number): void {
-    this.#adjustments[this.#adjusted] = rtt - rawDistance(this.coordinate, other);
-    this.#adjusted = (this.#adjusted + 1) % ADJUSTMENTS;
+    this.adjustments[this.adjusted] = rtt - rawDistance(this.coordinate, other);
+    this.adjusted = (this.adjusted + 1) % ADJUSTMENTS;
     let sum = 0;
-    for (const adjustment of this.#adjustments) sum += adjustment;
+    for (const adjustment of this.adjustments) sum += adjustment;
     this.coordinate = { ...this.coordinate, adjustment: sum / (2 * ADJUSTMENTS) };
   }
 

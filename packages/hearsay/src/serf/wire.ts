@@ -273,3 +273,12 @@ export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Arra
 export function payloadOf({ payload }: { readonly payload: Uint8Array | undefined }): Uint8Array {
   return payload ?? NO_BYTES;
 }
+
+/** Prefix of Serf's own queries. */
+export const INTERNAL_PREFIX = "_serf_";
+
+/** The query for the address of a member. */
+export const CONFLICT_QUERY: string = `${INTERNAL_PREFIX}conflict`;
+
+/** Serf's query for a sign of life. Its answers are acknowledgements. */
+export const PING_QUERY = "_serf_ping";

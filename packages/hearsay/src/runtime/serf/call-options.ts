@@ -2,10 +2,18 @@
  * What programs give to the calls of `node.serf`. Wrong arguments are refused before anything is sent.
  * @module
  */
-import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
-import type { AbortOptions } from "../../kernel/index.ts";
+import { utf8Size } from "../../codec/index.ts";
+import {
+  checkNames,
+  DAY_MS,
+  MAX_NAME_BYTES,
+  option,
+  optionError,
+  optionTable,
+} from "../../kernel/index.ts";
+import type { AbortOptions, OptionTable } from "../../kernel/index.ts";
+import { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "../../serf/index.ts";
 import type { PatternMatcher, QueryFilter } from "../../serf/index.ts";
-import { checkFilter } from "./query-filter.ts";
 
 /** Options of a query. Its `signal` ends the iteration, which then throws the signal's `reason`. */
 export interface SerfQueryOptions extends AbortOptions {
@@ -22,34 +30,74 @@ export interface SerfQueryOptions extends AbortOptions {
   readonly relayFactor?: number;
 }
 
-const QUERY_OPTIONS: Readonly<Record<keyof SerfQueryOptions, true>> = {
-  filter: true,
-  timeoutMs: true,
-  acks: true,
-  relayFactor: true,
-  signal: true,
-};
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkQueryOptions(
-  options: SerfQueryOptions,
-  matcher: PatternMatcher | undefined,
-): void {
-  checkNames(options, QUERY_OPTIONS);
-  const { filter = {}, timeoutMs, acks = false, relayFactor = 0 } = options;
-  checkFilter(filter, matcher);
-  // A day is our choice. The relay factor has one byte in Serf.
-  if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 86_400_000);
-  checkFlag("acks", acks);
-  checkInteger("relayFactor", relayFactor, 0, 255);
+interface CheckedQueryOptions extends AbortOptions {
+  readonly filter: QueryFilter;
+  readonly timeoutMs: number | undefined;
+  readonly acks: boolean;
+  readonly relayFactor: number;
 }
 
-/** @throws HearsayError `ERR_OPTION` */
-export function checkFlag(option: string, value: unknown): void {
-  if (typeof value !== "boolean") throw optionError(option, "true or false", value);
-}
+export const SERF_QUERY_OPTIONS: OptionTable<CheckedQueryOptions> =
+  optionTable<CheckedQueryOptions>({
+    filter: option.rule("an object", (value) => typeof value === "object" && value !== null, {}),
+    timeoutMs: option.integer(1, DAY_MS, undefined),
+    acks: option.boolean(false),
+    // Serf has one byte for it.
+    relayFactor: option.integer(0, 255, 0),
+    // The wait checks it.
+    signal: option.rule("an AbortSignal", () => true, undefined),
+  });
+
+export const SERF_EVENT_OPTIONS: OptionTable<{ coalesce: boolean }> = optionTable<{
+  coalesce: boolean;
+}>({
+  coalesce: option.boolean(false),
+});
+
+export const SERF_FORCE_LEAVE_OPTIONS: OptionTable<{ prune: boolean }> = optionTable<{
+  prune: boolean;
+}>({
+  prune: option.boolean(false),
+});
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkSerfName(name: unknown): void {
   if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
+}
+
+/**
+ * Refuses filters that no member could read, before a query waits in vain for answers.
+ * @param matcher this node's own; without one, other members may still understand the expression
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkFilter(filter: QueryFilter, matcher: PatternMatcher | undefined): void {
+  checkNames(filter, { nodes: true, tags: true }, "filter");
+  const { nodes = [], tags = {} } = filter;
+  if (!Array.isArray(nodes)) throw optionError("filter.nodes", "a list of names", nodes);
+  for (const name of nodes as readonly unknown[]) {
+    if (isShort(name, MAX_NAME_BYTES)) continue;
+    throw optionError("filter.nodes", `names of at most ${MAX_NAME_BYTES} bytes`, name);
+  }
+  const patterns = Object.entries<unknown>(tags);
+  // The names are a filter, too.
+  if (patterns.length >= MAX_MATCHED_FILTERS) {
+    throw optionError("filter.tags", `fewer than ${MAX_MATCHED_FILTERS}`, patterns.length);
+  }
+  for (const [tag, pattern] of patterns) {
+    if (isShort(pattern, MAX_PATTERN_BYTES) && isReadable(pattern, matcher)) continue;
+    const rule = `a regular expression of RE2 with at most ${MAX_PATTERN_BYTES} bytes`;
+    throw optionError(`filter.tags.${tag}`, rule, pattern);
+  }
+}
+
+function isShort(text: unknown, limit: number): text is string {
+  return typeof text === "string" && utf8Size(text) <= limit;
+}
+
+function isReadable(pattern: string, matcher: PatternMatcher | undefined): boolean {
+  try {
+    return matcher === undefined || matcher(pattern, "") !== undefined;
+  } catch {
+    return false;
+  }
 }

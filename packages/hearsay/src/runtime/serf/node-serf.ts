@@ -8,13 +8,7 @@
  */
 import type { AgreementCommand } from "../../agreement/index.ts";
 import { encodeUtf8 } from "../../codec/index.ts";
-import {
-  abortable,
-  checkInteger,
-  checkNames,
-  HearsayError,
-  optionError,
-} from "../../kernel/index.ts";
+import { abortable, checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
 import type { AbortOptions, Address, Instant, NodeEvent } from "../../kernel/index.ts";
 import {
   CONFLICT_QUERY,
@@ -37,7 +31,13 @@ import type { Unsubscribe } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { noop } from "../noop.ts";
-import { checkFlag, checkSerfName, checkQueryOptions } from "./call-options.ts";
+import {
+  checkFilter,
+  checkSerfName,
+  SERF_EVENT_OPTIONS,
+  SERF_FORCE_LEAVE_OPTIONS,
+  SERF_QUERY_OPTIONS,
+} from "./call-options.ts";
 import type { SerfQueryOptions } from "./call-options.ts";
 import { SerfKeys } from "./serf-keys.ts";
 import type { KeyRules } from "./serf-keys.ts";
@@ -118,9 +118,7 @@ export class NodeSerf implements Subsystem {
     options: { readonly coalesce?: boolean } = {},
   ): Promise<void> {
     checkSerfName(name);
-    checkNames(options, { coalesce: true });
-    const { coalesce = false } = options;
-    checkFlag("coalesce", coalesce);
+    const { coalesce } = SERF_EVENT_OPTIONS.resolve(options);
     const bytes = bytesOf(payload);
     await this.#requestOfAll((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
   }
@@ -203,9 +201,7 @@ export class NodeSerf implements Subsystem {
    */
   async forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
     checkSerfName(name);
-    checkNames(options, { prune: true });
-    const { prune = false } = options;
-    checkFlag("prune", prune);
+    const { prune } = SERF_FORCE_LEAVE_OPTIONS.resolve(options);
     await this.#request((id) => ({ type: "announceGone", id, name, prune }));
     const { driver, agreement } = this.#host.running ?? {};
     const dismissal: AgreementCommand = { type: "dismiss", id: 0, name };
@@ -313,8 +309,8 @@ export class NodeSerf implements Subsystem {
   }
 
   #ask(name: string, payload: Uint8Array, options: SerfQueryOptions): SerfQuery {
-    checkQueryOptions(options, this.#matchPattern);
-    const { filter = {}, timeoutMs = 0, acks = false, relayFactor = 0 } = options;
+    const { filter, timeoutMs = 0, acks, relayFactor } = SERF_QUERY_OPTIONS.resolve(options);
+    checkFilter(filter, this.#matchPattern);
     const query = new SerfQuery();
     let number = 0;
     const command = (id: number): SerfCommand => {

@@ -2,19 +2,20 @@
  * Options of Serf's layer.
  * @module
  */
-import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
+import { option, optionTable } from "../../kernel/index.ts";
+import type { Instant, OptionTable } from "../../kernel/index.ts";
 import type { MemberView } from "../../membership/index.ts";
+import { SERF_DEFAULTS } from "../../serf/index.ts";
 import type { PatternMatcher, SerfConfig } from "../../serf/index.ts";
 
 /** Options of `node.serf`. */
 export interface SerfOptions {
   /**
-   * Bytes of the largest event, encoded, 64 to 9216; the same on every node. Events above 1,300
+   * Bytes of the largest event, encoded; the same on every node. Events above 1,300
    * bytes arrive late. @default 512
    */
   readonly maxEventBytes?: number;
-  /** Bytes of the largest query and answer, encoded, 64 to 9216. @default 1024 */
+  /** Bytes of the largest query and answer, encoded. @default 1024 */
   readonly maxQueryBytes?: number;
   /**
    * Whether the node keeps network coordinates like Serf agents, from which `node.serf.rtt`
@@ -45,40 +46,36 @@ export interface ResolvedSerfOptions {
   readonly isListed: (member: MemberView, now: Instant) => boolean;
 }
 
-const NAMES = {
-  maxEventBytes: true,
-  maxQueryBytes: true,
-  matchPattern: true,
-  coordinates: true,
-  reapDeadMs: true,
-  reapLeftMs: true,
-};
-
 // Below it, the fixed fields leave no room for a name.
 const MIN_BYTES = 64;
 
 /** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to; Serf's `UserEventSizeLimit`. */
 const MAX_BYTES = 9216;
 
+const LISTED_MS = option.rule<number>(
+  `a whole number in 0..${Number.MAX_SAFE_INTEGER}, or Infinity`,
+  (ms) => ms === Infinity || (Number.isSafeInteger(ms) && (ms as number) >= 0),
+  Infinity,
+);
+
+type AllSerfOptions = Required<Omit<SerfOptions, "matchPattern">> &
+  Pick<ResolvedSerfOptions, "matchPattern">;
+
+export const SERF_OPTIONS: OptionTable<AllSerfOptions> = optionTable<AllSerfOptions>(
+  {
+    maxEventBytes: option.integer(MIN_BYTES, MAX_BYTES, SERF_DEFAULTS.maxEventBytes),
+    maxQueryBytes: option.integer(MIN_BYTES, MAX_BYTES, SERF_DEFAULTS.maxQueryBytes),
+    coordinates: option.boolean(SERF_DEFAULTS.coordinates),
+    matchPattern: option.function(undefined),
+    reapDeadMs: LISTED_MS,
+    reapLeftMs: LISTED_MS,
+  },
+  { group: "serf", isQualified: true },
+);
+
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
-  if (typeof options !== "object" || options === null)
-    throw optionError("serf", "an object", options);
-  checkNames(options, NAMES, "serf");
-  const { matchPattern, reapDeadMs = Infinity, reapLeftMs = Infinity, ...config } = options;
-  for (const [name, ms] of Object.entries({ reapDeadMs, reapLeftMs })) {
-    if (ms !== Infinity) checkInteger(`serf.${name}`, ms, 0, Number.MAX_SAFE_INTEGER);
-  }
-  const { coordinates = false, ...limits } = config;
-  for (const [name, value] of Object.entries(limits)) {
-    checkInteger(`serf.${name}`, value, MIN_BYTES, MAX_BYTES);
-  }
-  if (typeof coordinates !== "boolean") {
-    throw optionError("serf.coordinates", "true or false", coordinates);
-  }
-  if (matchPattern !== undefined && typeof matchPattern !== "function") {
-    throw optionError("serf.matchPattern", "a function", matchPattern);
-  }
+  const { matchPattern, reapDeadMs, reapLeftMs, ...config } = SERF_OPTIONS.resolve(options);
   const listedMs = { alive: Infinity, suspect: Infinity, dead: reapDeadMs, left: reapLeftMs };
   return {
     config,

@@ -7,6 +7,7 @@
  * @module
  */
 import { decodeUtf8 } from "../../codec/index.ts";
+import { Waiters } from "../../kernel/index.ts";
 import { noop } from "../noop.ts";
 
 /** The answer of one member. */
@@ -34,7 +35,7 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
   readonly #answers: SerfAnswer[] = [];
   readonly #acks: string[] = [];
   #unanswered: readonly string[] = [];
-  #wake: () => void = noop;
+  readonly #readers = new Waiters();
   #onAck: (from: string) => void = noop;
   #outcome: { readonly error?: unknown } | undefined;
 
@@ -59,7 +60,7 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
       const answer = this.#answers.shift();
       if (answer !== undefined) yield answer;
       else if (this.#outcome === undefined) {
-        await new Promise<void>((resolve) => (this.#wake = resolve));
+        await this.#readers.wait();
       } else if ("error" in this.#outcome) throw this.#outcome.error;
       else return;
     }
@@ -87,19 +88,19 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
   /** @internal */
   handleAnswer(answer: SerfAnswer): void {
     this.#answers.push(answer);
-    this.#wake();
+    this.#readers.resolve();
   }
 
   /** @internal */
   end(unanswered: readonly string[]): void {
     this.#unanswered = unanswered;
     this.#outcome = {};
-    this.#wake();
+    this.#readers.resolve();
   }
 
   /** @internal */
   fail(error: unknown): void {
     this.#outcome = { error };
-    this.#wake();
+    this.#readers.resolve();
   }
 }

@@ -1,22 +1,14 @@
 /**
- * A broadcast tree that each node computes from the sorted names of the members.
+ * Places the members on the ring of `MulticastTree` in the order of their names.
  *
- *     members by name    a  b  c  d  e  f  g  h  i  j
- *     a sends to               ●        ●        ●       each passes it on, up to the next one
- *     they send to          ●     ●  ●     ●  ●     ●
- *
- * A message comes with a limit. Its receiver forwards it to the members between its own name and
- * the limit, a range that shrinks with each hop. So each member gets it once, if all know the same
- * members.
- *
- * `multicast/` has the same idea for topics and maps, but splits a ring of hashes from the
- * directory. This tree must split by name, because its limit is a name on the wire, and its members
- * include Serf agents.
- * @see El-Ansary et al. 2003, "Efficient Broadcast in Structured P2P Networks"
+ * Serf's multicasts carry their reach as a name: the receiver forwards to the members between its
+ * own name and that one. This class converts between such names and distances on the ring.
  * @module
  */
 import { NO_PEER, Sfc32 } from "../kernel/index.ts";
 import type { NodeSignal, PeerId, Rng } from "../kernel/index.ts";
+import { MulticastTree } from "../multicast/index.ts";
+import type { Branch } from "../multicast/index.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
 
@@ -52,9 +44,11 @@ interface Ring {
   readonly names: readonly string[];
   readonly peers: readonly PeerId[];
   readonly hasPlain: boolean;
+  /** The next name after this node has the distance 1. */
+  readonly tree: MulticastTree;
 }
 
-export class SerfMulticastTree {
+export class NameRing {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
   /** The other living members. Built on demand after each change. */
   #ring: Ring | undefined;
@@ -88,23 +82,24 @@ export class SerfMulticastTree {
     const count = ring.names.length;
     const first = position(ring.names, self);
     const end = position(ring.names, until) + (until > self ? 0 : count);
-    const nameAt = (at: number): string => (at < end ? (ring.names[at % count] as string) : until);
-    const size = Math.ceil((end - first) / FANOUT);
+    const reach = end - first + 1;
+    const nameAt = (distance: number): string => {
+      return distance < reach ? (ring.names[(first + distance - 1) % count] as string) : until;
+    };
     const receivers: Receiver[] = [];
     let plainLeft = MAX_PLAIN;
-    let at = first;
-    // The first range has a random length, so that different members forward each message.
-    for (let next = at + 1 + rng.below(Math.max(1, size)); at < end; next += size) {
-      for (; at < Math.min(next, end); at++) {
-        const peer = ring.peers[at % count] as PeerId;
+    for (const part of ring.tree.evenBranches(reach, FANOUT, rng)) {
+      for (let branch: Branch | undefined = part; branch; branch = ring.tree.substitute(branch)) {
+        const { peer, distance } = branch;
         if (!this.reads(peer)) {
           if (plainLeft-- > 0) receivers.push({ peer, isPlain: true, until });
           continue;
         }
         // A suspect may be dead, so it forwards to no other member.
-        const isTrusted = members.stateOf(nameAt(at)) === "alive";
-        receivers.push({ peer, isPlain: false, until: nameAt(isTrusted ? next : at + 1) });
-        if (isTrusted) at = next - 1;
+        const isTrusted = members.stateOf(nameAt(distance)) === "alive";
+        const limit = nameAt(distance + (isTrusted ? branch.reach : 1));
+        receivers.push({ peer, isPlain: false, until: limit });
+        if (isTrusted) break;
       }
     }
     return receivers;
@@ -133,8 +128,14 @@ export class SerfMulticastTree {
     const others = sampler.sample(sampler.size, NO_PEER, new Sfc32(1));
     const rows = others.map((peer) => ({ peer, name: peers.nameOf(peer) }));
     rows.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const names = rows.map(({ name }) => name);
+    const first = position(names, this.#options.name);
+    const distanceTo = (peer: PeerId): number => {
+      return 1 + ((position(names, peers.nameOf(peer)) - first + names.length) % names.length);
+    };
     this.#ring = {
-      names: rows.map(({ name }) => name),
+      tree: new MulticastTree(others, { zone: "", zoneOf: () => "", distanceTo }),
+      names,
       peers: rows.map(({ peer }) => peer),
       hasPlain: !others.every((peer) => this.reads(peer)),
     };

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { PeerTable } from "../composition/index.ts";
 import { channelBit, parseAddress, Sfc32 } from "../kernel/index.ts";
 import type { PeerId } from "../kernel/index.ts";
-import { SerfMulticastTree } from "./multicast-tree.ts";
 import { SERF_MULTICAST } from "./multicast-wire.ts";
+import { NameRing } from "./name-ring.ts";
 
 interface Cluster {
   readonly names: readonly string[];
@@ -30,7 +30,7 @@ function treeOf(self: string, { names, plain, suspects }: Cluster) {
     describe: () => undefined,
   };
   const sampler = { size: ids.length, sample };
-  return { tree: new SerfMulticastTree({ name: self, peers, sampler, members }), peers };
+  return { tree: new NameRing({ name: self, peers, sampler, members }), peers };
 }
 
 type View = ReturnType<typeof treeOf>;
