@@ -138,6 +138,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return this.#find(aggregate)?.mean;
   }
 
+  /** Saves only the rows of this node, because simulated nodes share the table. */
   save(): readonly SavedEpochState[] {
     return this.#each((state) => state.save()).toReversed();
   }

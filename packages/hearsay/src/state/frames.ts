@@ -6,7 +6,7 @@
  * @module
  */
 import type { WireMessage } from "../codec/index.ts";
-import { DecodeError } from "../kernel/index.ts";
+import { DecodeError, stateClass } from "../kernel/index.ts";
 import type { Message } from "../kernel/index.ts";
 
 /** The length of a frame has 32 bits. */
@@ -26,65 +26,53 @@ export function framed<M extends Message>(type: WireMessage<M>, message: M): Uin
 }
 
 /** Buffers the chunks of a stream until they form whole messages. */
-export class FrameInbox<M extends Message> {
-  readonly #type: WireMessage<M>;
-  readonly #maxBytes: number;
-  #chunks: Uint8Array[] = [];
-  #size = 0;
-
-  constructor(type: WireMessage<M>, maxBytes: number) {
-    this.#type = type;
-    this.#maxBytes = maxBytes;
+export class FrameInbox {
+  static {
+    stateClass("FrameInbox", this);
   }
+
+  private chunks: Uint8Array[] = [];
+  private size = 0;
 
   /**
    * The messages that this chunk completes.
    * @throws DecodeError
    */
-  push(chunk: Uint8Array): M[] {
-    this.#chunks.push(chunk.slice());
-    this.#size += chunk.length;
+  push<M extends Message>(chunk: Uint8Array, type: WireMessage<M>, maxBytes: number): M[] {
+    this.chunks.push(chunk.slice());
+    this.size += chunk.length;
     const messages: M[] = [];
     for (;;) {
-      const head = this.#head();
+      const head = this.head();
       if (head === undefined) return messages;
-      if (head > this.#maxBytes) throw new DecodeError("tooLarge", `${head} bytes of state`);
+      if (head > maxBytes) throw new DecodeError("tooLarge", `${head} bytes of state`);
       const end = LENGTH_BYTES + head;
-      if (this.#size < end) return messages;
-      const bytes = this.#joined();
-      messages.push(this.#type.decode(bytes, LENGTH_BYTES, end));
-      this.#chunks = end < bytes.length ? [bytes.subarray(end)] : [];
-      this.#size -= end;
+      if (this.size < end) return messages;
+      const bytes = this.joined();
+      messages.push(type.decode(bytes, LENGTH_BYTES, end));
+      this.chunks = end < bytes.length ? [bytes.subarray(end)] : [];
+      this.size -= end;
     }
-  }
-
-  save(): Uint8Array {
-    return this.#joined().slice();
-  }
-
-  restore(bytes: Uint8Array): void {
-    this.#chunks = [bytes];
-    this.#size = bytes.length;
   }
 
   /** The length of the message that begins here. */
-  #head(): number | undefined {
-    if (this.#size < LENGTH_BYTES) return undefined;
-    const first = this.#chunks[0] as Uint8Array;
-    const { buffer, byteOffset } = first.length >= LENGTH_BYTES ? first : this.#joined();
+  private head(): number | undefined {
+    if (this.size < LENGTH_BYTES) return undefined;
+    const first = this.chunks[0] as Uint8Array;
+    const { buffer, byteOffset } = first.length >= LENGTH_BYTES ? first : this.joined();
     return new DataView(buffer, byteOffset).getUint32(0);
   }
 
-  #joined(): Uint8Array {
-    const [first, ...rest] = this.#chunks;
+  private joined(): Uint8Array {
+    const [first, ...rest] = this.chunks;
     if (first !== undefined && rest.length === 0) return first;
-    const bytes = new Uint8Array(this.#size);
+    const bytes = new Uint8Array(this.size);
     let at = 0;
-    for (const chunk of this.#chunks) {
+    for (const chunk of this.chunks) {
       bytes.set(chunk, at);
       at += chunk.length;
     }
-    this.#chunks = [bytes];
+    this.chunks = [bytes];
     return bytes;
   }
 }

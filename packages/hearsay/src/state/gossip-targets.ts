@@ -12,8 +12,8 @@
  * maybeGossipToSeed
  * @module
  */
-import { NO_PEER } from "../kernel/index.ts";
-import type { Address, PeerId, Peers, PeerSampler, Rng } from "../kernel/index.ts";
+import { NO_PEER, restoreState, saveState } from "../kernel/index.ts";
+import type { Address, PeerId, Peers, PeerSampler, Rng, Saved } from "../kernel/index.ts";
 
 /** @internal */
 export interface TargetPorts {
@@ -27,16 +27,11 @@ export interface TargetPorts {
 /** Dead members that get gossip. Others get none. */
 const MAX_DEAD = 4096;
 
-export interface SavedTargets {
-  readonly dead: readonly PeerId[];
-  readonly seeds: readonly Address[];
-}
-
 export class GossipTargets {
   readonly #ports: TargetPorts;
   /** Each is retained. */
-  #dead: PeerId[] = [];
-  #seeds: readonly Address[] = [];
+  private dead: PeerId[] = [];
+  private seedAddresses: readonly Address[] = [];
 
   constructor(ports: TargetPorts) {
     this.#ports = ports;
@@ -44,22 +39,22 @@ export class GossipTargets {
 
   /** Addresses that were given to the node. */
   set seeds(addresses: readonly Address[]) {
-    this.#seeds = addresses;
+    this.seedAddresses = addresses;
   }
 
   /** Moves a peer to the dead ones. */
   died(peer: PeerId): void {
-    if (this.#dead.length >= MAX_DEAD) return;
+    if (this.dead.length >= MAX_DEAD) return;
     this.#ports.peers.retain(peer);
-    this.#dead.push(peer);
+    this.dead.push(peer);
   }
 
   /** Removes a member from the dead ones, at any address: it is alive again, or forgotten. */
   gone(member: string): void {
     const { peers } = this.#ports;
-    const gone = this.#dead.filter((peer) => peers.nameOf(peer) === member);
+    const gone = this.dead.filter((peer) => peers.nameOf(peer) === member);
     if (gone.length === 0) return;
-    this.#dead = this.#dead.filter((peer) => !gone.includes(peer));
+    this.dead = this.dead.filter((peer) => !gone.includes(peer));
     for (const peer of gone) peers.release(peer);
   }
 
@@ -72,9 +67,9 @@ export class GossipTargets {
   others(first: PeerId | undefined, rng: Rng): PeerId[] {
     const chosen: PeerId[] = [];
     const live = this.#ports.sampler.size;
-    const dead = this.#dead.length;
+    const dead = this.dead.length;
     if (dead > 0 && rng.unit() * (live + 1) < dead) {
-      const peer = this.#dead[rng.below(dead)] as PeerId;
+      const peer = this.dead[rng.below(dead)] as PeerId;
       if (this.#ports.understands(peer)) chosen.push(peer);
     }
     const seed = this.#seed(first, live, dead, rng);
@@ -82,25 +77,24 @@ export class GossipTargets {
     return chosen;
   }
 
-  /** The state, for a recording. */
-  save(): SavedTargets {
-    return { dead: this.#dead.slice(), seeds: this.#seeds };
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
   }
 
-  /** The restored table of peers retains the dead ones already. */
-  restore({ dead, seeds }: SavedTargets): void {
-    this.#dead = dead.slice();
-    this.#seeds = seeds;
+  /** Restores a saved state into a new object with the same options. */
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
   #seed(first: PeerId | undefined, live: number, dead: number, rng: Rng): PeerId | undefined {
     const { peers, understands } = this.#ports;
-    const seeds = this.#seeds.length;
+    const seeds = this.seedAddresses.length;
     if (seeds === 0) return undefined;
-    const wasSeed = first !== undefined && this.#seeds.includes(peers.addressOf(first));
+    const wasSeed = first !== undefined && this.seedAddresses.includes(peers.addressOf(first));
     if (wasSeed && live >= seeds) return undefined;
     if (live > 0 && rng.unit() * (live + dead) >= seeds) return undefined;
-    const peer = peers.at(this.#seeds[rng.below(seeds)] as Address);
+    const peer = peers.at(this.seedAddresses[rng.below(seeds)] as Address);
     return peer !== NO_PEER && understands(peer) ? peer : undefined;
   }
 }

@@ -30,12 +30,6 @@ export interface OwnStateOptions {
   readonly config: StateConfig;
 }
 
-export interface SavedOwnState {
-  readonly generation: number;
-  readonly defendedAt: Instant;
-  readonly firstVersion: number;
-}
-
 /**
  * The last number of a run, in seconds since 1970: clocks show it in the year 2098. It does not depend on this node's clock, so
  * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
@@ -54,14 +48,14 @@ export class OwnState {
   readonly #table: StateTable;
   readonly #reporter: StateReporter;
   readonly #config: StateConfig;
-  #generation: number;
-  #defendedAt: Instant = -Infinity as Instant;
+  private generation: number;
+  private defendedAt: Instant = -Infinity as Instant;
   /** The versions of this run begin after this one. */
-  #firstVersion = 0;
+  private firstVersion = 0;
 
   constructor({ name, epoch, table, reporter, config }: OwnStateOptions) {
     this.#name = name;
-    this.#generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
+    this.generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
     this.#table = table;
     this.#reporter = reporter;
     this.#config = config;
@@ -69,7 +63,7 @@ export class OwnState {
 
   start(rng: Rng): void {
     const { versionsBelow } = this.#config;
-    this.#firstVersion = versionsBelow === 0 ? 0 : rng.below(versionsBelow);
+    this.firstVersion = versionsBelow === 0 ? 0 : rng.below(versionsBelow);
   }
 
   /**
@@ -114,7 +108,7 @@ export class OwnState {
     while (this.#overflow(key, value, 0, 0) !== undefined) {
       const state = this.#table.get(this.#name);
       if (state === undefined || state.deleted.keys === 0) return;
-      this.#table.change(this.#name, this.#generation, (own) => own.forgetHalf());
+      this.#table.change(this.#name, this.generation, (own) => own.forgetHalf());
     }
   }
 
@@ -156,7 +150,7 @@ export class OwnState {
   collect(now: Instant): void {
     if (this.#table.get(this.#name) === undefined) return;
     const { graceMs } = this.#config;
-    this.#table.change(this.#name, this.#generation, (state) => state.collect(graceMs, now));
+    this.#table.change(this.#name, this.generation, (state) => state.collect(graceMs, now));
   }
 
   /**
@@ -164,11 +158,11 @@ export class OwnState {
    * run.
    */
   defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
-    if (now < later(this.#defendedAt, this.#config.intervalMs)) return;
-    this.#defendedAt = now;
+    if (now < later(this.defendedAt, this.#config.intervalMs)) return;
+    this.defendedAt = now;
     // With the same generation, peers would mix the keys of both runs.
-    if (theirs >= this.#generation) this.#generation = theirs + 1;
-    const generation = this.#generation;
+    if (theirs >= this.generation) this.generation = theirs + 1;
+    const generation = this.generation;
     this.#table.change(this.#name, generation, (state) => state.moveTo(generation, now));
     effects.notify<StateDefended>({ type: "stateDefended", generation });
   }
@@ -176,20 +170,6 @@ export class OwnState {
   /** Whether a run can have such a number, and have written so much. */
   isCredible({ generation, version }: StateDigest): boolean {
     return generation <= MAX_GENERATION && version <= LARGEST_VERSION;
-  }
-
-  save(): SavedOwnState {
-    return {
-      generation: this.#generation,
-      defendedAt: this.#defendedAt,
-      firstVersion: this.#firstVersion,
-    };
-  }
-
-  restore({ generation, defendedAt, firstVersion }: SavedOwnState): void {
-    this.#generation = generation;
-    this.#defendedAt = defendedAt;
-    this.#firstVersion = firstVersion;
   }
 
   #write(
@@ -200,8 +180,8 @@ export class OwnState {
     now: Instant,
     effects: Effects,
   ): void {
-    const change = this.#table.change(this.#name, this.#generation, (state) => {
-      if (state.version === 0) state.beginAfter(this.#firstVersion);
+    const change = this.#table.change(this.#name, this.generation, (state) => {
+      if (state.version === 0) state.beginAfter(this.firstVersion);
       return state.write(key, value, expiresAt, now);
     });
     this.#reporter.report(this.#name, [change], why, now, effects);

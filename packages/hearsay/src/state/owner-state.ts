@@ -16,7 +16,7 @@
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
-import { later, NEVER } from "../kernel/index.ts";
+import { later, NEVER, stateClass } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { StateConfig } from "./config.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
@@ -42,14 +42,6 @@ export interface KeyChange {
 /** Why a delta was not taken in; a drop reason. */
 export type DeltaRefusal = "staleDelta" | "gapInDelta" | "disorderedDelta" | "ownerTooLarge";
 
-export interface SavedOwnerState {
-  readonly owner: string;
-  readonly generation: number;
-  readonly version: number;
-  readonly floor: number;
-  readonly entries: readonly StateEntry[];
-}
-
 /**
  * What a key takes beside its own bytes and those of its value. A round figure for its version and
  * times.
@@ -57,61 +49,39 @@ export interface SavedOwnerState {
 const ENTRY_BYTES = 32;
 
 export class OwnerState {
+  static {
+    stateClass("OwnerState", this);
+  }
+
   readonly owner: string;
   readonly hash: number;
-  #generation: number;
-  #version = 0;
-  #floor = 0;
-  #bytes = 0;
+  generation: number;
+  version = 0;
+  /** Deletions up to this version are remembered no more. */
+  floor = 0;
+  bytes = 0;
   /** Deletions that are remembered, and their part of the bytes. */
-  #deleted = { keys: 0, bytes: 0 };
-  /** A write takes its key to the end, so that the order is that of the versions. */
-  readonly #entries = new Map<string, StateEntry>();
+  deleted = { keys: 0, bytes: 0 };
+  /** Deleted keys included that are still remembered. */
+  readonly entries: Map<string, StateEntry> = new Map();
 
   constructor(owner: string, generation: number) {
     this.owner = owner;
     this.hash = hashOf(owner);
-    this.#generation = generation;
-  }
-
-  get generation(): number {
-    return this.#generation;
-  }
-
-  get version(): number {
-    return this.#version;
-  }
-
-  /** Deletions up to this version are remembered no more. */
-  get floor(): number {
-    return this.#floor;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Deletions that are remembered, and their part of the bytes. */
-  get deleted(): { readonly keys: number; readonly bytes: number } {
-    return this.#deleted;
-  }
-
-  /** Deleted keys included that are still remembered. */
-  get entries(): ReadonlyMap<string, StateEntry> {
-    return this.#entries;
+    this.generation = generation;
   }
 
   /** Those with a version greater than `version`, the oldest first. */
   after(version: number): StateEntry[] {
     const newer: StateEntry[] = [];
-    if (version >= this.#version) return newer;
-    for (const entry of this.#entries.values()) if (entry.version > version) newer.push(entry);
+    if (version >= this.version) return newer;
+    for (const entry of this.entries.values()) if (entry.version > version) newer.push(entry);
     return newer;
   }
 
   /** Whether a node at `version` may have keys whose deletion is forgotten. */
   needsWholeState(version: number): boolean {
-    return version > 0 && version < this.#floor;
+    return version > 0 && version < this.floor;
   }
 
   /**
@@ -119,63 +89,63 @@ export class OwnerState {
    * whole state.
    */
   beginAfter(version: number): void {
-    this.#version = version;
-    this.#floor = version;
+    this.version = version;
+    this.floor = version;
   }
 
   /** A write by the owner; `undefined` deletes. */
   write(key: string, value: Uint8Array | undefined, expiresAt: Instant, now: Instant): KeyChange {
-    const before = this.#entries.get(key);
-    const after = { key, version: ++this.#version, value, expiresAt, since: now };
-    this.#put(after);
+    const before = this.entries.get(key);
+    const after = { key, version: ++this.version, value, expiresAt, since: now };
+    this.put(after);
     return { before, after };
   }
 
   /** The owner forgets deletions that are older than `graceMs`; false if there are none. */
   collect(graceMs: number, now: Instant): boolean {
-    return this.#forgetWhile(({ since }) => now >= later(since, graceMs));
+    return this.forgetWhile(({ since }) => now >= later(since, graceMs));
   }
 
   /** The owner forgets the older half of its deletions early, to make room; false if there are none. */
   forgetHalf(): boolean {
-    let left = Math.ceil(this.#deleted.keys / 2);
-    return this.#forgetWhile(() => left-- > 0);
+    let left = Math.ceil(this.deleted.keys / 2);
+    return this.forgetWhile(() => left-- > 0);
   }
 
-  #forgetWhile(isDue: (entry: StateEntry) => boolean): boolean {
+  private forgetWhile(isDue: (entry: StateEntry) => boolean): boolean {
     let floor = 0;
-    for (const entry of this.#entries.values()) {
+    for (const entry of this.entries.values()) {
       if (entry.value !== undefined) continue;
       if (!isDue(entry)) break;
       floor = entry.version;
-      this.#remove(entry.key);
+      this.remove(entry.key);
     }
     if (floor === 0) return false;
-    this.#floor = floor;
+    this.floor = floor;
     // A version of its own, so that others notice the change.
-    this.#version++;
+    this.version++;
     return true;
   }
 
   /** The owner begins another run with the keys that it has. */
   moveTo(generation: number, now: Instant): void {
-    const all = [...this.#entries.values()];
-    this.#generation = generation;
-    this.#version = 0;
-    this.#floor = 0;
-    this.#clear();
+    const all = [...this.entries.values()];
+    this.generation = generation;
+    this.version = 0;
+    this.floor = 0;
+    this.clear();
     for (const { key, value, expiresAt } of all) {
       if (value !== undefined) this.write(key, value, expiresAt, now);
     }
     // So that others notice it, even without a key.
-    this.#version++;
+    this.version++;
   }
 
   /** Merges a received delta; returns the changes, or why there are none. */
   apply(delta: OwnerDelta, limits: StateConfig, now: Instant): KeyChange[] | DeltaRefusal {
-    const isNewRun = delta.generation > this.#generation;
-    const known = isNewRun ? 0 : this.#version;
-    if (delta.generation < this.#generation || delta.upTo <= known) return "staleDelta";
+    const isNewRun = delta.generation > this.generation;
+    const known = isNewRun ? 0 : this.version;
+    if (delta.generation < this.generation || delta.upTo <= known) return "staleDelta";
     if (delta.from > known) return "gapInDelta";
     if (!isOrdered(delta)) return "disorderedDelta";
     // A delta for a node without any state lists all present keys: keys that came meanwhile from
@@ -185,71 +155,58 @@ export class OwnerState {
     const received = replaces
       ? delta.entries
       : delta.entries.filter((entry) => entry.version > known);
-    if (!this.#hasRoom(received, replaces, delta.floor, limits)) return "ownerTooLarge";
-    const old = replaces ? this.#clear() : undefined;
+    if (!this.hasRoom(received, replaces, delta.floor, limits)) return "ownerTooLarge";
+    const old = replaces ? this.clear() : undefined;
     const changes: KeyChange[] = [];
     for (const { key, version, value, ttlMs } of received) {
-      const before = old === undefined ? this.#entries.get(key) : old.get(key);
+      const before = old === undefined ? this.entries.get(key) : old.get(key);
       if (!isNewRun && before?.version === version) {
-        this.#put(before);
+        this.put(before);
         continue;
       }
       const expiresAt = ttlMs === 0 ? NEVER : later(now, ttlMs);
       const after = { key, version, value, expiresAt, since: now };
-      this.#put(after);
+      this.put(after);
       changes.push({ before, after });
     }
     for (const before of old?.values() ?? []) {
-      if (!this.#entries.has(before.key)) changes.push({ before, after: undefined });
+      if (!this.entries.has(before.key)) changes.push({ before, after: undefined });
     }
-    if (isNewRun) this.#floor = 0;
-    this.#generation = delta.generation;
-    this.#version = delta.upTo;
-    this.#raiseFloor(delta.floor);
+    if (isNewRun) this.floor = 0;
+    this.generation = delta.generation;
+    this.version = delta.upTo;
+    this.raiseFloor(delta.floor);
     return changes;
   }
 
-  save(): SavedOwnerState {
-    const { owner, generation, version, floor } = this;
-    return { owner, generation, version, floor, entries: [...this.#entries.values()] };
-  }
-
-  static restored(saved: SavedOwnerState): OwnerState {
-    const state = new OwnerState(saved.owner, saved.generation);
-    for (const entry of saved.entries) state.#put(entry);
-    state.#version = saved.version;
-    state.#floor = saved.floor;
-    return state;
-  }
-
   /** All previous keys, for a caller that replaces them with the present ones. */
-  #clear(): Map<string, StateEntry> {
-    const old = new Map(this.#entries);
-    this.#entries.clear();
-    this.#bytes = 0;
-    this.#deleted = { keys: 0, bytes: 0 };
+  private clear(): Map<string, StateEntry> {
+    const old = new Map(this.entries);
+    this.entries.clear();
+    this.bytes = 0;
+    this.deleted = { keys: 0, bytes: 0 };
     return old;
   }
 
   /** A node that has everything up to the floor needs no memory of deletions up to there. */
-  #raiseFloor(floor: number): void {
-    if (floor <= this.#floor || floor > this.#version) return;
-    this.#floor = floor;
-    for (const { key, version, value } of this.#entries.values()) {
+  private raiseFloor(floor: number): void {
+    if (floor <= this.floor || floor > this.version) return;
+    this.floor = floor;
+    for (const { key, version, value } of this.entries.values()) {
       if (version > floor) break;
-      if (value === undefined) this.#remove(key);
+      if (value === undefined) this.remove(key);
     }
   }
 
-  #hasRoom(
+  private hasRoom(
     entries: readonly DeltaEntry[],
     replaces: boolean,
     floor: number,
     limits: StateConfig,
   ): boolean {
-    let bytes = replaces ? 0 : this.#bytes;
-    let count = replaces ? 0 : this.#entries.size;
-    for (const entry of replaces ? [] : this.#entries.values()) {
+    let bytes = replaces ? 0 : this.bytes;
+    let count = replaces ? 0 : this.entries.size;
+    for (const entry of replaces ? [] : this.entries.values()) {
       // These deletions are forgotten with the delta.
       if (entry.version > floor) break;
       if (entry.value !== undefined) continue;
@@ -257,7 +214,7 @@ export class OwnerState {
       bytes -= entryBytes(entry);
     }
     for (const { key, value } of entries) {
-      const known = replaces ? undefined : this.#entries.get(key);
+      const known = replaces ? undefined : this.entries.get(key);
       const isForgotten = known?.value === undefined && (known?.version ?? 0) <= floor;
       const before = isForgotten ? undefined : known;
       if (before === undefined) count++;
@@ -267,25 +224,25 @@ export class OwnerState {
     return bytes <= limits.maxOwnerBytes && count <= limits.maxKeys;
   }
 
-  #put(entry: StateEntry): void {
-    this.#remove(entry.key);
-    this.#entries.set(entry.key, entry);
-    this.#count(entry, 1);
+  private put(entry: StateEntry): void {
+    this.remove(entry.key);
+    this.entries.set(entry.key, entry);
+    this.count(entry, 1);
   }
 
-  #remove(key: string): void {
-    const entry = this.#entries.get(key);
+  private remove(key: string): void {
+    const entry = this.entries.get(key);
     if (entry === undefined) return;
-    this.#entries.delete(key);
-    this.#count(entry, -1);
+    this.entries.delete(key);
+    this.count(entry, -1);
   }
 
-  #count(entry: StateEntry, sign: 1 | -1): void {
+  private count(entry: StateEntry, sign: 1 | -1): void {
     const bytes = sign * entryBytes(entry);
-    this.#bytes += bytes;
+    this.bytes += bytes;
     if (entry.value !== undefined) return;
-    this.#deleted.keys += sign;
-    this.#deleted.bytes += bytes;
+    this.deleted.keys += sign;
+    this.deleted.bytes += bytes;
   }
 }
 

@@ -14,7 +14,7 @@ import type { PeerLag } from "./delta-packing.ts";
 import { entryBytes } from "./owner-state.ts";
 import { framed, FrameInbox } from "./frames.ts";
 import { STATE_ACK2, PULL } from "./wire.ts";
-import type { StateAck2, StateDigest, OwnerDelta, Pull, StateMessage } from "./wire.ts";
+import type { StateAck2, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
 
 /**
  * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
@@ -48,7 +48,7 @@ export interface StreamPorts {
 }
 
 interface Answering {
-  readonly inbox: FrameInbox<Pull>;
+  readonly inbox: FrameInbox;
   /** The versions of the peer with what is still to be sent; `undefined` before its request. */
   lags: StateDigest[] | undefined;
   /** The rest of the owner that is being sent. */
@@ -57,29 +57,15 @@ interface Answering {
 
 interface Asking {
   readonly exchange: ExchangeId;
-  readonly inbox: FrameInbox<StateAck2>;
-}
-
-export interface SavedStateStreams {
-  readonly count: number;
-  readonly notBefore: Instant;
-  readonly asking: { readonly exchange: ExchangeId; readonly inbox: Uint8Array } | undefined;
-  readonly answering: ReadonlyMap<
-    ExchangeId,
-    {
-      readonly inbox: Uint8Array;
-      readonly lags: readonly StateDigest[] | undefined;
-      readonly pieces: readonly OwnerDelta[][];
-    }
-  >;
+  readonly inbox: FrameInbox;
 }
 
 export class StateStreams {
   readonly #ports: StreamPorts;
-  readonly #answering = new Map<ExchangeId, Answering>();
-  #asking: Asking | undefined;
-  #count = 0;
-  #notBefore: Instant = 0 as Instant;
+  private readonly answering = new Map<ExchangeId, Answering>();
+  private asking: Asking | undefined;
+  private count = 0;
+  private notBefore: Instant = 0 as Instant;
 
   constructor(ports: StreamPorts) {
     this.#ports = ports;
@@ -87,37 +73,38 @@ export class StateStreams {
 
   /** Asks for all that we lack, unless a stream is open or has just ended. */
   ask(to: Address, now: Instant, effects: Effects): void {
-    if (this.#asking !== undefined || now < this.#notBefore) return;
-    const exchange = ++this.#count as ExchangeId;
-    this.#asking = { exchange, inbox: this.#answerInbox() };
+    if (this.asking !== undefined || now < this.notBefore) return;
+    const exchange = ++this.count as ExchangeId;
+    this.asking = { exchange, inbox: new FrameInbox() };
     effects.dial(exchange, to);
   }
 
   opened(exchange: ExchangeId, effects: Effects): void {
-    if (exchange !== this.#asking?.exchange) return;
+    if (exchange !== this.asking?.exchange) return;
     effects.write(exchange, framed(PULL, { type: "pull", digests: this.#ports.digests() }));
     effects.finish(exchange);
   }
 
   accepted(exchange: ExchangeId, effects: Effects): void {
-    if (this.#answering.size >= MAX_ANSWERED) {
+    if (this.answering.size >= MAX_ANSWERED) {
       effects.drop("tooManyStateStreams");
       return effects.abort(exchange);
     }
-    this.#answering.set(exchange, newAnswering());
+    this.answering.set(exchange, newAnswering());
   }
 
   chunk(exchange: ExchangeId, bytes: Uint8Array, now: Instant, effects: Effects): void {
     try {
-      if (exchange === this.#asking?.exchange) {
-        for (const { deltas } of this.#asking.inbox.push(bytes)) {
+      if (exchange === this.asking?.exchange) {
+        const maxBytes = 2 * (this.#ports.maxOwnerBytes + PIECE_BYTES);
+        for (const { deltas } of this.asking.inbox.push(bytes, STATE_ACK2, maxBytes)) {
           this.#ports.take(deltas, now, effects);
         }
         return;
       }
-      const answering = this.#answering.get(exchange);
+      const answering = this.answering.get(exchange);
       if (answering === undefined || answering.lags !== undefined) return;
-      const [pull] = answering.inbox.push(bytes);
+      const [pull] = answering.inbox.push(bytes, PULL, MAX_REQUEST_BYTES);
       if (pull === undefined) return;
       answering.lags = this.#ports.lags(pull.digests).map(peerDigestOf);
       this.writable(exchange, now, effects);
@@ -131,7 +118,7 @@ export class StateStreams {
 
   /** The last piece has gone out: the next, or the end. */
   writable(exchange: ExchangeId, now: Instant, effects: Effects): void {
-    const answering = this.#answering.get(exchange);
+    const answering = this.answering.get(exchange);
     if (answering?.lags === undefined) return;
     const deltas: OwnerDelta[] = [];
     let bytes = 0;
@@ -147,48 +134,20 @@ export class StateStreams {
       const ack2: StateAck2 = { type: "ack2", wants: [], deltas, stream: false };
       return effects.write(exchange, framed(STATE_ACK2, ack2));
     }
-    this.#answering.delete(exchange);
+    this.answering.delete(exchange);
     effects.finish(exchange);
   }
 
   /** Ended or failed. */
   over(exchange: ExchangeId, now: Instant): void {
-    if (exchange !== this.#asking?.exchange) return;
-    this.#asking = undefined;
-    this.#notBefore = later(now, PAUSE_MS);
+    if (exchange !== this.asking?.exchange) return;
+    this.asking = undefined;
+    this.notBefore = later(now, PAUSE_MS);
   }
 
   failed(exchange: ExchangeId, now: Instant): void {
-    this.#answering.delete(exchange);
+    this.answering.delete(exchange);
     this.over(exchange, now);
-  }
-
-  save(): SavedStateStreams {
-    const asking = this.#asking;
-    return {
-      count: this.#count,
-      notBefore: this.#notBefore,
-      asking: asking && { exchange: asking.exchange, inbox: asking.inbox.save() },
-      answering: new Map(
-        [...this.#answering].map(([exchange, { inbox, lags, pieces }]) => {
-          return [exchange, { inbox: inbox.save(), lags: lags?.slice(), pieces: pieces.slice() }];
-        }),
-      ),
-    };
-  }
-
-  restore({ count, notBefore, asking, answering }: SavedStateStreams): void {
-    this.#count = count;
-    this.#notBefore = notBefore;
-    if (asking !== undefined) {
-      this.#asking = { exchange: asking.exchange, inbox: this.#answerInbox() };
-      this.#asking.inbox.restore(asking.inbox);
-    }
-    for (const [exchange, { inbox, lags, pieces }] of answering) {
-      const one = { ...newAnswering(), lags: lags?.slice(), pieces: pieces.slice() };
-      one.inbox.restore(inbox);
-      this.#answering.set(exchange, one);
-    }
   }
 
   #nextPiece(answering: Answering, now: Instant): OwnerDelta[] | undefined {
@@ -201,14 +160,10 @@ export class StateStreams {
       if (lag !== undefined) answering.pieces = wholeDeltas(lag, PIECE_BYTES, now);
     }
   }
-
-  #answerInbox(): FrameInbox<StateAck2> {
-    return new FrameInbox(STATE_ACK2, 2 * (this.#ports.maxOwnerBytes + PIECE_BYTES));
-  }
 }
 
 function newAnswering(): Answering {
-  return { inbox: new FrameInbox(PULL, MAX_REQUEST_BYTES), lags: undefined, pieces: [] };
+  return { inbox: new FrameInbox(), lags: undefined, pieces: [] };
 }
 
 /** The peer's digest. A stream keeps this and not the state, which may be deleted meanwhile. */

@@ -12,16 +12,8 @@
  * @module
  */
 import { hashOf, mixed, OwnerState } from "./owner-state.ts";
-import type { SavedOwnerState } from "./owner-state.ts";
 import { digestSize, MAX_PARTS } from "./wire.ts";
 import type { StateDigest } from "./wire.ts";
-
-export interface SavedStateTable {
-  readonly owners: readonly SavedOwnerState[];
-  readonly live: ReadonlySet<string>;
-  readonly hot: ReadonlyMap<string, number>;
-  readonly cursor: number;
-}
 
 /** Digests, and the ranges of hashes that they cover completely. */
 export interface DigestPart {
@@ -35,80 +27,72 @@ const LARGEST_HASH = 0xffff_ffff;
 const TWO_32 = 0x1_0000_0000;
 
 export class StateTable {
-  readonly #owners = new Map<string, OwnerState>();
+  readonly owners: Map<string, OwnerState> = new Map();
   /** Members whose state is sent and accepted. */
-  readonly #live = new Set<string>();
+  private readonly live = new Set<string>();
   /** Owners that are live, by hash. */
-  readonly #ring: OwnerState[] = [];
-  readonly #sums = new Uint32Array(MAX_PARTS);
+  private readonly ring: OwnerState[] = [];
+  private readonly partSums = new Uint32Array(MAX_PARTS);
   /** Owners that have changed lately, the latest last, and in how many exchanges they are still to be named. */
-  readonly #hot = new Map<OwnerState, number>();
+  private readonly hot = new Map<OwnerState, number>();
   /** Where the rotating part goes on. */
-  #cursor = 0;
-  #bytes = 0;
+  private cursor = 0;
+  bytes = 0;
 
   /** Owners whose state is sent. */
   get size(): number {
-    return this.#ring.length;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
+    return this.ring.length;
   }
 
   get isHot(): boolean {
-    return this.#hot.size > 0;
-  }
-
-  get owners(): ReadonlyMap<string, OwnerState> {
-    return this.#owners;
+    return this.hot.size > 0;
   }
 
   isLive(member: string): boolean {
-    return this.#live.has(member);
+    return this.live.has(member);
   }
 
   /** The state of a live member, if it has any that is known. */
   get(owner: string): OwnerState | undefined {
-    return this.#live.has(owner) ? this.#owners.get(owner) : undefined;
+    return this.live.has(owner) ? this.owners.get(owner) : undefined;
   }
 
   /** A member is live: its state is sent and accepted. Returns what was kept of it. */
   admit(member: string): OwnerState | undefined {
-    if (this.#live.has(member)) return undefined;
-    this.#live.add(member);
-    const kept = this.#owners.get(member);
+    if (this.live.has(member)) return undefined;
+    this.live.add(member);
+    const kept = this.owners.get(member);
     if (kept !== undefined) this.#enter(kept);
     return kept;
   }
 
   /** A member is live no more. Returns its state, which is kept or forgotten. */
   dismiss(member: string, keep: boolean): OwnerState | undefined {
-    const state = this.#owners.get(member);
-    const wasLive = this.#live.has(member);
+    const state = this.owners.get(member);
+    const wasLive = this.live.has(member);
     // Before it stops being live. Otherwise its hash would stay in the sums.
     if (wasLive && state !== undefined) this.#leave(state);
-    this.#live.delete(member);
+    this.live.delete(member);
     if (state === undefined) return undefined;
     if (!keep) {
-      this.#owners.delete(member);
-      this.#bytes -= state.bytes;
+      this.owners.delete(member);
+      this.bytes -= state.bytes;
     }
     return wasLive ? state : undefined;
   }
 
   /** Lets `change` do something to an owner, which is made if it is not known. */
   change<T>(owner: string, generation: number, change: (state: OwnerState) => T): T {
-    const known = this.#owners.get(owner);
+    const known = this.owners.get(owner);
     const state = known ?? new OwnerState(owner, generation);
     const { bytes, version, generation: before } = state;
     this.#mix(state);
     const result = change(state);
     if (known === undefined && state.version > 0) {
-      this.#owners.set(owner, state);
+      this.owners.set(owner, state);
       this.#enter(state);
     } else this.#mix(state);
-    this.#bytes += state.bytes - bytes;
+    this.bytes += state.bytes - bytes;
     if (state.version !== version || state.generation !== before) this.#heat(state);
     return result;
   }
@@ -116,7 +100,7 @@ export class StateTable {
   /** The sums of so many parts that each has a handful of owners. */
   sums(): Uint8Array {
     let parts = 1;
-    while (parts < MAX_PARTS && parts * OWNERS_A_PART < this.#ring.length) parts *= 2;
+    while (parts < MAX_PARTS && parts * OWNERS_A_PART < this.ring.length) parts *= 2;
     const sums = this.#folded(parts);
     const bytes = new Uint8Array(4 * parts);
     for (const [i, sum] of sums.entries()) {
@@ -129,7 +113,7 @@ export class StateTable {
   hotDigests(room: number): StateDigest[] {
     const digests: StateDigest[] = [];
     let left = room;
-    for (const state of [...this.#hot.keys()].toReversed()) {
+    for (const state of [...this.hot.keys()].toReversed()) {
       const digest = digestOf(state);
       left -= digestSize(digest);
       if (left < 0) break;
@@ -141,25 +125,25 @@ export class StateTable {
 
   /** Counts down all hot owners: all were sent, or there is no peer. */
   cool(): void {
-    for (const state of this.#hot.keys()) this.#coolOne(state);
+    for (const state of this.hot.keys()) this.#coolOne(state);
   }
 
   /** The next owners in the ring, at most `count`, as far as `room` goes: all, in as many turns as it takes. */
   rotatingPart(room: number, count: number): DigestPart {
-    return this.#part([[this.#cursor, LARGEST_HASH]], room, count);
+    return this.#part([[this.cursor, LARGEST_HASH]], room, count);
   }
 
   /** All owners, in parts of which each fits into `room`. */
   allParts(room: number): DigestPart[] {
     const parts: DigestPart[] = [];
-    this.#cursor = 0;
-    do parts.push(this.#part([[this.#cursor, LARGEST_HASH]], room, Infinity));
-    while (this.#cursor > 0);
+    this.cursor = 0;
+    do parts.push(this.#part([[this.cursor, LARGEST_HASH]], room, Infinity));
+    while (this.cursor > 0);
     return parts;
   }
 
   allDigests(): StateDigest[] {
-    return this.#ring.map(digestOf);
+    return this.ring.map(digestOf);
   }
 
   /**
@@ -174,11 +158,11 @@ export class StateTable {
     const ours = this.#folded(parts);
     const width = TWO_32 / parts;
     for (const digest of named) {
-      const state = this.#owners.get(digest.owner);
+      const state = this.owners.get(digest.owner);
       const hash = state?.hash ?? hashOf(digest.owner);
       const part = Math.floor(hash / width);
       // As if this node had the named state.
-      if (state !== undefined && this.#live.has(digest.owner)) {
+      if (state !== undefined && this.live.has(digest.owner)) {
         ours[part] = (ours[part] as number) ^ mark(hash, state);
       }
       ours[part] = (ours[part] as number) ^ mark(hash, digest);
@@ -189,7 +173,7 @@ export class StateTable {
     }
     if (differing.length === 0) return { ranges: [], digests: [] };
     // Those behind the cursor first, so that each gets its turn where they do not all fit.
-    const next = differing.findIndex(([low]) => low >= this.#cursor);
+    const next = differing.findIndex(([low]) => low >= this.cursor);
     const turned = [
       ...differing.slice(Math.max(0, next)),
       ...differing.slice(0, Math.max(0, next)),
@@ -202,36 +186,13 @@ export class StateTable {
     const unnamed = new Set<OwnerState>();
     for (let i = 0; i + 1 < ranges.length; i += 2) {
       const high = ranges[i + 1] as number;
-      for (let at = this.#indexOf(ranges[i] as number); at < this.#ring.length; at++) {
-        const state = this.#ring[at] as OwnerState;
+      for (let at = this.#indexOf(ranges[i] as number); at < this.ring.length; at++) {
+        const state = this.ring[at] as OwnerState;
         if (state.hash > high) break;
         if (!named.has(state.owner)) unnamed.add(state);
       }
     }
     return unnamed;
-  }
-
-  save(): SavedStateTable {
-    return {
-      owners: [...this.#owners.values()].map((state) => state.save()),
-      live: new Set(this.#live),
-      hot: new Map([...this.#hot].map(([{ owner }, times]) => [owner, times])),
-      cursor: this.#cursor,
-    };
-  }
-
-  restore({ owners, live, hot, cursor }: SavedStateTable): void {
-    for (const saved of owners) {
-      const state = OwnerState.restored(saved);
-      this.#owners.set(state.owner, state);
-      this.#bytes += state.bytes;
-    }
-    // This node was admitted before its state was restored, so admit it again.
-    this.#live.clear();
-    for (const member of live) this.admit(member);
-    this.#hot.clear();
-    for (const [owner, times] of hot) this.#hot.set(this.#owners.get(owner) as OwnerState, times);
-    this.#cursor = cursor;
   }
 
   /** The digests of as much of the ranges as fits; the cursor is left behind it. */
@@ -242,8 +203,8 @@ export class StateTable {
     for (const [low, high] of ranges) {
       left -= RANGE_BYTES;
       let end = high;
-      for (let at = this.#indexOf(low); at < this.#ring.length; at++) {
-        const state = this.#ring[at] as OwnerState;
+      for (let at = this.#indexOf(low); at < this.ring.length; at++) {
+        const state = this.ring[at] as OwnerState;
         if (state.hash > high) break;
         const digest = digestOf(state);
         left -= digestSize(digest);
@@ -256,22 +217,22 @@ export class StateTable {
         digests.push(digest);
       }
       covered.push(low, end);
-      this.#cursor = end >= LARGEST_HASH ? 0 : end + 1;
+      this.cursor = end >= LARGEST_HASH ? 0 : end + 1;
       if (end < high) break;
     }
     return { ranges: covered, digests };
   }
 
   #enter(state: OwnerState): void {
-    this.#ring.splice(this.#indexOf(state.hash), 0, state);
+    this.ring.splice(this.#indexOf(state.hash), 0, state);
     this.#mix(state);
     this.#heat(state);
   }
 
   #leave(state: OwnerState): void {
     this.#mix(state);
-    this.#ring.splice(this.#ring.indexOf(state), 1);
-    this.#hot.delete(state);
+    this.ring.splice(this.ring.indexOf(state), 1);
+    this.hot.delete(state);
   }
 
   /**
@@ -279,22 +240,22 @@ export class StateTable {
    * our margin.
    */
   #heat(state: OwnerState): void {
-    if (!this.#live.has(state.owner)) return;
-    this.#hot.delete(state);
-    this.#hot.set(state, 3 + bitsOf(this.#live.size));
+    if (!this.live.has(state.owner)) return;
+    this.hot.delete(state);
+    this.hot.set(state, 3 + bitsOf(this.live.size));
   }
 
   #coolOne(state: OwnerState): void {
-    const times = this.#hot.get(state) ?? 0;
-    if (times > 1) this.#hot.set(state, times - 1);
-    else this.#hot.delete(state);
+    const times = this.hot.get(state) ?? 0;
+    if (times > 1) this.hot.set(state, times - 1);
+    else this.hot.delete(state);
   }
 
   /** Adds the state to its sum, or removes it again: XOR is its own inverse. */
   #mix(state: OwnerState): void {
-    if (!this.#live.has(state.owner) || !this.#owners.has(state.owner)) return;
+    if (!this.live.has(state.owner) || !this.owners.has(state.owner)) return;
     const part = state.hash >>> 26;
-    this.#sums[part] = (this.#sums[part] as number) ^ mark(state.hash, state);
+    this.partSums[part] = (this.partSums[part] as number) ^ mark(state.hash, state);
   }
 
   #folded(parts: number): Uint32Array {
@@ -302,7 +263,7 @@ export class StateTable {
     const each = MAX_PARTS / parts;
     for (let i = 0; i < MAX_PARTS; i++) {
       const part = Math.floor(i / each);
-      sums[part] = (sums[part] as number) ^ (this.#sums[i] as number);
+      sums[part] = (sums[part] as number) ^ (this.partSums[i] as number);
     }
     return sums;
   }
@@ -310,10 +271,10 @@ export class StateTable {
   /** The first in the ring with this hash or a greater one. */
   #indexOf(hash: number): number {
     let low = 0;
-    let high = this.#ring.length;
+    let high = this.ring.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#ring[middle] as OwnerState).hash < hash) low = middle + 1;
+      if ((this.ring[middle] as OwnerState).hash < hash) low = middle + 1;
       else high = middle;
     }
     return low;

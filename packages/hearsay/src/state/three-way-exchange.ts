@@ -15,7 +15,7 @@
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
-import { earlier, later, NEVER } from "../kernel/index.ts";
+import { earlier, later, NEVER, restoreState, saveState } from "../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -34,13 +34,9 @@ import type { StateConfig } from "./config.ts";
 import { DigestExchanges } from "./digest-exchanges.ts";
 import type { StateCommand } from "./events.ts";
 import { GossipTargets } from "./gossip-targets.ts";
-import type { SavedTargets } from "./gossip-targets.ts";
 import { OwnState } from "./own-state.ts";
-import type { SavedOwnState } from "./own-state.ts";
 import type { StateEntry } from "./owner-state.ts";
-import type { SavedStateStreams } from "./state-streams.ts";
 import { digestOf, StateTable } from "./state-table.ts";
-import type { SavedStateTable } from "./state-table.ts";
 import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
 import { STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
 import type { StateDigest, StateMessage } from "./wire.ts";
@@ -69,27 +65,18 @@ const WIRE: TenantWire<StateMessage> = {
   messages: [STATE_SYN, STATE_ACK, STATE_ACK2],
 };
 
-interface SavedThreeWayExchange extends SavedOwnState {
-  readonly table: SavedStateTable;
-  readonly targets: SavedTargets;
-  readonly streams: SavedStateStreams;
-  readonly roundAt: Instant;
-  readonly expiryAt: Instant;
-  readonly answers: number;
-}
-
 export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   readonly name: string = "state";
   readonly wire: TenantWire<StateMessage> = WIRE;
   readonly #self: string;
   readonly #peers: Peers;
   readonly #config: StateConfig;
-  readonly #table = new StateTable();
-  readonly #reporter: StateReporter;
-  readonly #own: OwnState;
-  readonly #targets: GossipTargets;
-  readonly #exchanges: DigestExchanges;
-  #roundAt: Instant = NEVER;
+  private readonly table = new StateTable();
+  private readonly reporter: StateReporter;
+  private readonly own: OwnState;
+  private readonly targets: GossipTargets;
+  private readonly exchanges: DigestExchanges;
+  private roundAt: Instant = NEVER;
 
   constructor({ name, epoch, peers, sampler, config }: ThreeWayExchangeOptions) {
     this.#self = name;
@@ -98,50 +85,50 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const understands = (peer: PeerId): boolean => {
       return peers.has(peer) && peers.understands(peer, STATE_CHANNEL);
     };
-    this.#targets = new GossipTargets({ peers, sampler, understands });
-    this.#table.admit(name);
-    this.#reporter = new StateReporter(name, this.#table);
-    this.#own = new OwnState({
+    this.targets = new GossipTargets({ peers, sampler, understands });
+    this.table.admit(name);
+    this.reporter = new StateReporter(name, this.table);
+    this.own = new OwnState({
       name,
       epoch,
-      table: this.#table,
-      reporter: this.#reporter,
+      table: this.table,
+      reporter: this.reporter,
       config: this.#config,
     });
-    this.#exchanges = new DigestExchanges(
+    this.exchanges = new DigestExchanges(
       name,
       peers,
       this.#config,
-      this.#table,
-      this.#own,
-      this.#reporter,
+      this.table,
+      this.own,
+      this.reporter,
     );
   }
 
   get deadline(): Instant {
-    return earlier(this.#roundAt, this.#reporter.expiryAt);
+    return earlier(this.roundAt, this.reporter.expiryAt);
   }
 
   /** Owners whose state is known, and the bytes of all. */
   get size(): { readonly owners: number; readonly bytes: number } {
-    return { owners: this.#table.size, bytes: this.#table.bytes };
+    return { owners: this.table.size, bytes: this.table.bytes };
   }
 
   /** The digest of each owner. */
   digests(): StateDigest[] {
-    return this.#table.allDigests();
+    return this.table.allDigests();
   }
 
   /** The digest of a live member's state, if any is known. */
   standing(owner: string): StateDigest | undefined {
-    const state = this.#table.get(owner);
+    const state = this.table.get(owner);
     return state && digestOf(state);
   }
 
   /** The keys of a live member, in the order of their writes. */
   of(member: string, now: Instant): StateRow[] {
     const rows: StateRow[] = [];
-    for (const { key, version, value, expiresAt } of this.#table.get(member)?.entries.values() ??
+    for (const { key, version, value, expiresAt } of this.table.get(member)?.entries.values() ??
       []) {
       if (value !== undefined && now < expiresAt) rows.push({ key, version, value });
     }
@@ -150,13 +137,13 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
 
   /** One key of a live member. */
   get(member: string, key: string, now: Instant): Uint8Array | undefined {
-    const entry = this.#table.get(member)?.entries.get(key);
+    const entry = this.table.get(member)?.entries.get(key);
     return entry !== undefined && now < entry.expiresAt ? entry.value : undefined;
   }
 
   /** The names of live members that have state. */
   owners(): string[] {
-    return this.#table.allDigests().map(({ owner }) => owner);
+    return this.table.allDigests().map(({ owner }) => owner);
   }
 
   /**
@@ -167,7 +154,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     value: Uint8Array,
     now?: Instant,
   ): "tooManyKeys" | "stateTooLarge" | undefined {
-    return this.#own.refusal(key, value, now);
+    return this.own.refusal(key, value, now);
   }
 
   handle(
@@ -176,17 +163,17 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    const { streams } = this.#exchanges;
+    const { streams } = this.exchanges;
     // Also before a delta: after the owner's tombstone has replaced a key, a late timeout would not
     // find it.
     const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
-    if (isRead && now >= this.#reporter.expiryAt) this.#own.expire(now, effects);
+    if (isRead && now >= this.reporter.expiryAt) this.own.expire(now, effects);
     switch (input.type) {
       case "message":
-        this.#exchanges.onMessage(input.message, input.peer, now, effects);
+        this.exchanges.onMessage(input.message, input.peer, now, effects);
         break;
       case "timeout":
-        if (now >= this.#roundAt) this.#round(now, rng, effects);
+        if (now >= this.roundAt) this.#round(now, rng, effects);
         break;
       case "signal":
         this.#onSignal(input.signal, now, effects);
@@ -198,7 +185,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
         streams.chunk(input.exchange, input.bytes, now, effects);
         break;
       case "start":
-        return this.#own.start(rng);
+        return this.own.start(rng);
       case "accepted":
         return streams.accepted(input.exchange, effects);
       case "opened":
@@ -215,27 +202,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     this.#scheduleRound(now, rng);
   }
 
-  save(): SavedThreeWayExchange {
-    return {
-      table: this.#table.save(),
-      targets: this.#targets.save(),
-      streams: this.#exchanges.streams.save(),
-      ...this.#own.save(),
-      roundAt: this.#roundAt,
-      expiryAt: this.#reporter.expiryAt,
-      answers: this.#exchanges.answers,
-    };
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
   }
 
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void {
-    const { table, targets, streams, ...rest } = saved as SavedThreeWayExchange;
-    this.#table.restore(table);
-    this.#targets.restore(targets);
-    this.#exchanges.streams.restore(streams);
-    this.#own.restore(rest);
-    this.#roundAt = rest.roundAt;
-    this.#reporter.expiryAt = rest.expiryAt;
-    this.#exchanges.answers = rest.answers;
+    restoreState(this, saved);
   }
 
   /**
@@ -243,52 +217,52 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
    * interval.
    */
   #scheduleRound(now: Instant, rng: Rng): void {
-    if (this.#table.size === 0) {
-      this.#roundAt = NEVER;
+    if (this.table.size === 0) {
+      this.roundAt = NEVER;
       return;
     }
     const { intervalMs, eagerMs } = this.#config;
-    const waitMs = this.#table.isHot ? eagerMs : intervalMs;
-    if (this.#roundAt === NEVER || this.#roundAt > later(now, waitMs)) {
-      this.#roundAt = later(now, 1 + rng.below(waitMs));
+    const waitMs = this.table.isHot ? eagerMs : intervalMs;
+    if (this.roundAt === NEVER || this.roundAt > later(now, waitMs)) {
+      this.roundAt = later(now, 1 + rng.below(waitMs));
     }
   }
 
   #round(now: Instant, rng: Rng, effects: Effects): void {
     const { intervalMs, eagerMs, toDeadAndSeeds } = this.#config;
-    const isEager = this.#table.isHot;
-    this.#roundAt = later(now, isEager ? eagerMs : intervalMs);
-    this.#exchanges.answers = 0;
-    this.#own.collect(now);
-    const first = this.#targets.live(rng);
-    if (first !== undefined) this.#exchanges.begin(first, effects);
-    else this.#table.cool();
+    const isEager = this.table.isHot;
+    this.roundAt = later(now, isEager ? eagerMs : intervalMs);
+    this.exchanges.answers = 0;
+    this.own.collect(now);
+    const first = this.targets.live(rng);
+    if (first !== undefined) this.exchanges.begin(first, effects);
+    else this.table.cool();
     // Eager rounds do not contact dead members and seeds more often.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
-    for (const peer of this.#targets.others(first, rng)) this.#exchanges.begin(peer, effects);
+    for (const peer of this.targets.others(first, rng)) this.exchanges.begin(peer, effects);
   }
 
   #onSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { peer } = signal;
     const member = this.#peers.nameOf(peer);
-    this.#targets.gone(member);
+    this.targets.gone(member);
     if (signal.type === "peerUp") {
-      const kept = this.#table.admit(member);
-      if (kept !== undefined) this.#reporter.report(member, reread(kept), "deleted", now, effects);
+      const kept = this.table.admit(member);
+      if (kept !== undefined) this.reporter.report(member, reread(kept), "deleted", now, effects);
       return;
     }
     // It is up at another address already, or will be at once.
     if (member === this.#self || signal.reason === "moved") return;
     const failed = signal.reason === "failed";
-    if (failed) this.#targets.died(peer);
-    const lost = this.#table.dismiss(member, failed);
+    if (failed) this.targets.died(peer);
+    const lost = this.table.dismiss(member, failed);
     if (lost === undefined) return;
-    this.#reporter.report(member, lostKeys(lost), "memberGone", now, effects);
+    this.reporter.report(member, lostKeys(lost), "memberGone", now, effects);
   }
 
   #onCommand(command: StateCommand, now: Instant, effects: Effects): void {
-    if (command.type === "seeds") this.#targets.seeds = command.addresses;
-    else this.#own.onCommand(command, now, effects);
+    if (command.type === "seeds") this.targets.seeds = command.addresses;
+    else this.own.onCommand(command, now, effects);
   }
 }

@@ -2,32 +2,34 @@
  * Options of push-sum.
  * @module
  */
-import { checkInteger, withDefaults } from "../../kernel/index.ts";
+import { option, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
 
 /** Pace and length of push-sum, the same on every node. */
 export interface PushSumConfig {
-  /** Ms of a round, in which each node sends half of its sum. Range 1..600,000. @default 200 */
+  /** Ms of a round, in which each node sends half of its sum. @default 200 */
   readonly intervalMs: number;
-  /** Rounds of an epoch. Each round halves the variance. Range 3..1000. @default 50 */
+  /** Rounds of an epoch. Each round halves the variance. @default 50 */
   readonly cycles: number;
 }
 
-// The interval is that of averaging. Each round halves the variance (Kempe et al. 2003, section 2),
-// so 50 leave about 1e-15.
+export const PUSH_SUM_OPTIONS: OptionTable<PushSumConfig> = optionTable<PushSumConfig>(
+  {
+    // The interval of averaging.
+    intervalMs: option.integer(1, 600_000, 200),
+    // Each round halves the variance (Kempe et al. 2003, section 2), so 50 leave about 1e-15.
+    cycles: option.integer(3, 1000, 50),
+  },
+  { isShared: true },
+);
+
 /** The defaults of `PushSumConfig`. */
-export const PUSH_SUM_DEFAULTS: PushSumConfig = { intervalMs: 200, cycles: 50 };
+export const PUSH_SUM_DEFAULTS: PushSumConfig = PUSH_SUM_OPTIONS.defaults;
 
-/** Configurations that are checked already. The nodes of an experiment share one. */
-const RESOLVED = new WeakSet<object>([PUSH_SUM_DEFAULTS]);
-
-/** @throws HearsayError `ERR_OPTION` */
-export function resolvePushSumConfig(
-  partial: Partial<PushSumConfig> = PUSH_SUM_DEFAULTS,
-): PushSumConfig {
-  if (RESOLVED.has(partial)) return partial as PushSumConfig;
-  const config: PushSumConfig = withDefaults(PUSH_SUM_DEFAULTS, partial);
-  checkInteger("intervalMs", config.intervalMs, 1, 600_000);
-  checkInteger("cycles", config.cycles, 3, 1000);
-  RESOLVED.add(config);
-  return config;
+/**
+ * Checks the options and fills in the defaults.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function resolvePushSumConfig(partial?: Partial<PushSumConfig>): PushSumConfig {
+  return PUSH_SUM_OPTIONS.resolve(partial);
 }

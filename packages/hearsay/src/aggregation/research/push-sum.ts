@@ -12,7 +12,7 @@
  * @see Kempe, Dobra, Gehrke 2003, Gossip-based computation of aggregate information, section 2
  * @module
  */
-import { later, NEVER, NO_PEER } from "../../kernel/index.ts";
+import { later, NEVER, NO_PEER, restoreState, saveState } from "../../kernel/index.ts";
 import type {
   Command,
   Instant,
@@ -68,17 +68,6 @@ export interface Summed {
   readonly estimate: PushSumEstimate;
 }
 
-interface SavedPushSum {
-  readonly value: number;
-  readonly deadline: Instant;
-  readonly beganAt: Instant;
-  readonly epoch: number;
-  readonly cycle: number;
-  readonly held: readonly [sum: number, weight: number];
-  readonly inbox: readonly [sum: number, weight: number, at: Instant];
-  readonly before: number | undefined;
-}
-
 const WIRE: TenantWire<Half> = { channel: PUSH_SUM_CHANNEL, messages: PUSH_SUM_MESSAGES };
 const LAST_EPOCH = 0xffff_ffff;
 
@@ -90,65 +79,50 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   readonly #initialWeight: number;
   readonly #sampler: PeerSampler;
   readonly #config: PushSumConfig;
-  #value: number;
-  #beganAt = 0 as Instant;
-  #epoch = 0;
-  #cycle = 0;
-  #sum: number;
-  #weight: number;
+  private value: number;
+  private beganAt = 0 as Instant;
+  private epoch = 0;
+  private cycle = 0;
+  private sum: number;
+  private weight: number;
   /** Received at this instant. It counts from the next round on. */
-  #inboxSum = 0;
-  #inboxWeight = 0;
-  #inboxAt: Instant = -Infinity as Instant;
-  #before: number | undefined;
+  private inboxSum = 0;
+  private inboxWeight = 0;
+  private inboxAt: Instant = -Infinity as Instant;
+  private before: number | undefined;
 
   constructor({ aggregate, value, weight = 1, sampler, config }: PushSumOptions) {
     this.#aggregate = aggregate;
-    this.#value = value;
+    this.value = value;
     this.#initialWeight = weight;
     this.#sampler = sampler;
     this.#config = resolvePushSumConfig(config);
-    this.#sum = value;
-    this.#weight = weight;
+    this.sum = value;
+    this.weight = weight;
   }
 
   /** This node's share of the total sum and the total weight. */
   get mass(): { readonly sum: number; readonly weight: number } {
-    return { sum: this.#sum + this.#inboxSum, weight: this.#weight + this.#inboxWeight };
+    return { sum: this.sum + this.inboxSum, weight: this.weight + this.inboxWeight };
   }
 
   /** The present estimate of sum and mean. */
   estimate(now: Instant): PushSumEstimate {
     const { sum, weight } = this.mass;
     const value = weight > 0 ? sum / weight : undefined;
-    const hasBoth = value !== undefined && this.#before !== undefined;
-    const error = hasBoth ? Math.abs(value - (this.#before as number)) : undefined;
-    return { epoch: this.#epoch, value, error, ageMs: Math.max(0, now - this.#beganAt) };
+    const hasBoth = value !== undefined && this.before !== undefined;
+    const error = hasBoth ? Math.abs(value - (this.before as number)) : undefined;
+    return { epoch: this.epoch, value, error, ageMs: Math.max(0, now - this.beganAt) };
   }
 
-  save(): SavedPushSum {
-    return {
-      value: this.#value,
-      deadline: this.deadline,
-      beganAt: this.#beganAt,
-      epoch: this.#epoch,
-      cycle: this.#cycle,
-      held: [this.#sum, this.#weight],
-      inbox: [this.#inboxSum, this.#inboxWeight, this.#inboxAt],
-      before: this.#before,
-    };
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
   }
 
+  /** Restores a saved state into a new object with the same options. */
   restore(saved: Saved): void {
-    const { value, deadline, beganAt, epoch, cycle, held, inbox, before } = saved as SavedPushSum;
-    this.#value = value;
-    this.deadline = deadline;
-    this.#beganAt = beganAt;
-    this.#epoch = epoch;
-    this.#cycle = cycle;
-    [this.#sum, this.#weight] = held;
-    [this.#inboxSum, this.#inboxWeight, this.#inboxAt] = inbox;
-    this.#before = before;
+    restoreState(this, saved);
   }
 
   handle(
@@ -164,10 +138,10 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
         return this.#onTimeout(now, rng, effects);
       case "command":
         if (!isValue(input.command.value)) return effects.drop("notAValue");
-        this.#value = input.command.value;
+        this.value = input.command.value;
         return;
       case "start":
-        this.#beganAt = now;
+        this.beganAt = now;
         this.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
         return;
       default:
@@ -178,23 +152,23 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<Half>): void {
     if (now < this.deadline) return;
     this.deadline = later(now, this.#config.intervalMs);
-    if (this.#cycle >= this.#config.cycles && this.#epoch < LAST_EPOCH) {
-      this.#begin(this.#epoch + 1, 0, now, effects);
+    if (this.cycle >= this.#config.cycles && this.epoch < LAST_EPOCH) {
+      this.#begin(this.epoch + 1, 0, now, effects);
     }
-    this.#cycle++;
-    this.#before = this.estimate(now).value;
+    this.cycle++;
+    this.before = this.estimate(now).value;
     this.#mergeInbox(now);
     const [peer] = this.#sampler.sample(1, NO_PEER, rng);
     if (peer === undefined) return;
-    this.#sum /= 2;
-    this.#weight /= 2;
+    this.sum /= 2;
+    this.weight /= 2;
     effects.send(peer, {
       type: "half",
       aggregate: this.#aggregate,
-      epoch: this.#epoch,
-      cycle: this.#cycle,
-      sum: this.#sum,
-      weight: this.#weight,
+      epoch: this.epoch,
+      cycle: this.cycle,
+      sum: this.sum,
+      weight: this.weight,
     });
   }
 
@@ -202,34 +176,34 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     const { aggregate, epoch, cycle, sum, weight } = half;
     if (aggregate !== this.#aggregate) return effects.drop("unknownAggregate");
     if (!isValue(sum) || !(weight >= 0 && isValue(weight))) return effects.drop("outOfBounds");
-    if (epoch < this.#epoch) return effects.drop("pastEpoch");
-    if (epoch > this.#epoch) this.#begin(epoch, cycle, now, effects);
+    if (epoch < this.epoch) return effects.drop("pastEpoch");
+    if (epoch > this.epoch) this.#begin(epoch, cycle, now, effects);
     // A half that would make the sum overflow is dropped.
     if (!isValue(this.mass.sum + sum)) return effects.drop("outOfBounds");
     this.#mergeInbox(now);
-    this.#inboxSum += sum;
-    this.#inboxWeight += weight;
-    this.#inboxAt = now;
+    this.inboxSum += sum;
+    this.inboxWeight += weight;
+    this.inboxAt = now;
   }
 
   #begin(epoch: number, cycle: number, now: Instant, effects: TenantEffects<Half>): void {
     const estimate = this.estimate(now);
-    this.#epoch = epoch;
-    this.#cycle = cycle;
-    this.#beganAt = now;
-    this.#sum = this.#value;
-    this.#weight = this.#initialWeight;
-    this.#inboxSum = 0;
-    this.#inboxWeight = 0;
-    this.#before = undefined;
+    this.epoch = epoch;
+    this.cycle = cycle;
+    this.beganAt = now;
+    this.sum = this.value;
+    this.weight = this.#initialWeight;
+    this.inboxSum = 0;
+    this.inboxWeight = 0;
+    this.before = undefined;
     effects.notify<Summed>({ type: "summed", aggregate: this.#aggregate, estimate });
   }
 
   #mergeInbox(now: Instant): void {
-    if (this.#inboxAt === now) return;
-    this.#sum += this.#inboxSum;
-    this.#weight += this.#inboxWeight;
-    this.#inboxSum = 0;
-    this.#inboxWeight = 0;
+    if (this.inboxAt === now) return;
+    this.sum += this.inboxSum;
+    this.weight += this.inboxWeight;
+    this.inboxSum = 0;
+    this.inboxWeight = 0;
   }
 }

@@ -10,7 +10,7 @@
  */
 import { quantileOf } from "../../aggregation/index.ts";
 import type { Aggregated, AggregateResult } from "../../aggregation/index.ts";
-import { untilAborted } from "../../kernel/index.ts";
+import { Waiters } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -26,16 +26,11 @@ export interface AggregatePorts {
   readonly buffer: EventBuffer;
 }
 
-interface Waiting {
-  readonly resolve: (result: AggregateResult) => void;
-  readonly reject: (error: Error) => void;
-}
-
 export class Aggregate {
   readonly name: string;
   readonly #ports: AggregatePorts;
   readonly #emitter: Emitter<Aggregated>;
-  #waiting: Waiting[] = [];
+  readonly #waiting = new Waiters<AggregateResult>();
   /** Handlers and iterators. */
   #readers = 0;
   /** Why there are no further results. */
@@ -107,10 +102,7 @@ export class Aggregate {
   next(options: AbortOptions = {}): Promise<AggregateResult> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     this.#ports.want();
-    const result = new Promise<AggregateResult>((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
-    });
-    return untilAborted(result, options);
+    return this.#waiting.wait(options);
   }
 
   /** Calls `handler` with every result from now on, until you call the returned function. */
@@ -148,14 +140,14 @@ export class Aggregate {
 
   /** @internal */
   deliver(event: Aggregated): void {
-    for (const { resolve } of this.#waiting.splice(0)) resolve(event.result);
+    this.#waiting.resolve(event.result);
     this.#emitter.emit(event);
     this.renew();
   }
 
   /** @internal Repeats the request for results, which expires after some epochs. */
   renew(): void {
-    if (this.#readers > 0 || this.#waiting.length > 0) this.#ports.want();
+    if (this.#readers > 0 || this.#waiting.size > 0) this.#ports.want();
   }
 
   #begin(): void {
@@ -166,7 +158,7 @@ export class Aggregate {
   /** @internal Ends every iterator. */
   end(error: Error): void {
     this.#ended ??= error;
-    for (const { reject } of this.#waiting.splice(0)) reject(error);
+    this.#waiting.reject(error);
     this.#emitter.close();
   }
 }

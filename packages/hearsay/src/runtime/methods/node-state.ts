@@ -8,8 +8,8 @@
  * The state ends with its member: see docs/state.md.
  * @module
  */
-import { checkNames, HearsayError, optionError } from "../../kernel/index.ts";
-import type { Instant, NodeEvent } from "../../kernel/index.ts";
+import { HearsayError, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { Instant, NodeEvent, OptionTable } from "../../kernel/index.ts";
 import { utf8Size } from "../../codec/index.ts";
 import { resolveStateConfig } from "../../state/index.ts";
 import type {
@@ -45,7 +45,7 @@ export type StateChange<T> =
 
 /** Options of `set` of a member's state. */
 export interface StateSetOptions {
-  /** Ms after which the key is deleted on all nodes. Range 1..2^40. @default it stays */
+  /** Ms after which the key is deleted on all nodes. @default it stays */
   readonly ttlMs?: number;
 }
 
@@ -81,10 +81,13 @@ export interface NodeStatePorts {
   readonly buffer: EventBuffer;
 }
 
-const SET_OPTIONS: Readonly<Record<keyof StateSetOptions, true>> = { ttlMs: true };
 // 2^40, about 35 years, so that sums with times stay exact.
 /** Time to live of a key of state, in ms. A longer one is refused. */
 const MAX_TTL_MS = 0x100_0000_0000;
+
+export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = optionTable<{
+  ttlMs: number | undefined;
+}>({ ttlMs: option.integer(1, MAX_TTL_MS, undefined) }, { group: "options" });
 
 export class NodeState implements Subsystem {
   readonly #config: StateConfig;
@@ -109,13 +112,9 @@ export class NodeState implements Subsystem {
    * many keys or bytes; `ERR_STATE`
    */
   set(key: string, value: unknown, options: StateSetOptions = {}): void {
-    checkNames(options, SET_OPTIONS, "options");
-    const { ttlMs } = options;
+    const { ttlMs } = STATE_SET_OPTIONS.resolve(options);
     const { maxKeyBytes, maxValueBytes } = this.#config;
     checkKey(key, maxKeyBytes);
-    if (ttlMs !== undefined && !(Number.isInteger(ttlMs) && ttlMs > 0 && ttlMs <= MAX_TTL_MS)) {
-      throw optionError("ttlMs", `a whole number in 1..${MAX_TTL_MS}`, ttlMs);
-    }
     const bytes = this.#encode(key, value);
     checkPayload(bytes, maxValueBytes, "keep it elsewhere, and where it is in the state");
     const refusal = this.#ports.machine().refusal(key, bytes, this.#ports.now());
