@@ -12,7 +12,7 @@ const textOf = (bytes: Uint8Array): string =>
 
 test.each([
   { compression: false, maxBytes: 1 << 26 },
-  { compression: true, maxBytes: 4000 },
+  { compression: true, maxBytes: 65_536 },
 ])("no form of a key is recorded: %o", async ({ compression, maxBytes }) => {
   const [old, next] = [keyOf(1), keyOf(101)];
   const files: string[] = [];
@@ -32,12 +32,14 @@ test.each([
     }
     await cluster.until(() => nodes.every((node) => node.members().length === 3));
     const { keys } = (nodes[0] as HearsayNode).serf;
-    await keys.install(next);
+    // So many that a small recording starts again while keys are in the state.
+    for (let i = 0; i < 40; i++) await keys.install(next);
     await keys.use(next);
     await keys.remove(old);
     expect([...(await keys.list()).keys]).toEqual([[encodeBase64(next), 3]]);
     await cluster.sleep("1s");
   });
+  expect(files.length > 3).toBe(maxBytes === 65_536);
   const all = files.join("");
   const decoded = Array.from(all.matchAll(/"\$bytes":"([^"]*)"/g), ([, base64 = ""]) => {
     return textOf(decodeBase64(base64) as Uint8Array);
