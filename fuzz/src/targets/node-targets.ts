@@ -96,13 +96,19 @@ function* framed(link: StreamId, input: Uint8Array): Generator<NodeInput> {
   for (const piece of pieces(frame)) yield { type: "chunk", stream: link, bytes: piece };
 }
 
+/** The part of a saved node that lists its links. */
+interface SavedLinks {
+  readonly links: { readonly byStream: ReadonlyMap<StreamId, { stream: StreamId; up: boolean }> };
+}
+
 const links: Target = {
   name: "node-links",
   reads: "messages on the link that a member has with it",
   shape: "packet",
   seeds: packetSeeds,
   run(input) {
-    const link = conversation().house.node.links.links.find(({ up }) => up);
+    const saved = conversation().house.node as unknown as SavedLinks;
+    const link = [...saved.links.byStream.values()].find(({ up }) => up);
     promise(link !== undefined, "the houses keep a link");
     visited(MEMBER, () => framed(link.stream, input));
   },

@@ -34,7 +34,7 @@ function nodesOf(renews = false) {
     wire: {
       channel: CHANNEL,
       messages: [PIECE],
-      sessions: { fullBytes: 1 << 20, isReadByOldPeers: false },
+      sessions: { fullBytes: 1 << 20 },
     },
     deadline: NEVER,
     handle(input, _now, _rng, effects) {

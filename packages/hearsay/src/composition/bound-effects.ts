@@ -3,30 +3,21 @@
  * @module
  */
 import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
-import type {
-  Address,
-  DirectoryEffects,
-  DirectoryInput,
-  ExchangeId,
-  Message,
-  NodeEvent,
-  NodeSignal,
-  PeerId,
-  Peers,
-  StreamPart,
-} from "../kernel/index.ts";
+import type { Address, DirectoryEffects, DirectoryInput, ExchangeId } from "../kernel/index.ts";
+import type { Message, NodeEvent, NodeSignal, PeerId, Peers, StreamPart } from "../kernel/index.ts";
+import type { Tenant } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
-import type { TcpFallback } from "./tcp-fallback.ts";
 import type { Links } from "./links.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { Outbox } from "./outbox.ts";
 import { Outgoing } from "./packet.ts";
 import type { Sessions } from "./sessions/sessions.ts";
-import type { NodeCall } from "./node-call.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 /** The parts of a node that effects reach. */
 export interface BoundEffectsParts {
-  readonly tenants: number;
+  readonly tenants: readonly Tenant[];
   readonly peers: Peers;
   readonly registry: WireRegistry;
   readonly outbox: Outbox;
@@ -35,8 +26,6 @@ export interface BoundEffectsParts {
   readonly fallback: TcpFallback;
   readonly sessions: Sessions;
   readonly call: NodeCall;
-  /** Indexes of tenants whose messages on links are never dropped for lack of room. */
-  readonly paced: ReadonlySet<number>;
 }
 
 const POSTED = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
@@ -61,7 +50,7 @@ export class BoundEffects implements DirectoryEffects {
 
   constructor(tenant: number, parts: BoundEffectsParts) {
     this.#tenant = tenant;
-    this.#tenants = parts.tenants;
+    this.#tenants = parts.tenants.length;
     this.#peers = parts.peers;
     this.#registry = parts.registry;
     this.#outbox = parts.outbox;
@@ -70,64 +59,64 @@ export class BoundEffects implements DirectoryEffects {
     this.#fallback = parts.fallback;
     this.#sessions = parts.sessions;
     this.#call = parts.call;
-    this.#isPaced = parts.paced.has(tenant);
+    this.#isPaced = parts.tenants[tenant]?.wire.isPaced === true;
   }
 
   send(peer: PeerId, message: Message, second?: Message): void {
     const to = this.#peers.addressOf(peer);
-    this.#outbox.send(this.#tenant, to, peer, message, this.#call, second);
+    this.#outbox.send(this.#tenant, to, peer, message, second);
   }
 
   sendTo(address: Address, message: Message, more?: "alone" | Message): void {
-    if (more === "alone") this.#outbox.sendAlone(this.#tenant, address, message, this.#call);
-    else this.#outbox.send(this.#tenant, address, NO_PEER, message, this.#call, more);
+    if (more === "alone") this.#outbox.sendAlone(this.#tenant, address, message);
+    else this.#outbox.send(this.#tenant, address, NO_PEER, message, more);
   }
 
   gossip(peer: PeerId): void {
-    this.#outbox.gossip(peer, this.#call);
+    this.#outbox.gossip(peer);
   }
 
   offer(message: Message, transmits: number, key: string): void {
-    this.#outbox.offer(this.#tenant, message, transmits, key, this.#call);
+    this.#outbox.offer(this.#tenant, message, transmits, key);
   }
 
   dial(exchange: ExchangeId, to: Address): void {
-    this.#exchanges.dial(this.#tenant, exchange, to, this.#call);
+    this.#exchanges.dial(this.#tenant, exchange, to);
   }
 
   write(exchange: ExchangeId, bytes: Uint8Array): void {
-    this.#exchanges.write(this.#tenant, exchange, bytes, this.#call);
+    this.#exchanges.write(this.#tenant, exchange, bytes);
   }
 
   writePart(exchange: ExchangeId, part: StreamPart): void {
-    this.#exchanges.writePart(this.#tenant, exchange, part, this.#call);
+    this.#exchanges.writePart(this.#tenant, exchange, part);
   }
 
   finish(exchange: ExchangeId): void {
-    this.#exchanges.finish(this.#tenant, exchange, this.#call);
+    this.#exchanges.finish(this.#tenant, exchange);
   }
 
   abort(exchange: ExchangeId): void {
-    this.#exchanges.abort(this.#tenant, exchange, this.#call);
+    this.#exchanges.abort(this.#tenant, exchange);
   }
 
   link(peer: PeerId): void {
-    this.#links.hold(this.#tenant, peer, this.#call);
+    this.#links.hold(this.#tenant, peer);
   }
 
   sendLinked(peer: PeerId, message: Message): void {
     if (this.#linked?.message !== message) {
       this.#linked = new Outgoing(this.#registry.typeOf(this.#tenant, message), message);
     }
-    this.#links.writer.send(peer, this.#linked, this.#isPaced, this.#call);
+    this.#links.send(peer, this.#linked, this.#isPaced);
   }
 
   awaitLink(peer: PeerId): void {
-    this.#links.writer.awaitFree(this.#tenant, peer);
+    this.#links.awaitFree(this.#tenant, peer);
   }
 
   unlink(peer: PeerId): void {
-    this.#links.release(this.#tenant, peer, this.#call);
+    this.#links.release(this.#tenant, peer);
   }
 
   post(peer: PeerId, message: Message, flow: number = MAIN_FLOW, ticket = 0): void {
@@ -162,8 +151,8 @@ export class BoundEffects implements DirectoryEffects {
 
   signal(signal: NodeSignal): void {
     this.#sessions.handleSignal(signal);
-    this.#fallback.handleSignal(signal, this.#call);
-    this.#outbox.handleSignal(signal, this.#call);
+    this.#fallback.handleSignal(signal);
+    this.#outbox.handleSignal(signal);
     for (let other = 0; other < this.#tenants; other++) {
       if (other !== this.#tenant) this.#call.deliver(other, { type: "signal", signal });
     }

@@ -3,7 +3,7 @@
  * anything is stored.
  * @module
  */
-import { BURST_SLAB_BYTES, DecodeError, Slab } from "../kernel/index.ts";
+import { BURST_SLAB_BYTES, DecodeError, Slab, stateClass } from "../kernel/index.ts";
 
 // The length of a frame has 32 bits.
 export const HEADER_BYTES = 4;
@@ -25,22 +25,20 @@ export function frame(bytes: Uint8Array): Uint8Array {
   return frameOf(bytes.length, (target, offset) => target.set(bytes, offset));
 }
 
-/** The received part of an incomplete frame. */
-export interface SavedFrame {
-  readonly header: Uint8Array;
-  readonly body: Uint8Array | undefined;
-}
-
 /** Cuts a stream of chunks into frames. */
 export class FrameReader {
-  readonly #maxBytes: number;
-  readonly #header = new Uint8Array(HEADER_BYTES);
-  #headerLength = 0;
-  #body: Uint8Array | undefined;
-  #bodyLength = 0;
+  static {
+    stateClass("FrameReader", this);
+  }
+
+  private readonly maxBytes: number;
+  private readonly header = new Uint8Array(HEADER_BYTES);
+  private headerLength = 0;
+  private body: Uint8Array | undefined;
+  private bodyLength = 0;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
   }
 
   /**
@@ -51,76 +49,64 @@ export class FrameReader {
   push(chunk: Uint8Array, each: (bytes: Uint8Array) => boolean): void {
     let at = 0;
     while (at < chunk.length) {
-      if (this.#body === undefined) {
-        while (at < chunk.length && this.#headerLength < HEADER_BYTES) {
-          this.#header[this.#headerLength++] = chunk[at++] as number;
+      if (this.body === undefined) {
+        while (at < chunk.length && this.headerLength < HEADER_BYTES) {
+          this.header[this.headerLength++] = chunk[at++] as number;
         }
-        if (this.#headerLength < HEADER_BYTES) return;
-        const end = at + this.#checkedLength();
+        if (this.headerLength < HEADER_BYTES) return;
+        const end = at + this.checkedLength();
         if (end <= chunk.length) {
-          this.#headerLength = 0;
+          this.headerLength = 0;
           const whole = chunk.subarray(at, end);
           at = end;
           if (!each(whole)) return;
           continue;
         }
-        this.#begin(chunk.length - at);
+        this.begin(chunk.length - at);
       }
-      const body = this.#body as unknown as Uint8Array;
-      const part = chunk.subarray(at, at + this.#length() - this.#bodyLength);
-      this.#store(body, part);
+      const body = this.body as unknown as Uint8Array;
+      const part = chunk.subarray(at, at + this.length() - this.bodyLength);
+      this.store(body, part);
       at += part.length;
-      if (this.#bodyLength < this.#length()) continue;
-      const whole = (this.#body as unknown as Uint8Array).subarray(0, this.#length());
-      this.#body = undefined;
-      this.#headerLength = 0;
+      if (this.bodyLength < this.length()) continue;
+      const whole = (this.body as unknown as Uint8Array).subarray(0, this.length());
+      this.body = undefined;
+      this.headerLength = 0;
       if (!each(whole)) return;
     }
   }
 
-  save(): SavedFrame {
-    const body = this.#body?.slice(0, this.#bodyLength);
-    return { header: this.#header.slice(0, this.#headerLength), body };
-  }
-
-  restore({ header, body }: SavedFrame): void {
-    this.#header.set(header);
-    this.#headerLength = header.length;
-    this.#body = body?.slice();
-    this.#bodyLength = body?.length ?? 0;
-  }
-
-  #length(): number {
-    const header = this.#header;
+  private length(): number {
+    const header = this.header;
     let length = 0;
     for (let i = 0; i < HEADER_BYTES; i++) length = 256 * length + (header[i] as number);
     return length;
   }
 
-  #checkedLength(): number {
-    const length = this.#length();
-    if (length > this.#maxBytes) throw new DecodeError("tooLarge", `a frame of ${length} bytes`);
+  private checkedLength(): number {
+    const length = this.length();
+    if (length > this.maxBytes) throw new DecodeError("tooLarge", `a frame of ${length} bytes`);
     if (length === 0) throw new DecodeError("empty", "a frame of no bytes");
     return length;
   }
 
-  #begin(available: number): void {
-    const length = this.#length();
+  private begin(available: number): void {
+    const length = this.length();
     // The length is untrusted, so memory grows only as data arrives.
-    this.#body = new Uint8Array(Math.min(length, Math.max(available, 1024)));
-    this.#bodyLength = 0;
+    this.body = new Uint8Array(Math.min(length, Math.max(available, 1024)));
+    this.bodyLength = 0;
   }
 
-  #store(body: Uint8Array, part: Uint8Array): void {
-    if (this.#bodyLength + part.length > body.length) {
+  private store(body: Uint8Array, part: Uint8Array): void {
+    if (this.bodyLength + part.length > body.length) {
       const grown = new Uint8Array(
-        Math.min(this.#length(), Math.max(2 * body.length, this.#bodyLength + part.length)),
+        Math.min(this.length(), Math.max(2 * body.length, this.bodyLength + part.length)),
       );
-      grown.set(body.subarray(0, this.#bodyLength));
-      this.#body = grown;
+      grown.set(body.subarray(0, this.bodyLength));
+      this.body = grown;
       body = grown;
     }
-    body.set(part, this.#bodyLength);
-    this.#bodyLength += part.length;
+    body.set(part, this.bodyLength);
+    this.bodyLength += part.length;
   }
 }

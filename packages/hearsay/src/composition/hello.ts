@@ -20,11 +20,11 @@ export interface Hello {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
-  /** False for 9fb040c and earlier. */
+  /** False for nodes of 0.1 and 0.2. */
   readonly hasSessions?: boolean;
   /**
-   * The first frame of a session. It is inside the hello, because 9fb040c would refuse it as a
-   * frame of its own.
+   * The first frame of a session. It is inside the hello, because a node of 0.2 would refuse it as
+   * a frame of its own, and close the link.
    */
   readonly opening?: Uint8Array | undefined;
 }

@@ -13,20 +13,12 @@ import { DEFAULT_LAYER_LIMITS, readLayers } from "../codec/index.ts";
 import type { LayerSink } from "../codec/index.ts";
 import { DecodeError, NO_PEER } from "../kernel/index.ts";
 import type { Address, Message, PeerId, Tenant } from "../kernel/index.ts";
-import { PACKET_FRAME } from "./tcp-fallback.ts";
-import type { TcpFallback } from "./tcp-fallback.ts";
+import type { NodeCall } from "./node-call.ts";
 import type { Outgoing, Packet } from "./packet.ts";
 import type { PeerTable } from "./peer-table.ts";
-import type { NodeCall } from "./node-call.ts";
+import { PACKET_FRAME } from "./tcp-fallback.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import type { WireRegistry } from "./wire-registry.ts";
-
-export interface InboxParts {
-  readonly tenants: readonly Tenant[];
-  readonly peers: PeerTable;
-  readonly registry: WireRegistry;
-  readonly fallback: TcpFallback;
-  readonly call: NodeCall;
-}
 
 export class Inbox {
   packetsReceived = 0;
@@ -49,7 +41,13 @@ export class Inbox {
   /** The sender of the current packet if it came on a link, else `NO_PEER`. */
   #linkSender: PeerId = NO_PEER;
 
-  constructor({ tenants, peers, registry, fallback, call }: InboxParts) {
+  constructor(
+    tenants: readonly Tenant[],
+    peers: PeerTable,
+    registry: WireRegistry,
+    fallback: TcpFallback,
+    call: NodeCall,
+  ) {
     this.#tenants = tenants;
     this.#peers = peers;
     this.#registry = registry;

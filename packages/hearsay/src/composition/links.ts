@@ -13,34 +13,24 @@
  * may be a late simultaneous dial, so it becomes a spare, too.
  *
  * A link lives while a tenant on either side holds it; it is closed by the side that dialed.
+ *
+ * Back-pressure: a link is congested from the high-water mark until it has drained, and senders wait
+ * for it. A paused or slow peer must not block all others, so they wait at most
+ * `SLOW_LINK_TIMEOUT_MS` while other links flow. Messages that do not fit its link are dropped and
+ * counted, and it fetches them later.
  * @module
  */
-import { DecodeError, later } from "../kernel/index.ts";
-import type {
-  Address,
-  ChannelSet,
-  PeerId,
-  Peers,
-  StreamFailure,
-  StreamId,
-  TenantInput,
-} from "../kernel/index.ts";
-import { frame } from "./frames.ts";
+import { DecodeError, later, NEVER, NO_CHANNELS, RESPONSE_MS } from "../kernel/index.ts";
+import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
+import type { StreamFailure, StreamId, TenantInput } from "../kernel/index.ts";
+import type { CompositionConfig } from "./config.ts";
+import { frame, frameOf, FrameReader, HEADER_BYTES } from "./frames.ts";
 import { readHello, writeHello } from "./hello.ts";
 import type { Hello } from "./hello.ts";
-import { Link } from "./link.ts";
-import type { SavedLink } from "./link.ts";
-import { LinkWriter } from "./link-writer.ts";
-import type { LinkWriterConfig } from "./link-writer.ts";
-import type { StreamOwner } from "./stream-owner.ts";
-import { LINK_OPENER } from "./stream-router.ts";
-import type { Streams } from "./streams.ts";
 import type { NodeCall } from "./node-call.ts";
-
-export interface LinksConfig extends LinkWriterConfig {
-  /** Links, also those being opened. More are closed (`tooManyLinks`). */
-  readonly maxLinks: number;
-}
+import type { Outgoing } from "./packet.ts";
+import { LINK_OPENER } from "./streams.ts";
+import type { StreamOwner, Streams } from "./streams.ts";
 
 /** This node's name, address and channels for hellos. */
 export interface LinksSelf {
@@ -54,11 +44,11 @@ export type LinkInput = Extract<TenantInput, { readonly type: "linkUp" | "linkDo
 
 /** Reports of links to the node machine. */
 export interface LinkEvents {
-  up(peer: PeerId, call: NodeCall): void;
-  down(peer: PeerId, reason: StreamFailure | "closed", call: NodeCall): void;
+  up(peer: PeerId): void;
+  down(peer: PeerId, reason: StreamFailure | "closed"): void;
   /** Reports to one holder of a link: a tenant, the TCP fallback or the sessions. */
-  notifyHolder(holder: number, input: LinkInput, call: NodeCall): void;
-  message(peer: PeerId, bytes: Uint8Array, call: NodeCall): void;
+  notifyHolder(holder: number, input: LinkInput): void;
+  message(peer: PeerId, bytes: Uint8Array): void;
   /** A frame to go with the hello of a dial. */
   opening(peer: PeerId): Uint8Array | undefined;
   /** The limit of links is reached and another is wanted: close one that is not needed. */
@@ -69,293 +59,407 @@ export interface LinkEvents {
  * How long after this node's dial is up a dial of the peer still counts as simultaneous. It covers
  * one TCP retransmission. Longer delays the link of a restarted peer.
  */
-const CROSSING_MS = 2000;
+const CROSSING_MS = 2 * RESPONSE_MS;
 
-export interface SavedLinks {
-  readonly links: readonly SavedLink[];
-  readonly byPeer: ReadonlyMap<PeerId, StreamId>;
-  readonly spares: ReadonlyMap<PeerId, StreamId>;
+/** A congested link has drained. */
+export interface LinksDrained extends NodeEvent {
+  readonly type: "linksDrained";
+}
+
+const LINKS_DRAINED: LinksDrained = { type: "linksDrained" };
+
+/**
+ * A link is congested above this, or above half of its limit. Four socket writes of 64 KiB; more
+ * adds latency, less makes senders wait more often.
+ */
+const HIGH_WATER_BYTES: number = 256 << 10;
+/**
+ * Ms for which senders wait for a congested link while others flow. Longer loses fewer messages of
+ * a slow peer, but stalls all others.
+ */
+const SLOW_LINK_TIMEOUT_MS = RESPONSE_MS;
+
+interface Link {
+  readonly stream: StreamId;
+  readonly dialed: boolean;
+  readonly frames: FrameReader;
+  /** Indexes of tenants, `TCP_FALLBACK` and `SESSIONS`. */
+  readonly holders: Set<number>;
+  /** Holders that wait for `linkFree`. */
+  readonly awaiting: Set<number>;
+  /** Known from the start if this node dialed, else after the hello. Retained while it is set. */
+  peer: PeerId | undefined;
+  channels: ChannelSet;
+  hasSessions: boolean;
+  up: boolean;
+  upAt: Instant;
+  backlogBytes: number;
+  /** It has passed the high-water mark, and has not drained since. */
+  congested: boolean;
 }
 
 export class Links implements StreamOwner {
-  readonly writer: LinkWriter;
-  readonly #config: LinksConfig;
+  /** Unsent bytes of all links. */
+  backlogBytes = 0;
+  readonly #config: CompositionConfig;
+  readonly #highWaterBytes: number;
   readonly #self: LinksSelf;
   readonly #peers: Peers;
-  readonly #streams: () => Streams;
+  readonly #streams: Streams;
+  readonly #call: NodeCall;
   readonly #events: LinkEvents;
-  readonly #byStream = new Map<StreamId, Link>();
+  /** The last message and its frame, so that a message to several peers is encoded once. */
+  #framed: { readonly outgoing: Outgoing; readonly bytes: Uint8Array } | undefined;
+  private readonly byStream = new Map<StreamId, Link>();
   /** The one link of each peer, up or being opened. */
-  readonly #byPeer = new Map<PeerId, Link>();
+  private readonly byPeer = new Map<PeerId, Link>();
   /** Accepted links that wait for the result of this node's dial to the same peer. */
-  readonly #spares = new Map<PeerId, Link>();
+  private readonly spares = new Map<PeerId, Link>();
+  /** The congested links, and since when. */
+  private readonly congested = new Map<Link, Instant>();
 
   constructor(
-    config: LinksConfig,
+    config: CompositionConfig,
     self: LinksSelf,
     peers: Peers,
-    streams: () => Streams,
+    streams: Streams,
+    call: NodeCall,
     events: LinkEvents,
   ) {
     this.#config = config;
-    this.writer = new LinkWriter(config, this.#byPeer, streams);
+    this.#highWaterBytes = Math.min(HIGH_WATER_BYTES, config.maxLinkBacklogBytes / 2);
     this.#self = self;
     this.#peers = peers;
     this.#streams = streams;
+    this.#call = call;
     this.#events = events;
   }
 
   /** Links that are up or being opened. */
   get size(): number {
-    return this.#byStream.size;
+    return this.byStream.size;
   }
 
   /** Whether `maxLinks` is reached. */
   get isFull(): boolean {
-    return this.#byStream.size >= this.#config.maxLinks;
+    return this.byStream.size >= this.#config.maxLinks;
   }
 
   isUp(peer: PeerId): boolean {
-    return this.#byPeer.get(peer)?.up === true;
+    return this.byPeer.get(peer)?.up === true;
   }
 
   /** Whether the link is up, and its other end has sessions. */
   hasSessions(peer: PeerId): boolean {
-    const link = this.#byPeer.get(peer);
+    const link = this.byPeer.get(peer);
     return link !== undefined && link.up && link.hasSessions;
   }
 
+  /** Whether the link is up, and its other end is a node of 0.1 or 0.2. */
+  lacksSessions(peer: PeerId): boolean {
+    return this.isUp(peer) && !this.hasSessions(peer);
+  }
+
   isDialed(peer: PeerId): boolean {
-    return this.#byPeer.get(peer)?.dialed === true;
+    return this.byPeer.get(peer)?.dialed === true;
   }
 
   /** Whether there is a link that no other holder wants. */
   isOnlyFor(holder: number, peer: PeerId): boolean {
-    const holders = this.#byPeer.get(peer)?.holders;
+    const holders = this.byPeer.get(peer)?.holders;
     return holders !== undefined && holders.size === (holders.has(holder) ? 1 : 0);
   }
 
-  /** Like `hold`, but it never dials and reports nothing. */
-  keep(holder: number, peer: PeerId): void {
-    this.#byPeer.get(peer)?.holders.add(holder);
-  }
-
   /** Takes a reference to the link to `peer`, and dials if there is none. */
-  hold(holder: number, peer: PeerId, call: NodeCall): void {
-    const known = this.#byPeer.get(peer);
+  hold(holder: number, peer: PeerId): void {
+    const known = this.byPeer.get(peer);
     if (known !== undefined) {
       known.holders.add(holder);
-      if (known.up) this.#events.notifyHolder(holder, { type: "linkUp", peer }, call);
+      if (known.up) this.#events.notifyHolder(holder, { type: "linkUp", peer });
       return;
     }
     if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
-      call.drop("tooManyLinks");
-      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason: "overLimit" }, call);
+      this.#call.drop("tooManyLinks");
+      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason: "overLimit" });
       return;
     }
-    const stream = this.#streams().dial(this, this.#peers.addressOf(peer), false, call);
-    const link = new Link(stream, true, this.#config.maxFrameBytes);
+    const stream = this.#streams.dial(this, this.#peers.addressOf(peer), false);
+    const link = this.#add(stream, true);
     link.holders.add(holder);
     link.peer = peer;
     this.#peers.retain(peer);
-    this.#byStream.set(stream, link);
-    this.#byPeer.set(peer, link);
+    this.byPeer.set(peer, link);
   }
 
   /** Drops the reference of `holder`. */
-  release(holder: number, peer: PeerId, call: NodeCall): void {
-    const link = this.#byPeer.get(peer);
+  release(holder: number, peer: PeerId): void {
+    const link = this.byPeer.get(peer);
     if (link === undefined || !link.holders.delete(holder)) return;
-    if (link.holders.size === 0 && link.dialed) this.close(peer, call);
+    if (link.holders.size === 0 && link.dialed) this.close(peer);
   }
 
   /** Closes the link for all holders, after the data that was written. */
-  close(peer: PeerId, call: NodeCall): void {
-    const link = this.#byPeer.get(peer);
+  close(peer: PeerId): void {
+    const link = this.byPeer.get(peer);
     if (link === undefined) return;
-    if (link.up) this.#streams().finish(link.stream, call);
-    else this.#streams().abort(link.stream, call);
-    this.#end(link, "closed", call);
+    if (link.up) this.#streams.finish(link.stream);
+    else this.#streams.abort(link.stream);
+    this.#end(link, "closed");
   }
 
   /** Aborts a broken link for all holders. */
-  drop(peer: PeerId, call: NodeCall): void {
-    const link = this.#byPeer.get(peer);
+  drop(peer: PeerId): void {
+    const link = this.byPeer.get(peer);
     if (link === undefined) return;
-    this.#streams().abort(link.stream, call);
-    this.#end(link, "timedOut", call);
+    this.#streams.abort(link.stream);
+    this.#end(link, "timedOut");
   }
 
   /** An accepted stream has opened as a link; its hello follows. */
-  accept(stream: StreamId, call: NodeCall): void {
+  accept(stream: StreamId): void {
     if (this.isFull) this.#events.makeRoom();
     if (this.isFull) {
-      call.drop("tooManyLinks");
-      return this.#streams().abort(stream, call);
+      this.#call.drop("tooManyLinks");
+      return this.#streams.abort(stream);
     }
-    this.#byStream.set(stream, new Link(stream, false, this.#config.maxFrameBytes));
+    this.#add(stream, false);
   }
 
-  opened(stream: StreamId, call: NodeCall): void {
-    this.#streams().write(stream, Uint8Array.of(LINK_OPENER), call);
-    const peer = this.#byStream.get(stream)?.peer;
-    this.#sendHello(stream, call, peer === undefined ? undefined : this.#events.opening(peer));
+  /** Whether a link has so much unsent data that senders should wait for `linksDrained`. */
+  get isCongested(): boolean {
+    return this.congested.size > 0;
   }
 
-  chunk(stream: StreamId, bytes: Uint8Array, call: NodeCall): void {
-    const link = this.#byStream.get(stream);
+  /** Like `isCongested`, but it ignores a slow link after a while if others flow. */
+  isWaitedFor(now: Instant): boolean {
+    if (this.congested.size === 0) return false;
+    if (this.congested.size >= this.byPeer.size) return true;
+    for (const since of this.congested.values())
+      if (now - since < SLOW_LINK_TIMEOUT_MS) return true;
+    return false;
+  }
+
+  /** Unsent bytes on the link to a peer. */
+  backlogOf(peer: PeerId): number {
+    return this.byPeer.get(peer)?.backlogBytes ?? 0;
+  }
+
+  /** Sends if the link is up and has room. A paced tenant limits itself, so it always has room. */
+  send(peer: PeerId, outgoing: Outgoing, isPaced: boolean): void {
+    const { size } = outgoing;
+    const link = this.#roomFor(peer, size, isPaced);
+    if (link === undefined) return;
+    if (this.#framed?.outgoing !== outgoing) {
+      const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
+      this.#framed = { outgoing, bytes };
+    }
+    this.#streams.write(link.stream, this.#framed.bytes);
+  }
+
+  /** The same for a complete frame, with its length prefix. */
+  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean): void {
+    const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced);
+    if (link !== undefined) this.#streams.write(link.stream, framed);
+  }
+
+  /** Sends `linkFree` to `tenant` when the link has drained. */
+  awaitFree(tenant: number, peer: PeerId): void {
+    const link = this.byPeer.get(peer);
+    if (link?.up === true) link.awaiting.add(tenant);
+  }
+
+  opened(stream: StreamId): void {
+    this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
+    const peer = this.byStream.get(stream)?.peer;
+    this.#sendHello(stream, peer === undefined ? undefined : this.#events.opening(peer));
+  }
+
+  chunk(stream: StreamId, bytes: Uint8Array): void {
+    const link = this.byStream.get(stream);
     link?.frames.push(bytes, (body) => {
-      if (link.up) this.#events.message(link.peer as PeerId, body, call);
-      else this.#onHello(link, readHello(body), call);
-      return this.#byStream.get(stream) === link;
+      if (link.up) this.#events.message(link.peer as PeerId, body);
+      else this.#onHello(link, readHello(body));
+      return this.byStream.get(stream) === link;
     });
   }
 
-  writable(stream: StreamId, call: NodeCall): void {
-    const link = this.#byStream.get(stream);
+  writable(stream: StreamId): void {
+    const link = this.byStream.get(stream);
     if (link === undefined) return;
-    this.writer.empty(link, call);
+    this.#setBacklog(link, 0);
     if (link.awaiting.size === 0 || link.peer === undefined) return;
     const tenants = [...link.awaiting];
     link.awaiting.clear();
     const free: LinkInput = { type: "linkFree", peer: link.peer };
-    for (const tenant of tenants) this.#events.notifyHolder(tenant, free, call);
+    for (const tenant of tenants) this.#events.notifyHolder(tenant, free);
   }
 
-  ended(stream: StreamId, call: NodeCall): void {
-    const link = this.#byStream.get(stream);
-    this.#streams().finish(stream, call);
-    if (link !== undefined) this.#end(link, "closed", call);
+  ended(stream: StreamId): void {
+    const link = this.byStream.get(stream);
+    this.#streams.finish(stream);
+    if (link !== undefined) this.#end(link, "closed");
   }
 
   closed(): void {
     // A link that has ended on both sides was forgotten when the first side did.
   }
 
-  failed(stream: StreamId, reason: StreamFailure, call: NodeCall): void {
-    const link = this.#byStream.get(stream);
-    if (link !== undefined) this.#end(link, reason, call);
+  failed(stream: StreamId, reason: StreamFailure): void {
+    const link = this.byStream.get(stream);
+    if (link !== undefined) this.#end(link, reason);
   }
 
-  save(): SavedLinks {
-    const links = [...this.#byStream.values()].map((link) => link.save());
-    const byPeer = new Map([...this.#byPeer].map(([peer, { stream }]) => [peer, stream]));
-    const spares = new Map([...this.#spares].map(([peer, { stream }]) => [peer, stream]));
-    return { links, byPeer, spares };
-  }
-
-  restore({ links, byPeer, spares }: SavedLinks): void {
-    for (const saved of links) {
-      const link = Link.restored(saved, this.#config.maxFrameBytes);
-      this.writer.restore(link);
-      this.#byStream.set(link.stream, link);
-    }
-    const linkOn = (stream: StreamId): Link => this.#byStream.get(stream) as Link;
-    for (const [peer, stream] of byPeer) this.#byPeer.set(peer, linkOn(stream));
-    for (const [peer, stream] of spares) this.#spares.set(peer, linkOn(stream));
-  }
-
-  #sendHello(stream: StreamId, call: NodeCall, opening?: Uint8Array): void {
+  #sendHello(stream: StreamId, opening?: Uint8Array): void {
     const hello = writeHello({ ...this.#self, hasSessions: true, opening });
-    this.#streams().write(stream, frame(hello), call);
+    this.#streams.write(stream, frame(hello));
   }
 
-  #onHello(link: Link, hello: Hello, call: NodeCall): void {
+  #onHello(link: Link, hello: Hello): void {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
-    if (link.dialed) this.#onAcceptorHello(link, hello, call);
-    else this.#onDialerHello(link, hello, call);
+    if (link.dialed) this.#onAcceptorHello(link, hello);
+    else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
-    if (isRead) this.#events.message(link.peer as PeerId, hello.opening, call);
+    if (isRead) this.#events.message(link.peer as PeerId, hello.opening);
   }
 
   /** The dialed peer answers. */
-  #onAcceptorHello(link: Link, hello: Hello, call: NodeCall): void {
+  #onAcceptorHello(link: Link, hello: Hello): void {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer)) {
       // Another node has this address now; its channels must not be taken for the peer's.
       throw new DecodeError("malformed", `expected a hello of ${this.#peers.nameOf(peer)}`);
     }
-    const spare = this.#spares.get(peer);
-    if (spare !== undefined) this.#discard(spare, call);
-    this.#markUp(link, peer, call);
+    const spare = this.spares.get(peer);
+    if (spare !== undefined) this.#discard(spare);
+    this.#markUp(link, peer);
   }
 
   /** A hello of a peer that has dialed this node. */
-  #onDialerHello(link: Link, hello: Hello, call: NodeCall): void {
+  #onDialerHello(link: Link, hello: Hello): void {
     if (hello.name === this.#self.name)
       throw new DecodeError("malformed", "a hello with our own name");
     const peer = this.#peers.intern(hello.name, hello.address);
     link.peer = peer;
-    const other = this.#byPeer.get(peer);
-    if (other !== undefined && this.#mayCross(other, hello, call)) {
-      const older = this.#spares.get(peer);
-      if (older !== undefined) this.#discard(older, call);
-      this.#spares.set(peer, link);
+    const other = this.byPeer.get(peer);
+    if (other !== undefined && this.#mayCross(other, hello)) {
+      const older = this.spares.get(peer);
+      if (older !== undefined) this.#discard(older);
+      this.spares.set(peer, link);
       return;
     }
     if (other !== undefined) {
       for (const holder of other.holders) link.holders.add(holder);
-      this.#discard(other, call);
-      if (other.up) this.#events.down(peer, "closed", call);
+      this.#discard(other);
+      if (other.up) this.#events.down(peer, "closed");
     }
-    this.#byPeer.set(peer, link);
-    this.#sendHello(link.stream, call);
-    this.#markUp(link, peer, call);
+    this.byPeer.set(peer, link);
+    this.#sendHello(link.stream);
+    this.#markUp(link, peer);
   }
 
   /** Whether the two dials may be simultaneous, and this node's wins. */
-  #mayCross(ours: Link, hello: Hello, { now }: NodeCall): boolean {
+  #mayCross(ours: Link, hello: Hello): boolean {
     if (!ours.dialed || this.#self.name > hello.name) return false;
-    return !ours.up || now < later(ours.upAt, CROSSING_MS);
+    return !ours.up || this.#call.now < later(ours.upAt, CROSSING_MS);
   }
 
-  #markUp(link: Link, peer: PeerId, call: NodeCall): void {
+  #markUp(link: Link, peer: PeerId): void {
     link.up = true;
-    link.upAt = call.now;
-    this.#streams().keep(link.stream);
+    link.upAt = this.#call.now;
+    this.#streams.keep(link.stream);
     this.#peers.setChannels(peer, link.channels);
-    this.#events.up(peer, call);
+    this.#events.up(peer);
   }
 
   /** Aborts a link without an event. */
-  #discard(link: Link, call: NodeCall): void {
-    this.#streams().abort(link.stream, call);
-    this.#forget(link, call);
+  #discard(link: Link): void {
+    this.#streams.abort(link.stream);
+    this.#forget(link);
   }
 
   /** The stream of `link` is over. */
-  #end(link: Link, reason: StreamFailure | "closed", call: NodeCall): void {
+  #end(link: Link, reason: StreamFailure | "closed"): void {
     const peer = link.peer;
-    const current = peer !== undefined && this.#byPeer.get(peer) === link;
-    const spare = current ? this.#spares.get(peer) : undefined;
-    this.#forget(link, call);
+    const current = peer !== undefined && this.byPeer.get(peer) === link;
+    const spare = current ? this.spares.get(peer) : undefined;
+    this.#forget(link);
     if (!current) return;
-    if (link.up) this.#events.down(peer, reason, call);
-    if (spare !== undefined) return this.#promote(spare, link, peer, call);
+    if (link.up) this.#events.down(peer, reason);
+    if (spare !== undefined) return this.#promote(spare, link, peer);
     if (link.up) return;
     for (const holder of link.holders) {
-      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason }, call);
+      this.#events.notifyHolder(holder, { type: "linkDown", peer, reason });
     }
   }
 
   /** This node's dial has failed or ended, so the peer's spare becomes the link. */
-  #promote(spare: Link, failed: Link, peer: PeerId, call: NodeCall): void {
+  #promote(spare: Link, failed: Link, peer: PeerId): void {
     for (const holder of failed.holders) spare.holders.add(holder);
-    this.#spares.delete(peer);
-    this.#byPeer.set(peer, spare);
-    this.#sendHello(spare.stream, call);
-    this.#markUp(spare, peer, call);
+    this.spares.delete(peer);
+    this.byPeer.set(peer, spare);
+    this.#sendHello(spare.stream);
+    this.#markUp(spare, peer);
   }
 
-  #forget(link: Link, call: NodeCall): void {
-    this.#byStream.delete(link.stream);
-    this.writer.empty(link, call);
+  #forget(link: Link): void {
+    this.byStream.delete(link.stream);
+    this.#setBacklog(link, 0);
     const peer = link.peer;
     if (peer === undefined) return;
-    if (this.#byPeer.get(peer) === link) this.#byPeer.delete(peer);
-    if (this.#spares.get(peer) === link) this.#spares.delete(peer);
+    if (this.byPeer.get(peer) === link) this.byPeer.delete(peer);
+    if (this.spares.get(peer) === link) this.spares.delete(peer);
     this.#peers.release(peer);
+  }
+
+  #add(stream: StreamId, dialed: boolean): Link {
+    const link: Link = {
+      stream,
+      dialed,
+      frames: new FrameReader(this.#config.maxFrameBytes),
+      holders: new Set(),
+      awaiting: new Set(),
+      peer: undefined,
+      channels: NO_CHANNELS,
+      hasSessions: false,
+      up: false,
+      upAt: NEVER,
+      backlogBytes: 0,
+      congested: false,
+    };
+    this.byStream.set(stream, link);
+    return link;
+  }
+
+  /**
+   * Adds `size` to the backlog of the peer's link, and returns the link. Counts a drop if it does
+   * not fit.
+   */
+  #roomFor(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
+    const link = this.byPeer.get(peer);
+    const isUp = link?.up === true;
+    const fits = isPaced || (isUp && link.backlogBytes + size <= this.#config.maxLinkBacklogBytes);
+    if (isUp && size <= this.#config.maxFrameBytes && fits) {
+      this.#setBacklog(link, link.backlogBytes + size);
+      return link;
+    }
+    const isTooLarge = size > this.#config.maxFrameBytes;
+    this.#call.drop(!isUp ? "noLink" : isTooLarge ? "frameTooLarge" : "linkBacklogFull");
+    return undefined;
+  }
+
+  /** Sets the unsent bytes of a link. */
+  #setBacklog(link: Link, backlogBytes: number): void {
+    this.backlogBytes += backlogBytes - link.backlogBytes;
+    link.backlogBytes = backlogBytes;
+    const congested = link.congested ? backlogBytes > 0 : backlogBytes > this.#highWaterBytes;
+    if (congested === link.congested) return;
+    link.congested = congested;
+    if (congested) this.congested.set(link, this.#call.now);
+    else {
+      this.congested.delete(link);
+      this.#call.host.notify(LINKS_DRAINED);
+    }
   }
 }

@@ -1,22 +1,160 @@
 /**
- * The context of one call of `NodeMachine.handle`, as the node's parts see it.
+ * The running call of `NodeMachine.handle`. It delivers inputs to tenants, and queues those that
+ * they cause.
+ *
+ *     deliver ──no tenant is busy──▶ handled at once
+ *        └────── one is ───────────▶ queue ──it returns──▶ handled in order
+ *
+ * No tenant is ever re-entered, and the queue is empty before `handle` returns.
  * @module
  */
-import type { DirectoryInput, Instant, Rng, SessionInput, TenantInput } from "../kernel/index.ts";
+import { invariant, NEVER } from "../kernel/index.ts";
+import type { DirectoryEffects, DirectoryInput, Instant, Rng } from "../kernel/index.ts";
+import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
+import type { Drops } from "./stats.ts";
 
-export interface NodeCall {
-  readonly now: Instant;
-  readonly rng: Rng;
-  readonly host: NodeEffects;
-  /** Delivers an input to the tenant with this index, before the call ends. */
-  deliver(tenant: number, input: TenantInput): void;
+/**
+ * Inputs that the protocols of a node cause each other in one step. More means that they signal
+ * each other in a circle: the input is lost, and `trouble` reports a bug. Far above any real burst.
+ */
+const MAX_PENDING_INPUTS = 1 << 22;
+
+type Input =
+  | TenantInput
+  | { readonly type: "session"; readonly news: SessionInput }
+  | { readonly type: "directory"; readonly news: DirectoryInput };
+
+interface Pending {
+  readonly tenant: number;
+  readonly input: Input;
+}
+
+/** One object is reused for all calls. */
+export class NodeCall {
+  now: Instant = NEVER;
+  rng!: Rng;
+  host!: NodeEffects;
+  /** The earliest deadline of all tenants. A field, because every input reads it and few change it. */
+  deadline: Instant;
+  /** Index: tenant. */
+  readonly effects: DirectoryEffects[] = [];
+  readonly #drops: Drops;
+  readonly #tenants: readonly Tenant[];
+  /** Each tenant's deadline. It only changes while the tenant handles an input. */
+  readonly #deadlines: Float64Array;
+  readonly #pending: Pending[] = [];
+  /** Whether `#pending` has entries. A field, because every input checks it. */
+  #hasPending = false;
+  #draining = false;
+
+  constructor(tenants: readonly Tenant[], drops: Drops) {
+    this.#drops = drops;
+    this.#tenants = tenants;
+    this.#deadlines = Float64Array.from(tenants, ({ deadline }) => deadline);
+    this.deadline = this.#earliest();
+  }
+
+  deadlineOf(tenant: number): Instant {
+    return this.#deadlines[tenant] as Instant;
+  }
+
+  /** Reads the deadlines of restored tenants. */
+  restored(): void {
+    for (const [i, { deadline }] of this.#tenants.entries()) this.#deadlines[i] = deadline;
+    this.deadline = this.#earliest();
+  }
+
+  begin(now: Instant, rng: Rng, host: NodeEffects): void {
+    invariant(!this.#draining, "a host called the node back from inside an effect");
+    this.now = now;
+    this.rng = rng;
+    this.host = host;
+  }
+
+  /** Delivers the input at once, or queues it while a tenant is running. */
+  deliver(tenant: number, input: Input): void {
+    if (this.#draining) {
+      invariant(this.#pending.length < MAX_PENDING_INPUTS, "tenants signal each other without end");
+      this.#pending.push({ tenant, input });
+      this.#hasPending = true;
+      return;
+    }
+    this.#draining = true;
+    try {
+      this.#handle(tenant, input);
+      if (this.#hasPending) this.#drain();
+    } finally {
+      this.#drained();
+    }
+  }
+
   /** The same for an event of a session. */
-  deliverSession(tenant: number, input: SessionInput): void;
+  deliverSession(tenant: number, news: SessionInput): void {
+    this.deliver(tenant, { type: "session", news });
+  }
+
   /** Delivers an input to `handleDirectory` of all tenants except the sender. */
-  deliverDirectory(sender: number, input: DirectoryInput): void;
+  deliverDirectory(sender: number, news: DirectoryInput): void {
+    for (const [i, tenant] of this.#tenants.entries()) {
+      if (i !== sender && tenant.handleDirectory) this.deliver(i, { type: "directory", news });
+    }
+  }
+
   /** Queues all inputs that `work` delivers, and handles them when it has returned. */
-  batch(work: () => void): void;
+  batch(work: () => void): void {
+    if (this.#draining) return work();
+    this.#draining = true;
+    try {
+      work();
+      this.#drain();
+    } finally {
+      this.#drained();
+    }
+  }
+
+  #drained(): void {
+    if (this.#hasPending) this.#pending.length = 0;
+    this.#hasPending = false;
+    this.#draining = false;
+  }
+
+  /** The queue can grow during the loop. */
+  #drain(): void {
+    for (let i = 0; i < this.#pending.length; i++) {
+      const { tenant, input } = this.#pending[i] as Pending;
+      this.#handle(tenant, input);
+    }
+  }
+
   /** Counts something that was not done. */
-  drop(reason: string): void;
+  drop(reason: string): void {
+    this.#drops.add(reason);
+  }
+
+  #handle(tenant: number, input: Input): void {
+    const effects = this.effects[tenant] as DirectoryEffects;
+    const machine = this.#tenants[tenant] as Tenant;
+    const { now, rng } = this;
+    try {
+      if (input.type === "session") machine.handleSession?.(input.news, now, rng, effects);
+      else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
+      else machine.handle(input, now, rng, effects);
+    } finally {
+      const { deadline } = machine;
+      if (deadline !== this.#deadlines[tenant]) {
+        this.#deadlines[tenant] = deadline;
+        this.deadline = this.#earliest();
+      }
+    }
+  }
+
+  #earliest(): Instant {
+    const deadlines = this.#deadlines;
+    let earliest: number = NEVER;
+    for (let i = 0; i < deadlines.length; i++) {
+      if ((deadlines[i] as number) < earliest) earliest = deadlines[i] as number;
+    }
+    return earliest as Instant;
+  }
 }

@@ -13,45 +13,29 @@
  * To add a protocol, put its tenant into the list. `handle` lists the duties for one input.
  * @module
  */
-import {
-  assertNever,
-  channelBit,
-  earlier,
-  invariant,
-  joinChannels,
-  NO_PEER,
-  STREAMS_ONLY,
-} from "../kernel/index.ts";
-import type {
-  Address,
-  ChannelSet,
-  Instant,
-  PeerId,
-  Rng,
-  Tenant,
-  TenantInput,
-} from "../kernel/index.ts";
+import { assertNever, channelBit, earlier, HearsayError, invariant } from "../kernel/index.ts";
+import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
+import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
+import type { TenantInput } from "../kernel/index.ts";
+import { BoundEffects } from "./bound-effects.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
-import { CurrentNodeCall } from "./current-node-call.ts";
 import { Exchanges } from "./exchanges.ts";
-import { TcpFallback, TCP_FALLBACK } from "./tcp-fallback.ts";
 import type { NodeEffects, NodeInput } from "./host.ts";
 import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
 import type { LinkInput } from "./links.ts";
+import { NodeCall } from "./node-call.ts";
 import { Outbox } from "./outbox.ts";
 import type { PeerTable } from "./peer-table.ts";
-import { checkTenants, saveTenant } from "./saved-node.ts";
-import type { SavedNode } from "./saved-node.ts";
 import { SESSIONS } from "./sessions/link-pool.ts";
 import type { BrokenLink } from "./sessions/routes.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { RELAY_FRAME, SESSION_FRAME } from "./sessions/wire.ts";
+import { Drops } from "./stats.ts";
 import type { NodeStats } from "./stats.ts";
 import { Streams } from "./streams.ts";
-import { BoundEffects } from "./bound-effects.ts";
-import type { NodeCall } from "./node-call.ts";
+import { TCP_FALLBACK, TcpFallback } from "./tcp-fallback.ts";
 import { WireRegistry } from "./wire-registry.ts";
 
 /** Options of `NodeMachine`. */
@@ -70,6 +54,12 @@ export interface NodeMachineOptions {
   readonly config?: Partial<CompositionConfig>;
 }
 
+/** The saved state of a node. Its other fields are those that `saveState` gives. */
+export interface SavedNode {
+  /** What `save` of each tenant has returned: by name, in their order. */
+  readonly tenants: ReadonlyMap<string, Saved>;
+}
+
 export class NodeMachine {
   readonly name: string;
   readonly address: Address;
@@ -78,45 +68,44 @@ export class NodeMachine {
   readonly #peers: PeerTable;
   readonly #tenants: readonly Tenant[];
   readonly #names: readonly string[];
-  readonly #inbox: Inbox;
-  readonly #outbox: Outbox;
-  readonly #streams: Streams;
-  readonly #exchanges: Exchanges;
-  readonly #links: Links;
-  readonly #fallback: TcpFallback;
-  readonly #sessions: Sessions;
-  readonly #call: CurrentNodeCall;
+  readonly #call: NodeCall;
+  private readonly inbox: Inbox;
+  private readonly outbox: Outbox;
+  private readonly links: Links;
+  private readonly streams: Streams;
+  private readonly fallback: TcpFallback;
+  private readonly sessions: Sessions;
+  private readonly drops = new Drops();
   /** The value of `waiting` in the last input `news`. */
-  #announcedNews = true;
+  private announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
     const { name, address, peers, tenants } = options;
     const config = resolveCompositionConfig(options.config);
     const registry = WireRegistry.of(tenants);
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
-    const exchanges = new Exchanges(tenants, () => this.#streams);
-    const { streamsOnly } = config;
+    const { streamsOnly, maxFrameBytes, maxLinks } = config;
     const ofTenants = registry.channels;
     const channels = streamsOnly ? joinChannels(ofTenants, channelBit(STREAMS_ONLY)) : ofTenants;
-    const self = { name, address, channels };
-    const links = new Links(config, self, peers, () => this.#streams, {
-      up: (peer, call) => this.#onLink({ type: "linkUp", peer }, call),
-      down: (peer, reason, call) => this.#onLink({ type: "linkDown", peer, reason }, call),
-      notifyHolder: (holder, input, call) => this.#notifyHolder(holder, input, call),
+    const call = new NodeCall(tenants, this.drops);
+    const expectedLinks = (): number => Math.min(this.sessions.routes.members.size, maxLinks);
+    const streams = new Streams(config, registry, call, expectedLinks);
+    const exchanges = new Exchanges(tenants, streams, call);
+    const links = new Links(config, { name, address, channels }, peers, streams, call, {
+      up: (peer) => this.#onLink({ type: "linkUp", peer }),
+      down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
+      notifyHolder: (holder, input) => this.#notifyHolder(holder, input),
       message: (peer, bytes) => this.#onFrame(peer, bytes),
-      opening: (peer) => this.#sessions.opening(peer),
-      makeRoom: () => this.#sessions.makeRoom(),
+      opening: (peer) => this.sessions.opening(peer),
+      makeRoom: () => this.sessions.pool.makeRoom(),
     });
-    const fallback = new TcpFallback(streamsOnly, peers, links);
+    streams.acceptors = { exchanges, links };
+    const fallback = new TcpFallback(streamsOnly, peers, links, call);
     const queueing = { packetBytes, queue: config.queue };
-    const outbox = new Outbox(queueing, tenants, registry, peers, fallback);
-    const call = new CurrentNodeCall(tenants);
-    const paced = new Set([...tenants.keys()].filter((i) => tenants[i]?.wire.isPaced));
-    const { maxFrameBytes, maxLinks } = config;
-    const deliver = (peer: PeerId, bytes: Uint8Array): void => this.#inbox.posted(peer, bytes);
-    const sessions = new Sessions({ tenants, peers, links, call, maxFrameBytes, deliver });
-    const shared = { peers, registry, outbox, exchanges, links, fallback, sessions, call, paced };
-    const parts = { tenants: tenants.length, ...shared };
+    const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
+    const inbox = new Inbox(tenants, peers, registry, fallback, call);
+    const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes);
+    const parts = { tenants, peers, registry, outbox, exchanges, links, fallback, sessions, call };
     for (const i of tenants.keys()) call.effects.push(new BoundEffects(i, parts));
     this.name = name;
     this.address = address;
@@ -124,90 +113,86 @@ export class NodeMachine {
     this.#peers = peers;
     this.#tenants = tenants;
     this.#names = tenants.map((tenant) => tenant.name);
-    this.#inbox = new Inbox({ tenants, peers, registry, fallback, call });
-    this.#outbox = outbox;
-    this.#streams = new Streams(config, registry, { exchanges, links }, () => {
-      return Math.min(sessions.members, maxLinks);
-    });
-    this.#exchanges = exchanges;
-    this.#links = links;
-    this.#fallback = fallback;
-    this.#sessions = sessions;
     this.#call = call;
+    this.inbox = inbox;
+    this.outbox = outbox;
+    this.streams = streams;
+    this.links = links;
+    this.fallback = fallback;
+    this.sessions = sessions;
   }
 
   /** When the host must next deliver `timeout`; read again after every `handle`. */
   get deadline(): Instant {
-    const shared = earlier(this.#streams.deadline, this.#fallback.deadline);
-    return earlier(earlier(shared, this.#sessions.deadline), this.#call.deadline);
+    const shared = earlier(this.streams.deadline, this.fallback.deadline);
+    return earlier(earlier(shared, this.sessions.deadline), this.#call.deadline);
   }
 
   /** Counters since the start. */
   stats(): NodeStats {
-    const [streams, fallback] = [this.#streams, this.#fallback];
+    const [streams, fallback] = [this.streams, this.fallback];
     return {
-      packetsSent: this.#outbox.packetsSent,
-      packetsReceived: this.#inbox.packetsReceived,
-      bytesSent: this.#outbox.bytesSent,
-      bytesReceived: this.#inbox.bytesReceived,
+      packetsSent: this.outbox.packetsSent,
+      packetsReceived: this.inbox.packetsReceived,
+      bytesSent: this.outbox.bytesSent,
+      bytesReceived: this.inbox.bytesReceived,
       streamBytesSent: streams.bytesSent,
       streamBytesReceived: streams.bytesReceived,
-      totalBytesSent: this.#outbox.bytesSent - fallback.bytesSent + streams.bytesSent,
-      totalBytesReceived:
-        this.#inbox.bytesReceived - fallback.bytesReceived + streams.bytesReceived,
-      messagesReceived: this.#inbox.messagesReceived,
-      drops: this.#call.drops.snapshot(),
-      queues: this.#outbox.queueStats(),
-      streams: this.#streams.size,
-      links: this.#links.size,
+      totalBytesSent: this.outbox.bytesSent - fallback.bytesSent + streams.bytesSent,
+      totalBytesReceived: this.inbox.bytesReceived - fallback.bytesReceived + streams.bytesReceived,
+      messagesReceived: this.inbox.messagesReceived,
+      drops: this.drops.snapshot(),
+      queues: this.outbox.queueStats(),
+      streams: this.streams.size,
+      links: this.links.size,
     };
   }
 
   /** Reports the length of each tenant's queue. Cheaper than `stats`. */
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
-    this.#outbox.eachQueue(visit);
+    this.outbox.eachQueue(visit);
   }
 
   /** Streams that are open, links among them. */
   get openStreams(): number {
-    return this.#streams.size;
+    return this.streams.size;
   }
 
   /** Links that are open. */
   get openLinks(): number {
-    return this.#links.size;
+    return this.links.size;
   }
 
   /**
    * Whether links have so much unsent data that senders should wait for the event `linksDrained`.
    */
   get isCongested(): boolean {
-    return this.#links.writer.isCongested;
+    return this.links.isCongested;
   }
 
   /** Whether publishers should wait for a congested link. */
   isWaitedFor(now: Instant): boolean {
-    return this.#links.writer.isWaitedFor(now);
+    return this.links.isWaitedFor(now);
   }
 
   /** Unsent bytes on the link to a peer. */
   linkBacklogOf(peer: PeerId): number {
-    return this.#links.writer.backlogOf(peer);
+    return this.links.backlogOf(peer);
   }
 
   /** Unsent bytes on all links. */
   get linkBacklogBytes(): number {
-    return this.#links.writer.backlogBytes;
+    return this.links.backlogBytes;
   }
 
   /** Living members that sessions reach only through a relay. @internal */
   brokenLinks(): BrokenLink[] {
-    return this.#sessions.brokenLinks();
+    return this.sessions.routes.brokenLinks();
   }
 
   /** Names of the peers that have not acknowledged all that was posted to them. @internal */
   unflushed(): string[] {
-    return this.#sessions.unflushed();
+    return this.sessions.unflushed();
   }
 
   /**
@@ -224,18 +209,17 @@ export class NodeMachine {
    * Then the host reads `deadline`.
    */
   handle(input: NodeInput, now: Instant, rng: Rng, host: NodeEffects): void {
-    const call = this.#call;
-    call.begin(now, rng, host);
-    this.#fallback.setRequester(NO_PEER, false);
+    this.#call.begin(now, rng, host);
+    this.fallback.setRequester(NO_PEER, false);
     switch (input.type) {
       case "datagram":
-        this.#inbox.datagram(input.from, input.bytes);
+        this.inbox.datagram(input.from, input.bytes);
         break;
       case "packet":
-        this.#inbox.packet(input.from, input.packet);
+        this.inbox.packet(input.from, input.packet);
         break;
       case "timeout":
-        this.#onTimeout(call);
+        this.#onTimeout();
         break;
       case "accepted":
       case "opened":
@@ -243,24 +227,24 @@ export class NodeMachine {
       case "writable":
       case "ended":
       case "failed":
-        this.#streams.handle(input, call);
+        this.streams.handle(input);
         break;
       case "command": {
         const index = this.#names.indexOf(input.tenant);
         if (index < 0) invariant(false, `no tenant named ${input.tenant}`);
-        call.deliver(index, { type: "command", command: input.command });
+        this.#call.deliver(index, { type: "command", command: input.command });
         break;
       }
       case "burstEnded":
         break;
       case "start":
-        this.#toAll({ type: "start", channels: this.channels }, call);
+        this.#toAll({ type: "start", channels: this.channels });
         break;
       default:
         assertNever(input);
     }
-    this.#sessions.settle(input.type === "command" && input.isOneOfMany === true);
-    this.#announceNews(call);
+    this.sessions.settle(input.type === "command" && input.isOneOfMany === true);
+    this.#announceNews();
     this.#peers.sweep();
   }
 
@@ -274,20 +258,8 @@ export class NodeMachine {
    * @throws HearsayError `ERR_STATE` if a tenant has no `save`
    */
   save(): SavedNode {
-    return {
-      tenants: new Map(this.#tenants.map((tenant) => [tenant.name, saveTenant(tenant)])),
-      newsTold: this.#announcedNews,
-      packetsReceived: this.#inbox.packetsReceived,
-      bytesReceived: this.#inbox.bytesReceived,
-      messagesReceived: this.#inbox.messagesReceived,
-      drops: this.#call.drops.save(),
-      outbox: this.#outbox.save(),
-      streams: this.#streams.save(),
-      exchanges: this.#exchanges.save(),
-      links: this.#links.save(),
-      ferry: this.#fallback.save(),
-      sessions: this.#sessions.save(),
-    };
+    const tenants = new Map(this.#tenants.map((tenant) => [tenant.name, saveTenant(tenant)]));
+    return { ...(saveState(this) as object), tenants };
   }
 
   /**
@@ -295,70 +267,80 @@ export class NodeMachine {
    * restored peer table.
    * @throws HearsayError `ERR_STATE` if the tenants are others, or one has no `restore`
    */
-  restore(saved: SavedNode): void {
-    checkTenants(this.#tenants, [...saved.tenants.keys()]);
-    for (const tenant of this.#tenants) tenant.restore?.(saved.tenants.get(tenant.name));
+  restore({ tenants, ...state }: SavedNode): void {
+    checkTenants(this.#tenants, [...tenants.keys()]);
+    for (const tenant of this.#tenants) tenant.restore?.(tenants.get(tenant.name));
+    restoreState(this, state);
     this.#call.restored();
-    this.#announcedNews = saved.newsTold;
-    this.#inbox.packetsReceived = saved.packetsReceived;
-    this.#inbox.bytesReceived = saved.bytesReceived;
-    this.#inbox.messagesReceived = saved.messagesReceived;
-    this.#call.drops.restore(saved.drops);
-    this.#outbox.restore(saved.outbox);
-    this.#streams.restore(saved.streams);
-    this.#exchanges.restore(saved.exchanges);
-    this.#links.restore(saved.links);
-    this.#fallback.restore(saved.ferry);
-    this.#sessions.restore(saved.sessions);
   }
 
   /** Loops, because a tenant that gets `news` may offer gossip, or send the last of it. */
-  #announceNews(call: NodeCall): void {
+  #announceNews(): void {
     for (
-      let announced = this.#announcedNews;
-      announced !== this.#outbox.hasNews;
-      announced = this.#announcedNews
+      let announced = this.announcedNews;
+      announced !== this.outbox.hasNews;
+      announced = this.announcedNews
     ) {
-      this.#announcedNews = !announced;
-      this.#toAll({ type: "news", waiting: !announced }, call);
-      this.#sessions.settle(false);
+      this.announcedNews = !announced;
+      this.#toAll({ type: "news", waiting: !announced });
+      this.sessions.settle(false);
     }
   }
 
-  #toAll(input: TenantInput, call: NodeCall): void {
-    for (const i of this.#tenants.keys()) call.deliver(i, input);
+  #toAll(input: TenantInput): void {
+    for (const i of this.#tenants.keys()) this.#call.deliver(i, input);
   }
 
-  #onTimeout(call: NodeCall): void {
-    if (this.#streams.deadline <= call.now) this.#streams.timeout(call);
-    if (this.#fallback.deadline <= call.now) this.#fallback.timeout(call);
-    if (this.#sessions.deadline <= call.now) this.#sessions.timeout();
+  #onTimeout(): void {
+    if (this.streams.deadline <= this.#call.now) this.streams.timeout();
+    if (this.fallback.deadline <= this.#call.now) this.fallback.timeout();
+    if (this.sessions.deadline <= this.#call.now) this.sessions.timeout();
     for (let i = 0; i < this.#tenants.length; i++) {
-      if (this.#call.deadlineOf(i) <= call.now) call.deliver(i, TIMEOUT);
+      if (this.#call.deadlineOf(i) <= this.#call.now) this.#call.deliver(i, TIMEOUT);
     }
   }
 
   /** @throws DecodeError */
   #onFrame(peer: PeerId, bytes: Uint8Array): void {
-    if (bytes[0] === SESSION_FRAME || bytes[0] === RELAY_FRAME) this.#sessions.receive(peer, bytes);
-    else this.#inbox.frame(peer, bytes);
+    if (bytes[0] === SESSION_FRAME || bytes[0] === RELAY_FRAME) this.sessions.receive(peer, bytes);
+    else this.inbox.frame(peer, bytes);
   }
 
   /** Reports a link to the sessions, the TCP fallback, and every tenant with a channel. */
-  #onLink(input: LinkInput, call: NodeCall): void {
-    this.#sessions.handleLink(input, true);
-    this.#notifyHolder(TCP_FALLBACK, input, call);
+  #onLink(input: LinkInput): void {
+    this.sessions.handleLink(input, true);
+    this.#notifyHolder(TCP_FALLBACK, input);
     for (const [i, { wire }] of this.#tenants.entries()) {
-      if (wire.channel !== undefined) call.deliver(i, input);
+      if (wire.channel !== undefined) this.#call.deliver(i, input);
     }
   }
 
-  #notifyHolder(holder: number, input: LinkInput, call: NodeCall): void {
-    if (holder === SESSIONS) this.#sessions.handleLink(input, false);
-    else if (holder !== TCP_FALLBACK) call.deliver(holder, input);
-    else if (input.type === "linkUp") this.#fallback.linkUp(input.peer, call);
-    else if (input.type === "linkDown") this.#fallback.linkDown(input.peer, call);
+  #notifyHolder(holder: number, input: LinkInput): void {
+    if (holder === SESSIONS) this.sessions.handleLink(input, false);
+    else if (holder !== TCP_FALLBACK) this.#call.deliver(holder, input);
+    else if (input.type === "linkUp") this.fallback.linkUp(input.peer);
+    else if (input.type === "linkDown") this.fallback.linkDown(input.peer);
   }
 }
 
 const TIMEOUT: TenantInput = { type: "timeout" };
+
+/** @throws HearsayError `ERR_STATE` */
+function saveTenant(tenant: Tenant): Saved {
+  if (tenant.save === undefined) throw stateError(tenant.name, "a method save", "none");
+  return tenant.save();
+}
+
+/** @throws HearsayError `ERR_STATE` */
+function checkTenants(tenants: readonly Tenant[], saved: readonly string[]): void {
+  const names = tenants.map(({ name }) => name);
+  if (names.join() !== saved.join()) throw stateError("tenants", saved.join(), names.join());
+  for (const { name, restore } of tenants) {
+    if (restore === undefined) throw stateError(name, "a method restore", "none");
+  }
+}
+
+function stateError(option: string, expected: string, received: string): HearsayError {
+  const message = `a node cannot be saved or restored: ${option}: expected ${expected}, got ${received}`;
+  return new HearsayError("ERR_STATE", message, { option, expected, received });
+}

@@ -4,48 +4,30 @@
  */
 import { TYPE_BYTE } from "../codec/index.ts";
 import { channelBit, includesChannels, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
-import type {
-  Address,
-  ChannelSet,
-  Audience,
-  Message,
-  MessageType,
-  NodeSignal,
-  PeerId,
-  Peers,
-  Tenant,
-} from "../kernel/index.ts";
-import type { TcpFallback } from "./tcp-fallback.ts";
+import type { Address, Audience, ChannelSet, Message, NodeSignal } from "../kernel/index.ts";
+import type { PeerId, Peers, QueueLimits, Tenant } from "../kernel/index.ts";
+import type { NodeCall } from "./node-call.ts";
 import { Packer } from "./packer.ts";
-import type { SavedPacker } from "./packer.ts";
 import { Outgoing, Packet } from "./packet.ts";
 import type { QueueStats } from "./stats.ts";
+import type { TcpFallback } from "./tcp-fallback.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
-import type { SavedTransmitQueue, TransmitQueueLimits } from "./transmit-queue.ts";
-import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
 export interface OutboxConfig {
   /** Bytes of a datagram without its envelope. */
   readonly packetBytes: number;
-  readonly queue: TransmitQueueLimits;
-}
-
-export interface SavedOutbox {
-  /** Index: tenant. */
-  readonly queues: readonly SavedTransmitQueue[];
-  readonly packer: SavedPacker;
-  readonly packetsSent: number;
-  readonly bytesSent: number;
+  readonly queue: QueueLimits;
 }
 
 export class Outbox {
   readonly #tenants: readonly Tenant[];
   readonly #registry: WireRegistry;
   readonly #peers: Peers;
-  readonly #fallback: Pick<TcpFallback, "send">;
+  readonly #fallback: TcpFallback;
+  readonly #call: NodeCall;
   /** Indexed by tenant, like the arrays below. */
-  readonly #queues: readonly TransmitQueue[];
+  private readonly queues: readonly TransmitQueue[];
   /** The channel that a receiver needs for the tenant's gossip. */
   readonly #channels: readonly ChannelSet[];
   /** The known members, if a tenant has them. */
@@ -56,7 +38,7 @@ export class Outbox {
   readonly #forPresent: readonly number[];
   /** Keys of messages that the last packet sent for the last time. */
   readonly #spent: readonly string[][];
-  readonly #packer: Packer;
+  private readonly packer: Packer;
   packetsSent = 0;
   bytesSent = 0;
   /** Whether any queue has gossip. Cached, because every packet checks it. */
@@ -67,13 +49,17 @@ export class Outbox {
     tenants: readonly Tenant[],
     registry: WireRegistry,
     peers: Peers,
-    fallback: Pick<TcpFallback, "send">,
+    fallback: TcpFallback,
+    call: NodeCall,
   ) {
+    this.#call = call;
     this.#fallback = fallback;
     this.#tenants = tenants;
     this.#registry = registry;
     this.#peers = peers;
-    this.#queues = tenants.map(({ wire }) => new TransmitQueue(wire.queue ?? config.queue));
+    this.queues = tenants.map(({ wire }, i) => {
+      return new TransmitQueue(wire.queue ?? config.queue, registry.codecsOf(i));
+    });
     this.#spent = tenants.map(() => []);
     this.#audienceTenant = tenants.findIndex(({ audience }) => audience !== undefined);
     this.#audience = tenants[this.#audienceTenant]?.audience;
@@ -84,35 +70,35 @@ export class Outbox {
       return wire.channel === undefined ? NO_CHANNELS : channelBit(wire.channel);
     });
     const queues = tenants.map(({ wire }, i) => {
-      return { queue: this.#queues[i] as TransmitQueue, share: wire.share ?? "shared" };
+      return { queue: this.queues[i] as TransmitQueue, share: wire.share ?? "shared" };
     });
-    this.#packer = new Packer(queues, config.packetBytes);
+    this.packer = new Packer(queues, config.packetBytes);
   }
 
   /**
    * Puts news into the queue of `tenant`, unless it is only for present members and there are none.
    */
-  offer(tenant: number, message: Message, transmits: number, key: string, call: NodeCall): void {
+  offer(tenant: number, message: Message, transmits: number, key: string): void {
     if (this.#forPresent.includes(tenant) && !this.#hasReaders(tenant)) {
-      if (key !== "") call.deliver(tenant, { type: "spent", key });
+      if (key !== "") this.#call.deliver(tenant, { type: "spent", key });
       return;
     }
     const type = this.#registry.typeOf(tenant, message);
-    this.#queues[tenant]?.offer(type, message, transmits, key);
+    this.queues[tenant]?.offer(type, message, transmits, key);
     this.#updateHasNews();
   }
 
   /** A peer has joined or gone: drops the gossip that no peer can read. */
-  handleSignal(signal: NodeSignal, call: NodeCall): void {
+  handleSignal(signal: NodeSignal): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
     if (!this.hasNews) return;
     for (const tenant of this.#forPresent) {
-      const queue = this.#queues[tenant] as TransmitQueue;
+      const queue = this.queues[tenant] as TransmitQueue;
       if (type === "peerUp") queue.addPeer(peer);
       else if (type === "peerDown") queue.removePeer(peer);
       if (queue.length === 0 || this.#hasReaders(tenant)) continue;
-      for (const key of queue.clear()) call.deliver(tenant, { type: "spent", key });
+      for (const key of queue.clear()) this.#call.deliver(tenant, { type: "spent", key });
     }
     this.#updateHasNews();
   }
@@ -121,39 +107,32 @@ export class Outbox {
    * A datagram with this message, a second one behind it if given, and as much news as fits. `peer` may be
    * `NO_PEER`.
    */
-  send(
-    tenant: number,
-    to: Address,
-    peer: PeerId,
-    message: Message,
-    call: NodeCall,
-    second?: Message,
-  ): void {
+  send(tenant: number, to: Address, peer: PeerId, message: Message, second?: Message): void {
     const first = new Outgoing(this.#registry.typeOf(tenant, message), message);
-    if (second === undefined) return this.#transmit(first, to, peer, call);
+    if (second === undefined) return this.#transmit(first, to, peer);
     const type = this.#registry.typeOf(tenant, second);
-    this.#transmit(first, to, peer, call, new Outgoing(type, second));
+    this.#transmit(first, to, peer, new Outgoing(type, second));
   }
 
   /**
    * Sends a message without gossip, to an unverified sender. This prevents amplification attacks,
    * and gossip to non-members would count as sent.
    */
-  sendAlone(tenant: number, to: Address, message: Message, call: NodeCall): void {
+  sendAlone(tenant: number, to: Address, message: Message): void {
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
     this.packetsSent++;
     this.bytesSent += packet.size;
-    this.#fallback.send(to, NO_PEER, packet, false, call);
+    this.#fallback.send(to, NO_PEER, packet, false);
   }
 
   /** A datagram of news alone, if there is any for this peer. */
-  gossip(peer: PeerId, call: NodeCall): void {
-    this.#transmit(undefined, this.#peers.addressOf(peer), peer, call);
+  gossip(peer: PeerId): void {
+    this.#transmit(undefined, this.#peers.addressOf(peer), peer);
   }
 
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
     for (const [i, { name }] of this.#tenants.entries()) {
-      const { length, bytes } = this.#queues[i] as TransmitQueue;
+      const { length, bytes } = this.queues[i] as TransmitQueue;
       visit(name, length, bytes);
     }
   }
@@ -161,43 +140,17 @@ export class Outbox {
   /** Depth and losses of each queue, by tenant name. */
   queueStats(): Record<string, QueueStats> {
     const rows = this.#tenants.map(({ name }, i) => {
-      const { length, bytes, dropped } = this.#queues[i] as TransmitQueue;
+      const { length, bytes, dropped } = this.queues[i] as TransmitQueue;
       return [name, { messages: length, bytes, dropped }] as const;
     });
     return Object.fromEntries(rows);
-  }
-
-  save(): SavedOutbox {
-    return {
-      queues: this.#queues.map((queue) => queue.save()),
-      packer: this.#packer.save(),
-      packetsSent: this.packetsSent,
-      bytesSent: this.bytesSent,
-    };
-  }
-
-  restore(saved: SavedOutbox): void {
-    for (const [tenant, queue] of saved.queues.entries()) {
-      const typeOf = (message: Message): MessageType => this.#registry.typeOf(tenant, message);
-      this.#queues[tenant]?.restore(queue, typeOf);
-    }
-    this.#updateHasNews();
-    this.#packer.restore(saved.packer);
-    this.packetsSent = saved.packetsSent;
-    this.bytesSent = saved.bytesSent;
   }
 
   #hasReaders(tenant: number): boolean {
     return this.#audience?.hasReaders(this.#channels[tenant] as ChannelSet) ?? true;
   }
 
-  #transmit(
-    first: Outgoing | undefined,
-    to: Address,
-    peer: PeerId,
-    call: NodeCall,
-    second?: Outgoing,
-  ): void {
+  #transmit(first: Outgoing | undefined, to: Address, peer: PeerId, second?: Outgoing): void {
     // Most packets of most nodes are a probe or its answer, without news.
     const isLone = second === undefined && !this.hasNews;
     const packet = isLone ? lonePacket(first) : this.#fill(first, peer, second);
@@ -205,8 +158,8 @@ export class Outbox {
     this.packetsSent++;
     this.bytesSent += packet.size;
     const checksum = peer !== NO_PEER && this.#peers.checksums(peer) && !isLoneProbe(packet);
-    this.#fallback.send(to, peer, packet, checksum, call);
-    if (!isLone) this.#reportSpent(call);
+    this.#fallback.send(to, peer, packet, checksum);
+    if (!isLone) this.#reportSpent();
   }
 
   #fill(
@@ -220,7 +173,7 @@ export class Outbox {
     // that has just asked.
     const isAddressed = !hears || second !== undefined || isProbe(first?.wire.prefix[0]);
     const addressee = isAddressed ? undefined : this.#addresseeOf(peer);
-    const packet = this.#packer.fill(
+    const packet = this.packer.fill(
       peer,
       first ?? addressee,
       (tenant) => hears && includesChannels(channels, this.#channels[tenant] as ChannelSet),
@@ -239,14 +192,14 @@ export class Outbox {
   }
 
   #updateHasNews(): void {
-    this.hasNews = this.#queues.some((queue) => queue.length > 0);
+    this.hasNews = this.queues.some((queue) => queue.length > 0);
   }
 
-  #reportSpent(call: NodeCall): void {
+  #reportSpent(): void {
     for (let tenant = 0; tenant < this.#spent.length; tenant++) {
       const keys = this.#spent[tenant] as string[];
       if (keys.length === 0) continue;
-      for (const key of keys) call.deliver(tenant, { type: "spent", key });
+      for (const key of keys) this.#call.deliver(tenant, { type: "spent", key });
       keys.length = 0;
     }
   }

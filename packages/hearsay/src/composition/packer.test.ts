@@ -2,14 +2,14 @@ import { describe, expect, test } from "vitest";
 import { NO_PEER } from "../kernel/index.ts";
 import { Packer } from "./packer.ts";
 import { Outgoing } from "./packet.ts";
-import { news, NEWS } from "./test/news.ts";
+import { CODECS, news, NEWS } from "./test/news.ts";
 import type { News } from "./test/news.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 
 const LIMITS = { maxMessages: 10_000, maxBytes: 1 << 24 };
 
 function packerOf(shares: ("guaranteed" | "shared")[], packetBytes: number) {
-  const queues = shares.map(() => new TransmitQueue(LIMITS));
+  const queues = shares.map(() => new TransmitQueue(LIMITS, CODECS));
   const tenants = shares.map((share, i) => ({ queue: queues[i] as TransmitQueue, share }));
   const packer = new Packer(tenants, packetBytes);
   const spent = shares.map((): string[] => []);

@@ -18,11 +18,6 @@ export interface PackerQueue {
   readonly share: "guaranteed" | "shared";
 }
 
-export interface SavedPacker {
-  readonly deficits: readonly number[];
-  readonly packets: number;
-}
-
 /** Compound length prefix of one part. */
 const PART_OVERHEAD = packetOverhead(3) - packetOverhead(2);
 /** Compound header without its length prefixes. */
@@ -31,14 +26,14 @@ const BASE_OVERHEAD = packetOverhead(2) - 2 * PART_OVERHEAD;
 export class Packer {
   readonly #queues: readonly PackerQueue[];
   readonly #packetBytes: number;
-  readonly #deficits: number[];
-  #packets = 0;
+  private readonly deficits: number[];
+  private packets = 0;
 
   /** `packetBytes` is the size of a datagram without its envelope. */
   constructor(queues: readonly PackerQueue[], packetBytes: number) {
     this.#queues = queues;
     this.#packetBytes = packetBytes;
-    this.#deficits = queues.map(() => 0);
+    this.deficits = queues.map(() => 0);
   }
 
   /**
@@ -56,7 +51,7 @@ export class Packer {
   ): Packet | undefined {
     const parts: Outgoing[] = first === undefined ? [] : [first];
     const draft = {
-      number: this.#packets++,
+      number: this.packets++,
       to,
       parts,
       maxParts: MAX_COMPOUND_PARTS,
@@ -73,27 +68,18 @@ export class Packer {
       const budget = left;
       for (const tenant of active) {
         const credit = Math.min(
-          (this.#deficits[tenant] as number) + this.#share(tenant, active, budget),
+          (this.deficits[tenant] as number) + this.#share(tenant, active, budget),
           budget,
         );
         const used = this.#takeFrom(tenant, draft, Math.min(credit, left), spent);
         left -= used;
         const emptied = (this.#queues[tenant] as PackerQueue).queue.length === 0;
-        this.#deficits[tenant] = emptied ? 0 : credit - used;
+        this.deficits[tenant] = emptied ? 0 : credit - used;
       }
       for (const tenant of active) left -= this.#takeFrom(tenant, draft, left, spent);
     }
     const [opening, ...others] = parts;
     return opening === undefined ? undefined : new Packet(opening, others);
-  }
-
-  save(): SavedPacker {
-    return { deficits: [...this.#deficits], packets: this.#packets };
-  }
-
-  restore({ deficits, packets }: SavedPacker): void {
-    this.#deficits.splice(0, Infinity, ...deficits);
-    this.#packets = packets;
   }
 
   #takeFrom(

@@ -11,8 +11,9 @@
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
-import { wiring } from "../kernel/index.ts";
+import { restoreState, saveState, stateClass, wiring } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
+import type { Saved } from "../kernel/index.ts";
 
 // 20 + 11 bits keep a `PeerId` a small integer, and hold a million peers.
 const SLOT_BITS = 20;
@@ -25,6 +26,10 @@ const IPS_BYTES = 1 << 10;
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
 class Row {
+  static {
+    stateClass("PeerRow", this);
+  }
+
   readonly slot: number;
   generation = 0;
   holds = 0;
@@ -35,8 +40,6 @@ class Row {
   previousAtAddress: Row | undefined;
   name = "";
   address = "" as Address;
-  /** Made when they are first asked for. */
-  parts: AddressParts | undefined;
   channels: ChannelSet = NO_CHANNELS;
   checksums = false;
 
@@ -49,41 +52,22 @@ class Row {
   }
 }
 
-/** A row as it is saved; its place in the list is its slot. */
-interface SavedPeer {
-  readonly generation: number;
-  readonly holds: number;
-  readonly used: boolean;
-  readonly name: string;
-  readonly address: Address;
-  readonly channels: ChannelSet;
-  readonly checksums: boolean;
-  /** Slots of the two linked rows. */
-  readonly nextWithName: number | undefined;
-  readonly previousAtAddress: number | undefined;
-}
-
 /** @internal */
-export interface SavedPeers {
-  readonly rows: readonly SavedPeer[];
-  /** Slots, in the order in which they were freed. */
-  readonly free: readonly number[];
-  readonly released: readonly number[];
-  /** Slot of the latest peer at each address. */
-  readonly byAddress: ReadonlyMap<Address, number>;
-}
+export type SavedPeers = Saved;
 
 export class PeerTable implements Peers {
-  readonly #rows: Row[] = [];
-  readonly #free: Row[] = [];
+  private readonly rows: Row[] = [];
+  private readonly free: Row[] = [];
   /** Rows whose reference count has reached 0 since the last `sweep`. */
-  readonly #released: Row[] = [];
+  private readonly released: Row[] = [];
+  /** The parsed address of each slot, cached when it is first needed. */
+  #parts: (AddressParts | undefined)[] = [];
   /** A shared buffer for IP addresses: a buffer for each would take fifty times their size. */
   #ips = new Uint8Array(0);
   #ipsUsed = 0;
   /** The head of each name's linked list of rows. */
-  readonly #byName = new Map<string, Row>();
-  readonly #byAddress = new Map<Address, Row>();
+  private readonly byName = new Map<string, Row>();
+  private readonly byAddress = new Map<Address, Row>();
 
   constructor() {
     // The table may be shared, so it is saved separately from the protocols that refer to it.
@@ -92,11 +76,11 @@ export class PeerTable implements Peers {
 
   /** Peers in the table. */
   get size(): number {
-    return this.#rows.length - this.#free.length;
+    return this.rows.length - this.free.length;
   }
 
   intern(name: string, address: Address): PeerId {
-    const first = this.#byName.get(name);
+    const first = this.byName.get(name);
     let row = first;
     while (row !== undefined && row.address !== address) row = row.nextWithName;
     if (row === undefined) {
@@ -105,9 +89,9 @@ export class PeerTable implements Peers {
       row.name = name;
       row.address = address;
       row.nextWithName = first;
-      this.#byName.set(name, row);
-      row.previousAtAddress = this.#byAddress.get(address);
-      this.#byAddress.set(address, row);
+      this.byName.set(name, row);
+      row.previousAtAddress = this.byAddress.get(address);
+      this.byAddress.set(address, row);
     }
     row.holds++;
     return row.id;
@@ -121,7 +105,7 @@ export class PeerTable implements Peers {
   release(peer: PeerId): void {
     const row = this.#row(peer);
     row.holds--;
-    if (row.holds === 0) this.#released.push(row);
+    if (row.holds === 0) this.released.push(row);
   }
 
   /**
@@ -129,23 +113,23 @@ export class PeerTable implements Peers {
    * peer until then.
    */
   sweep(): void {
-    while (this.#released.length > 0) {
-      const row = this.#released.pop() as Row;
+    while (this.released.length > 0) {
+      const row = this.released.pop() as Row;
       if (row.used && row.holds === 0) this.#recycle(row);
     }
   }
 
   has(peer: PeerId): boolean {
-    const row = this.#rows[peer & SLOT_MASK];
+    const row = this.rows[peer & SLOT_MASK];
     return peer >= 0 && row !== undefined && row.used && row.id === peer;
   }
 
   at(address: Address): PeerId {
-    return this.#byAddress.get(address)?.id ?? NO_PEER;
+    return this.byAddress.get(address)?.id ?? NO_PEER;
   }
 
   firstNamed(name: string): PeerId {
-    return this.#byName.get(name)?.id ?? NO_PEER;
+    return this.byName.get(name)?.id ?? NO_PEER;
   }
 
   nextNamed(peer: PeerId): PeerId {
@@ -168,7 +152,7 @@ export class PeerTable implements Peers {
 
   partsOf(peer: PeerId): AddressParts {
     const row = this.#row(peer);
-    return (row.parts ??= this.#packed(addressParts(row.address)));
+    return (this.#parts[row.slot] ??= this.#packed(addressParts(row.address)));
   }
 
   /** The protocols that a peer runs. */
@@ -196,88 +180,49 @@ export class PeerTable implements Peers {
 
   /** The state as plain data. */
   save(): SavedPeers {
-    const rows = this.#rows.map((row) => {
-      const { generation, holds, used, name, address, channels, checksums } = row;
-      const [nextWithName, previousAtAddress] = [
-        row.nextWithName?.slot,
-        row.previousAtAddress?.slot,
-      ];
-      return {
-        generation,
-        holds,
-        used,
-        name,
-        address,
-        channels,
-        checksums,
-        nextWithName,
-        previousAtAddress,
-      };
-    });
-    const free = this.#free.map(({ slot }) => slot);
-    const released = this.#released.map(({ slot }) => slot);
-    const byAddress = new Map([...this.#byAddress].map(([address, { slot }]) => [address, slot]));
-    return { rows, free, released, byAddress };
+    return saveState(this);
   }
 
   /** Replaces the contents with a saved state. */
   restore(saved: SavedPeers): void {
-    for (const list of [this.#rows, this.#free, this.#released]) list.length = 0;
-    this.#byName.clear();
-    this.#byAddress.clear();
-    const slots = saved.rows.keys();
-    const rows = Array.from(slots, (slot) => new Row(slot));
-    const followers = new Set<number>();
-    for (const [slot, { nextWithName, previousAtAddress, ...fields }] of saved.rows.entries()) {
-      const row = Object.assign(rows[slot] as Row, fields);
-      row.previousAtAddress = previousAtAddress === undefined ? undefined : rows[previousAtAddress];
-      this.#rows.push(row);
-      if (nextWithName === undefined) continue;
-      row.nextWithName = rows[nextWithName] as Row;
-      followers.add(nextWithName);
-    }
-    for (const row of rows) {
-      if (row.used && !followers.has(row.slot)) this.#byName.set(row.name, row);
-    }
-    for (const slot of saved.free) this.#free.push(rows[slot] as Row);
-    for (const slot of saved.released) this.#released.push(rows[slot] as Row);
-    for (const [address, slot] of saved.byAddress) this.#byAddress.set(address, rows[slot] as Row);
+    restoreState(this, saved);
+    this.#parts = this.rows.map(() => undefined);
   }
 
   #recycle(row: Row): void {
     this.#dropName(row);
     this.#dropAddress(row);
     row.generation = (row.generation + 1) % GENERATIONS;
-    row.parts = undefined;
+    this.#parts[row.slot] = undefined;
     row.channels = NO_CHANNELS;
     row.checksums = false;
     row.used = false;
-    this.#free.push(row);
+    this.free.push(row);
   }
 
   /**
    * Gives the address back to the previous peer, so that a briefly interned peer does not hide it.
    */
   #dropAddress(row: Row): void {
-    const latest = this.#byAddress.get(row.address);
+    const latest = this.byAddress.get(row.address);
     if (latest !== row) {
       let after = latest;
       while (after !== undefined && after.previousAtAddress !== row)
         after = after.previousAtAddress;
       if (after !== undefined) after.previousAtAddress = row.previousAtAddress;
-    } else if (row.previousAtAddress === undefined) this.#byAddress.delete(row.address);
-    else this.#byAddress.set(row.address, row.previousAtAddress);
+    } else if (row.previousAtAddress === undefined) this.byAddress.delete(row.address);
+    else this.byAddress.set(row.address, row.previousAtAddress);
     row.previousAtAddress = undefined;
   }
 
   #dropName(row: Row): void {
-    const first = this.#byName.get(row.name);
+    const first = this.byName.get(row.name);
     if (first !== row) {
       let before = first;
       while (before !== undefined && before.nextWithName !== row) before = before.nextWithName;
       if (before !== undefined) before.nextWithName = row.nextWithName;
-    } else if (row.nextWithName === undefined) this.#byName.delete(row.name);
-    else this.#byName.set(row.name, row.nextWithName);
+    } else if (row.nextWithName === undefined) this.byName.delete(row.name);
+    else this.byName.set(row.name, row.nextWithName);
     row.nextWithName = undefined;
   }
 
@@ -293,16 +238,17 @@ export class PeerTable implements Peers {
   }
 
   #claimRow(): Row {
-    const reused = this.#free.pop();
+    const reused = this.free.pop();
     if (reused !== undefined) return reused;
-    invariant(this.#rows.length < MAX_PEERS, `more than ${MAX_PEERS} peers in one table`);
-    const row = new Row(this.#rows.length);
-    this.#rows.push(row);
+    invariant(this.rows.length < MAX_PEERS, `more than ${MAX_PEERS} peers in one table`);
+    const row = new Row(this.rows.length);
+    this.rows.push(row);
+    this.#parts.push(undefined);
     return row;
   }
 
   #row(peer: PeerId): Row {
     if (!this.has(peer)) invariant(false, `peer ${peer} was released`);
-    return this.#rows[peer & SLOT_MASK] as Row;
+    return this.rows[peer & SLOT_MASK] as Row;
   }
 }

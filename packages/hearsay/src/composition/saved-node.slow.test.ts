@@ -2,13 +2,13 @@
  * State is written out and read back: a node that goes on in another object goes on as if nothing had been.
  */
 import { describe, expect, test } from "vitest";
-import { NO_PEER, parseAddress, parseChannels } from "../kernel/index.ts";
+import { NO_PEER, parseAddress, parseChannels, restoreState, saveState } from "../kernel/index.ts";
 import type { Instant, Message, PeerId, Saved, Tenant } from "../kernel/index.ts";
 import { NodeMachine } from "./node-machine.ts";
 import { FrameReader, frame } from "./frames.ts";
 import { PeerTable } from "./peer-table.ts";
 import { Hand } from "./test/hand.ts";
-import { NEWS, news } from "./test/news.ts";
+import { CODECS, NEWS, news } from "./test/news.ts";
 import { chance, Phoenix } from "./test/phoenix.ts";
 import { Toy } from "./test/toy.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
@@ -97,11 +97,11 @@ describe("a node that is saved and restored", () => {
 test("a queue keeps its order, its counts and the packet that it last filled", () => {
   const limits = { maxMessages: 20, maxBytes: 4000 };
   const draft = (number: number) => ({ number, to: NO_PEER, parts: [], maxParts: 3, perPart: 2 });
-  const [one, other] = [new TransmitQueue(limits), new TransmitQueue(limits)];
+  const [one, other] = [new TransmitQueue(limits, CODECS), new TransmitQueue(limits, CODECS)];
   for (let i = 0; i < 30; i++) one.offer(NEWS, news(`n${i}`, 10 + (i % 7)), 4, i % 5 ? "" : "k");
   one.take(draft(1), 100, []);
-  const saved = structuredClone(one.save());
-  other.restore(saved, () => NEWS);
+  const saved = structuredClone(saveState(one));
+  restoreState(other, saved);
   const drain = (queue: TransmitQueue): unknown[] => {
     const taken: unknown[] = [];
     for (let number = 1; queue.length > 0 && number < 100; number++) {
@@ -123,7 +123,7 @@ test("a frame is read on in another reader, wherever it was cut", () => {
     const hear = (body: Uint8Array): boolean => heard.push(body.slice()) > 0;
     const [one, other] = [new FrameReader(4096), new FrameReader(4096)];
     one.push(stream.subarray(0, cut), hear);
-    other.restore(structuredClone(one.save()));
+    restoreState(other, structuredClone(saveState(one)));
     other.push(stream.subarray(cut), hear);
     expect(heard).toEqual(bodies);
   }

@@ -35,21 +35,13 @@ export interface NodeStats {
 
 /** Counts drops. Reasons come from code, never from the network, so their number is small. */
 export class Drops {
-  readonly #counts = new Map<string, number>();
+  private readonly counts = new Map<string, number>();
 
   add(reason: string): void {
-    this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1);
-  }
-
-  save(): ReadonlyMap<string, number> {
-    return new Map(this.#counts);
-  }
-
-  restore(counts: ReadonlyMap<string, number>): void {
-    for (const [reason, count] of counts) this.#counts.set(reason, count);
+    this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
   }
 
   snapshot(): Record<string, number> {
-    return Object.fromEntries(this.#counts);
+    return Object.fromEntries(this.counts);
   }
 }

@@ -1,202 +1,232 @@
 /**
- * All streams of a node, with their owners and timeouts.
+ * All streams of a node, with their owners, limits and timeouts. A dialed stream belongs to the
+ * exchange or link that dialed it. The first bytes of an accepted stream name its owner:
  *
- *     dialed      by an exchange or a link, which owns it from the first moment
- *     accepted    owned once its first bytes are read: see `stream-router.ts`
+ *     00, 06, …      memberlist's own  → the tenant that answers them, bytes untouched
+ *     09 …           memberlist's compression around one of those
+ *     E0 letter …    an exchange of a hearsay tenant, without its opener
+ *     E1 …           a link
+ *
+ * Links have a limit of their own, but until its first byte a link looks like any other stream. So
+ * each member adds one slot for such streams: when all members dial at once, a join still finds room.
  *
  * A stream is dropped after `streamTimeoutMs` of silence, and after `streamLifeMs` even if it is
  * busy. Otherwise a peer could hold it for ever with an occasional byte. Links have neither limit.
  * @module
  */
-import { assertNever, DecodeError, Deadlines, earlier, later } from "../kernel/index.ts";
+import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
+import { addressHost, assertNever, Deadlines, DecodeError, earlier } from "../kernel/index.ts";
+import { later } from "../kernel/index.ts";
 import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
-import { AcceptedStreams } from "./accepted-streams.ts";
-import type { AcceptedLimits } from "./accepted-streams.ts";
+import type { CompositionConfig } from "./config.ts";
 import type { StreamInput } from "./host.ts";
-import { Stream } from "./stream.ts";
-import type { SavedStream } from "./stream.ts";
-import type { StreamAcceptors, StreamOwner } from "./stream-owner.ts";
-import { StreamRouter } from "./stream-router.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { WireRegistry } from "./wire-registry.ts";
 
-export interface StreamsConfig extends AcceptedLimits {
-  /** Ms of silence after which a stream ends. */
-  readonly streamTimeoutMs: number;
-  /** Ms after which a stream ends that is not a link, also if it is busy. */
-  readonly streamLifeMs: number;
+/** First byte of a stream between hearsay tenants; the channel letter follows. */
+export const EXCHANGE_OPENER: number = STREAM_OPENER.exchange;
+/** First byte of a link. */
+export const LINK_OPENER: number = STREAM_OPENER.link;
+
+/** The owner of a stream, which gets its events. */
+export interface StreamOwner {
+  opened(stream: StreamId): void;
+  chunk(stream: StreamId, bytes: Uint8Array): void;
+  /** In place of `chunk`, for owners that read parts. */
+  part?(stream: StreamId, part: StreamPart): void;
+  writable(stream: StreamId): void;
+  ended(stream: StreamId): void;
+  /** Both sides have finished; the stream is gone. */
+  closed(stream: StreamId): void;
+  /** The stream broke; it is gone. */
+  failed(stream: StreamId, reason: StreamFailure): void;
 }
 
-export interface SavedStreams {
-  readonly rows: readonly SavedStream[];
-  readonly silence: readonly (readonly [stream: StreamId, at: Instant])[];
-  readonly dialed: number;
-  readonly bytesSent: number;
-  readonly bytesReceived: number;
+/** The two possible owners of an accepted stream. */
+export interface StreamAcceptors {
+  readonly exchanges: StreamOwner & {
+    accept(stream: StreamId, tenant: number, from: Address): void;
+  };
+  readonly links: StreamOwner & { accept(stream: StreamId): void };
+}
+
+interface Stream {
+  readonly id: StreamId;
+  readonly from: Address;
+  /** The end of its lifetime. Links have none. */
+  readonly endsAt: Instant;
+  owner: StreamOwner | undefined;
+  /** Whether the data may begin with memberlist's compression wrapper. */
+  compressible: boolean;
+  inflater: StreamInflater | undefined;
+  /** Opener bytes of an accepted stream that is not yet owned. */
+  readonly head: number[];
+  finished: boolean;
+  ended: boolean;
+  /** It has ended, so further data is dropped. */
+  isGone: boolean;
+}
+
+/** Counts streams, in total and by source IP address. */
+class AcceptedStreams {
+  readonly #limits: CompositionConfig;
+  private readonly bySource = new Map<string, number>();
+  private all = 0;
+
+  constructor(limits: CompositionConfig) {
+    this.#limits = limits;
+  }
+
+  /**
+   * The drop reason if no further stream from `from` fits, with `extra` slots beyond the limits.
+   */
+  refusal(from: Address, extra: number): string | undefined {
+    const { maxAcceptedStreams, maxAcceptedPerSource } = this.#limits;
+    if (this.all >= maxAcceptedStreams + extra) return "tooManyStreams";
+    const fromThere = this.bySource.get(addressHost(from)) ?? 0;
+    return fromThere >= maxAcceptedPerSource + extra ? "tooManyOfOneSource" : undefined;
+  }
+
+  /** Adds or removes one stream of this source. */
+  count(from: Address, change: 1 | -1): void {
+    this.all += change;
+    const source = addressHost(from);
+    const left = (this.bySource.get(source) ?? 0) + change;
+    if (left === 0) this.bySource.delete(source);
+    else this.bySource.set(source, left);
+  }
 }
 
 export class Streams {
   bytesSent = 0;
   bytesReceived = 0;
-  readonly #config: StreamsConfig;
-  readonly #router: StreamRouter;
-  readonly #acceptors: StreamAcceptors;
-  readonly #rows = new Map<StreamId, Stream>();
-  readonly #silence = new Deadlines<StreamId>();
-  #dialed = 0;
-  /** Accepted streams that are not known to be links, and the exchanges among them. */
-  readonly #accepted: AcceptedStreams;
-  readonly #exchanges: AcceptedStreams;
+  /** Set by the node, because the acceptors are created after the streams. */
+  acceptors!: StreamAcceptors;
+  readonly #config: CompositionConfig;
+  readonly #registry: WireRegistry;
+  readonly #call: NodeCall;
   readonly #expectedLinks: () => number;
+  private readonly rows = new Map<StreamId, Stream>();
+  private readonly silence = new Deadlines<StreamId>();
+  private dialed = 0;
+  /** Accepted streams that are not known to be links, and the exchanges among them. */
+  private readonly accepted: AcceptedStreams;
+  private readonly exchanges: AcceptedStreams;
 
   /** @param expectedLinks how many members may dial a link at the same moment */
   constructor(
-    config: StreamsConfig,
+    config: CompositionConfig,
     registry: WireRegistry,
-    acceptors: StreamAcceptors,
+    call: NodeCall,
     expectedLinks: () => number,
   ) {
     this.#config = config;
-    this.#router = new StreamRouter(registry, acceptors, (stream, owner, call) => {
-      return this.#admit(stream, owner, call);
-    });
-    this.#acceptors = acceptors;
-    this.#accepted = new AcceptedStreams(config);
-    this.#exchanges = new AcceptedStreams(config);
+    this.#registry = registry;
+    this.#call = call;
     this.#expectedLinks = expectedLinks;
+    this.accepted = new AcceptedStreams(config);
+    this.exchanges = new AcceptedStreams(config);
   }
 
   get deadline(): Instant {
-    return this.#silence.next;
+    return this.silence.next;
   }
 
   get size(): number {
-    return this.#rows.size;
+    return this.rows.size;
   }
 
   /** Opens a stream. `raw` streams use memberlist's own protocol, which may be compressed. */
-  dial(owner: StreamOwner, to: Address, raw: boolean, call: NodeCall): StreamId {
-    const id = ++this.#dialed as StreamId;
-    this.#add(new Stream({ id, from: to, endsAt: this.#endsAt(call) }, owner, raw), call);
-    call.host.open(id, to);
+  dial(owner: StreamOwner, to: Address, raw: boolean): StreamId {
+    const id = ++this.dialed as StreamId;
+    this.#add(id, to, owner, raw);
+    this.#call.host.open(id, to);
     return id;
   }
 
-  write(id: StreamId, bytes: Uint8Array, call: NodeCall): void {
-    if (this.#rows.get(id)?.finished !== false) return;
+  write(id: StreamId, bytes: Uint8Array): void {
+    if (this.rows.get(id)?.finished !== false) return;
     this.bytesSent += bytes.length;
-    call.host.write(id, bytes);
+    this.#call.host.write(id, bytes);
   }
 
-  writePart(id: StreamId, part: StreamPart, call: NodeCall): void {
-    if (call.host.writePart === undefined) return this.write(id, part.encode(), call);
-    if (this.#rows.get(id)?.finished !== false) return;
+  writePart(id: StreamId, part: StreamPart): void {
+    if (this.#call.host.writePart === undefined) return this.write(id, part.encode());
+    if (this.rows.get(id)?.finished !== false) return;
     this.bytesSent += part.size;
-    call.host.writePart(id, part);
+    this.#call.host.writePart(id, part);
   }
 
-  finish(id: StreamId, call: NodeCall): void {
-    const stream = this.#rows.get(id);
+  finish(id: StreamId): void {
+    const stream = this.rows.get(id);
     if (stream === undefined || stream.finished) return;
     stream.finished = true;
-    call.host.finish(id);
+    this.#call.host.finish(id);
     if (stream.ended) this.#close(stream);
   }
 
   /** Drops the stream without an event for its owner, which asked for it. */
-  abort(id: StreamId, call: NodeCall): void {
-    const stream = this.#rows.get(id);
+  abort(id: StreamId): void {
+    const stream = this.rows.get(id);
     if (stream === undefined) return;
     this.#forget(stream);
-    call.host.abort(id);
+    this.#call.host.abort(id);
   }
 
   /** Removes the stream's timeouts: it is a link. */
   keep(id: StreamId): void {
-    this.#silence.delete(id);
+    this.silence.delete(id);
   }
 
-  handle(input: StreamInput, call: NodeCall): void {
-    if (input.type === "accepted") return this.#onAccepted(input.stream, input.from, call);
-    const stream = this.#rows.get(input.stream);
+  handle(input: StreamInput): void {
+    if (input.type === "accepted") return this.#onAccepted(input.stream, input.from);
+    const stream = this.rows.get(input.stream);
     if (stream === undefined) return;
-    if (this.#silence.get(stream.id) < Infinity) this.#awaitMore(stream, call);
+    if (this.silence.get(stream.id) < Infinity) this.#awaitMore(stream);
     switch (input.type) {
       case "chunk":
         this.bytesReceived += input.part?.size ?? input.bytes.length;
-        if (input.part !== undefined && this.#router.part(stream, input.part, call)) return;
-        return this.#onChunk(stream, input.bytes, call);
+        if (input.part !== undefined && this.#routePart(stream, input.part)) return;
+        return this.#onChunk(stream, input.bytes);
       case "writable":
-        return stream.owner?.writable(stream.id, call);
+        return stream.owner?.writable(stream.id);
       case "opened":
-        return stream.owner?.opened(stream.id, call);
+        return stream.owner?.opened(stream.id);
       case "ended":
-        return this.#onEnded(stream, call);
+        return this.#onEnded(stream);
       case "failed":
-        return this.#fail(stream, input.reason, call);
+        return this.#fail(stream, input.reason);
       default:
         assertNever(input);
     }
   }
 
   /** Drops the streams that have timed out. */
-  timeout(call: NodeCall): void {
+  timeout(): void {
     for (;;) {
-      const id = this.#silence.takeDue(call.now);
+      const id = this.silence.takeDue(this.#call.now);
       if (id === undefined) return;
-      call.host.abort(id);
-      this.#fail(this.#rows.get(id) as Stream, "timedOut", call);
+      this.#call.host.abort(id);
+      this.#fail(this.rows.get(id) as Stream, "timedOut");
     }
   }
 
-  save(): SavedStreams {
-    const rows = [...this.#rows.values()].map((stream) => stream.save(this.#ownerName(stream)));
-    const { bytesSent, bytesReceived } = this;
-    return {
-      rows,
-      silence: this.#silence.entries(),
-      dialed: this.#dialed,
-      bytesSent,
-      bytesReceived,
-    };
-  }
-
-  restore({ rows, silence, dialed, bytesSent, bytesReceived }: SavedStreams): void {
-    this.bytesSent = bytesSent;
-    this.bytesReceived = bytesReceived;
-    for (const saved of rows) {
-      const owner = saved.owner === undefined ? undefined : this.#acceptors[saved.owner];
-      const stream = Stream.restored(saved, owner);
-      this.#rows.set(stream.id, stream);
-      this.#count(stream, 1);
-    }
-    for (const [id, at] of silence) this.#silence.set(id, at);
-    this.#dialed = dialed;
-  }
-
-  #ownerName({ owner }: Stream): keyof StreamAcceptors | undefined {
-    if (owner === undefined) return undefined;
-    return owner === this.#acceptors.links ? "links" : "exchanges";
-  }
-
-  #onAccepted(id: StreamId, from: Address, call: NodeCall): void {
-    const refusal = this.#accepted.refusal(from, this.#expectedLinks());
+  #onAccepted(id: StreamId, from: Address): void {
+    const refusal = this.accepted.refusal(from, this.#expectedLinks());
     if (refusal !== undefined) {
-      call.drop(refusal);
-      return call.host.abort(id);
+      this.#call.drop(refusal);
+      return this.#call.host.abort(id);
     }
-    const stream = new Stream({ id, from, endsAt: this.#endsAt(call) }, undefined, false);
-    this.#count(stream, 1);
-    this.#add(stream, call);
+    this.#add(id, from, undefined, false);
   }
 
   /** Gives an accepted stream to the owner that its first bytes name, if that has room. */
-  #admit(stream: Stream, owner: StreamOwner, call: NodeCall): boolean {
-    const isLink = owner === this.#acceptors.links;
-    const refusal = isLink ? undefined : this.#exchanges.refusal(stream.from, 0);
+  #admit(stream: Stream, owner: StreamOwner): boolean {
+    const isLink = owner === this.acceptors.links;
+    const refusal = isLink ? undefined : this.exchanges.refusal(stream.from, 0);
     if (refusal !== undefined) {
-      call.drop(refusal);
-      this.abort(stream.id, call);
+      this.#call.drop(refusal);
+      this.abort(stream.id);
       return false;
     }
     this.#count(stream, -1);
@@ -205,47 +235,56 @@ export class Streams {
     return true;
   }
 
-  #add(stream: Stream, call: NodeCall): void {
-    this.#rows.set(stream.id, stream);
-    this.#awaitMore(stream, call);
+  #add(id: StreamId, from: Address, owner: StreamOwner | undefined, compressible: boolean): void {
+    const stream: Stream = {
+      id,
+      from,
+      endsAt: later(this.#call.now, this.#config.streamLifeMs),
+      owner,
+      compressible,
+      inflater: undefined,
+      head: [],
+      finished: false,
+      ended: false,
+      isGone: false,
+    };
+    this.rows.set(id, stream);
+    this.#count(stream, 1);
+    this.#awaitMore(stream);
   }
 
-  #endsAt(call: NodeCall): Instant {
-    return later(call.now, this.#config.streamLifeMs);
-  }
-
-  #awaitMore(stream: Stream, call: NodeCall): void {
-    const silentUntil = later(call.now, this.#config.streamTimeoutMs);
-    this.#silence.set(stream.id, earlier(silentUntil, stream.endsAt));
+  #awaitMore(stream: Stream): void {
+    const silentUntil = later(this.#call.now, this.#config.streamTimeoutMs);
+    this.silence.set(stream.id, earlier(silentUntil, stream.endsAt));
   }
 
   /** Adds an accepted stream to the counts, or removes it. */
   #count({ id, from, owner }: Stream, change: 1 | -1): void {
-    if (id > 0 || owner === this.#acceptors.links) return;
-    this.#accepted.count(from, change);
-    if (owner !== undefined) this.#exchanges.count(from, change);
+    if (id > 0 || owner === this.acceptors.links) return;
+    this.accepted.count(from, change);
+    if (owner !== undefined) this.exchanges.count(from, change);
   }
 
-  #onChunk(stream: Stream, bytes: Uint8Array, call: NodeCall): void {
+  #onChunk(stream: Stream, bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     try {
-      this.#router.chunk(stream, bytes, call);
+      this.#route(stream, bytes);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      call.drop(error.reason);
-      call.host.abort(stream.id);
-      this.#fail(stream, "malformed", call);
+      this.#call.drop(error.reason);
+      this.#call.host.abort(stream.id);
+      this.#fail(stream, "malformed");
     }
   }
 
-  #onEnded(stream: Stream, call: NodeCall): void {
+  #onEnded(stream: Stream): void {
     stream.ended = true;
     if (stream.owner === undefined) {
-      call.host.abort(stream.id);
+      this.#call.host.abort(stream.id);
       this.#forget(stream);
       return;
     }
-    stream.owner.ended(stream.id, call);
+    stream.owner.ended(stream.id);
     if (stream.finished) this.#close(stream);
   }
 
@@ -253,17 +292,94 @@ export class Streams {
     if (this.#forget(stream)) stream.owner?.closed(stream.id);
   }
 
-  #fail(stream: Stream, reason: StreamFailure, call: NodeCall): void {
+  #fail(stream: Stream, reason: StreamFailure): void {
     this.#forget(stream);
-    stream.owner?.failed(stream.id, reason, call);
+    stream.owner?.failed(stream.id, reason);
   }
 
   /** Removes the stream. Returns false if it was already removed. */
   #forget(stream: Stream): boolean {
-    if (!this.#rows.delete(stream.id)) return false;
+    if (!this.rows.delete(stream.id)) return false;
     stream.isGone = true;
-    this.#silence.delete(stream.id);
+    this.silence.delete(stream.id);
     this.#count(stream, -1);
     return true;
+  }
+
+  /**
+   * Hands bytes to the owner of the stream. The first bytes of a stream name its owner.
+   * @throws DecodeError
+   */
+  #route(stream: Stream, bytes: Uint8Array): void {
+    if (stream.inflater !== undefined) this.#inflate(stream, bytes);
+    else if (stream.compressible && bytes[0] === TYPE_BYTE.compress)
+      this.#startInflating(stream, bytes);
+    else this.#onPlain(stream, bytes);
+    stream.compressible = false;
+  }
+
+  /** Passes a part to the owner unencoded. Returns false if its bytes are needed. */
+  #routePart(stream: Stream, part: StreamPart): boolean {
+    if (stream.inflater !== undefined || stream.head.length > 0) return false;
+    if (stream.owner === undefined) {
+      const tenant = this.#registry.streamOwner(part.opener);
+      if (tenant === undefined) return false;
+      this.#assign(stream, tenant);
+      if (stream.isGone) return true;
+    }
+    if (stream.owner?.part === undefined) return false;
+    stream.compressible = false;
+    stream.owner.part(stream.id, part);
+    return true;
+  }
+
+  /** Routes decompressed bytes. */
+  #onPlain(stream: Stream, bytes: Uint8Array): void {
+    if (bytes.length === 0 || stream.isGone) return;
+    if (stream.owner !== undefined) return stream.owner.chunk(stream.id, bytes);
+    const first = stream.head[0] ?? (bytes[0] as number);
+    if (first === LINK_OPENER && stream.inflater === undefined) {
+      this.#admit(stream, this.acceptors.links);
+      this.acceptors.links.accept(stream.id);
+      return this.#onPlain(stream, bytes.subarray(1));
+    }
+    if (first === EXCHANGE_OPENER && stream.inflater === undefined) {
+      return this.#onExchangeOpener(stream, bytes);
+    }
+    if (first === TYPE_BYTE.compress && stream.inflater === undefined) {
+      return this.#startInflating(stream, bytes);
+    }
+    const tenant = this.#registry.streamOwner(first);
+    if (tenant === undefined)
+      throw new DecodeError("unknownType", `a stream opens with byte ${first}`);
+    this.#assign(stream, tenant);
+    this.#onPlain(stream, bytes);
+  }
+
+  /** `E0 letter`, which may come in two chunks. */
+  #onExchangeOpener(stream: Stream, bytes: Uint8Array): void {
+    const missing = 2 - stream.head.length;
+    stream.head.push(...bytes.subarray(0, missing));
+    const letter = stream.head[1];
+    if (letter === undefined) return;
+    const tenant = this.#registry.channelOwner(letter);
+    if (tenant === undefined)
+      throw new DecodeError("unknownType", `no tenant on channel ${letter}`);
+    this.#assign(stream, tenant);
+    this.#onPlain(stream, bytes.subarray(missing));
+  }
+
+  #assign(stream: Stream, tenant: number): void {
+    if (!this.#admit(stream, this.acceptors.exchanges)) return;
+    this.acceptors.exchanges.accept(stream.id, tenant, stream.from);
+  }
+
+  #startInflating(stream: Stream, bytes: Uint8Array): void {
+    stream.inflater = new StreamInflater();
+    this.#inflate(stream, bytes);
+  }
+
+  #inflate(stream: Stream, bytes: Uint8Array): void {
+    stream.inflater?.push(bytes, (plain) => this.#onPlain(stream, plain));
   }
 }

@@ -5,7 +5,7 @@
  *                           ├─ link is up ───────────────▶ frame [E3][packet]
  *                           └─ link is on its way ───────▶ waits for it, 32 packets at most
  *
- * an answer                       goes the way that the request came
+ *     an answer                       goes the way that the request came
  *     this node is `streamsOnly`      on a link; without one it is dropped and counted
  *     the peer is `streamsOnly`       on a link
  *     after the signal `packetsLost`  on a link, until `packetsPass`
@@ -20,12 +20,12 @@
  * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
  * @module
  */
-import { later, NEVER, NO_CHANNELS, NO_PEER, STREAMS_ONLY } from "../kernel/index.ts";
+import { later, MINUTE_MS, NEVER, NO_CHANNELS, NO_PEER, STREAMS_ONLY } from "../kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { frameOf } from "./frames.ts";
 import type { Links } from "./links.ts";
-import type { Packet } from "./packet.ts";
 import type { NodeCall } from "./node-call.ts";
+import type { Packet } from "./packet.ts";
 
 /** First byte of a frame that holds a packet; channels' messages begin with 08. */
 export const PACKET_FRAME = 0xe3;
@@ -37,7 +37,7 @@ export const TCP_FALLBACK = -1;
  * A link that has carried no packet for this time is released. Longer saves dials, and keeps more
  * sockets open.
  */
-const IDLE_MS = 60_000;
+const IDLE_MS = MINUTE_MS;
 /**
  * Packets that wait for one link to open. Later ones are lost (`ferryFull`). Packets may be lost
  * anyway, and old ones are of little use.
@@ -50,29 +50,17 @@ interface FallbackLink {
   readonly waiting: Uint8Array[];
 }
 
-interface SavedFallbackLink {
-  readonly peer: PeerId;
-  readonly usedAt: Instant;
-  readonly waiting: readonly Uint8Array[];
-}
-
-export interface SavedTcpFallback {
-  readonly blocked: readonly PeerId[];
-  readonly used: readonly SavedFallbackLink[];
-  readonly bytesSent: number;
-  readonly bytesReceived: number;
-}
-
 export class TcpFallback {
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
   readonly #links: Links;
+  readonly #call: NodeCall;
   /**
    * Peers that datagrams do not reach. Usually `undefined`, which is fast to check for each packet.
    */
-  #blocked: Set<PeerId> | undefined;
+  private blocked: Set<PeerId> | undefined;
   /** Least recently used first. */
-  readonly #used = new Map<PeerId, FallbackLink>();
+  private readonly used = new Map<PeerId, FallbackLink>();
   /** The sender of the message being handled, and whether it came on a link. */
   #requester: PeerId = NO_PEER;
   #isRequestOnLink = false;
@@ -82,7 +70,8 @@ export class TcpFallback {
   bytesSent = 0;
   bytesReceived = 0;
 
-  constructor(streamsOnly: boolean, peers: Peers, links: Links) {
+  constructor(streamsOnly: boolean, peers: Peers, links: Links, call: NodeCall) {
+    this.#call = call;
     this.#streamsOnly = streamsOnly;
     this.#peers = peers;
     this.#links = links;
@@ -95,72 +84,54 @@ export class TcpFallback {
   }
 
   /** Sends a packet as a datagram or on a link. `peer` may be `NO_PEER`. */
-  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean, call: NodeCall): void {
+  send(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void {
     const linkPeer = this.#linkPeerFor(to, peer);
     if (linkPeer === NO_PEER && !this.#streamsOnly) {
-      return call.host.datagram(to, peer, packet, checksum);
+      return this.#call.host.datagram(to, peer, packet, checksum);
     }
     this.bytesSent += packet.size;
-    if (linkPeer === NO_PEER) call.drop("noDatagrams");
-    else this.#sendOnLink(linkPeer, packet, call);
+    if (linkPeer === NO_PEER) this.#call.drop("noDatagrams");
+    else this.#sendOnLink(linkPeer, packet);
   }
 
-  handleSignal(signal: NodeSignal, call: NodeCall): void {
+  handleSignal(signal: NodeSignal): void {
     const { type, peer } = signal;
     switch (type) {
       case "packetsLost":
-        if (this.#isStreamsOnly(peer) || this.#isBlocked(peer)) this.#links.drop(peer, call);
+        if (this.#isStreamsOnly(peer) || this.#isBlocked(peer)) this.#links.drop(peer);
         else if (this.#peers.channelsOf(peer) !== NO_CHANNELS) this.#markBlocked(peer);
         return;
       case "packetsPass":
-        this.#blocked?.delete(peer);
+        this.blocked?.delete(peer);
         return;
       case "peerDown":
-        this.#blocked?.delete(peer);
-        if (!this.#used.delete(peer)) return;
+        this.blocked?.delete(peer);
+        if (!this.used.delete(peer)) return;
         this.#reschedule();
-        if (signal.reason === "failed") this.#links.drop(peer, call);
-        else this.#links.release(TCP_FALLBACK, peer, call);
+        if (signal.reason === "failed") this.#links.drop(peer);
+        else this.#links.release(TCP_FALLBACK, peer);
         return;
       default:
     }
   }
 
   /** Sends the packets that waited for this link. */
-  linkUp(peer: PeerId, call: NodeCall): void {
-    const waiting = this.#used.get(peer)?.waiting.splice(0) ?? [];
-    for (const frame of waiting) this.#links.writer.sendFramed(peer, frame, false, call);
+  linkUp(peer: PeerId): void {
+    const waiting = this.used.get(peer)?.waiting.splice(0) ?? [];
+    for (const frame of waiting) this.#links.sendFramed(peer, frame, false);
   }
 
   /** Drops the packets that waited for this link. */
-  linkDown(peer: PeerId, call: NodeCall): void {
-    const waiting = this.#used.get(peer)?.waiting.splice(0) ?? [];
-    for (const _ of waiting) call.drop("noLink");
+  linkDown(peer: PeerId): void {
+    const waiting = this.used.get(peer)?.waiting.splice(0) ?? [];
+    for (const _ of waiting) this.#call.drop("noLink");
   }
 
-  timeout(call: NodeCall): void {
-    for (const [peer, { usedAt }] of this.#used) {
-      if (later(usedAt, IDLE_MS) > call.now) return;
-      this.#release(peer, call);
+  timeout(): void {
+    for (const [peer, { usedAt }] of this.used) {
+      if (later(usedAt, IDLE_MS) > this.#call.now) return;
+      this.#release(peer);
     }
-  }
-
-  save(): SavedTcpFallback {
-    const used = [...this.#used].map(([peer, { usedAt, waiting }]) => {
-      return { peer, usedAt, waiting: [...waiting] };
-    });
-    const { bytesSent, bytesReceived } = this;
-    return { blocked: [...(this.#blocked ?? [])], used, bytesSent, bytesReceived };
-  }
-
-  restore({ blocked, used, bytesSent, bytesReceived }: SavedTcpFallback): void {
-    this.bytesSent = bytesSent;
-    this.bytesReceived = bytesReceived;
-    for (const peer of blocked) this.#markBlocked(peer);
-    for (const { peer, usedAt, waiting } of used) {
-      this.#used.set(peer, { usedAt, waiting: [...waiting] });
-    }
-    this.#reschedule();
   }
 
   /** The peer to reach on a link, or `NO_PEER`. */
@@ -177,12 +148,12 @@ export class TcpFallback {
   }
 
   #isBlocked(peer: PeerId): boolean {
-    return this.#blocked?.has(peer) === true;
+    return this.blocked?.has(peer) === true;
   }
 
   #markBlocked(peer: PeerId): void {
-    this.#blocked ??= new Set();
-    this.#blocked.add(peer);
+    this.blocked ??= new Set();
+    this.blocked.add(peer);
   }
 
   /** Whether this node or the peer uses no datagrams. */
@@ -190,41 +161,41 @@ export class TcpFallback {
     return this.#streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
   }
 
-  #sendOnLink(peer: PeerId, packet: Packet, call: NodeCall): void {
+  #sendOnLink(peer: PeerId, packet: Packet): void {
     const frame = frameOf(1 + packet.size, (target, at) => {
       target[at] = PACKET_FRAME;
       packet.encodeInto(target, at + 1);
     });
-    const known = this.#used.get(peer);
-    const link = known ?? { usedAt: call.now, waiting: [] };
-    link.usedAt = call.now;
-    this.#used.delete(peer);
-    this.#used.set(peer, link);
+    const known = this.used.get(peer);
+    const link = known ?? { usedAt: this.#call.now, waiting: [] };
+    link.usedAt = this.#call.now;
+    this.used.delete(peer);
+    this.used.set(peer, link);
     this.#reschedule();
     const isUp = this.#links.isUp(peer);
-    if (!isUp && link.waiting.length >= MAX_WAITING) return call.drop("ferryFull");
+    if (!isUp && link.waiting.length >= MAX_WAITING) return this.#call.drop("ferryFull");
     if (!isUp) link.waiting.push(frame);
-    if (known === undefined || !isUp) this.#hold(peer, call);
-    if (isUp) this.#links.writer.sendFramed(peer, frame, false, call);
+    if (known === undefined || !isUp) this.#hold(peer);
+    if (isUp) this.#links.sendFramed(peer, frame, false);
   }
 
-  #hold(peer: PeerId, call: NodeCall): void {
-    for (const other of this.#used.keys()) {
+  #hold(peer: PeerId): void {
+    for (const other of this.used.keys()) {
       if (!this.#links.isFull || other === peer) break;
-      this.#release(other, call);
+      this.#release(other);
     }
-    this.#links.hold(TCP_FALLBACK, peer, call);
+    this.#links.hold(TCP_FALLBACK, peer);
   }
 
-  #release(peer: PeerId, call: NodeCall): void {
-    this.linkDown(peer, call);
-    this.#used.delete(peer);
+  #release(peer: PeerId): void {
+    this.linkDown(peer);
+    this.used.delete(peer);
     this.#reschedule();
-    this.#links.release(TCP_FALLBACK, peer, call);
+    this.#links.release(TCP_FALLBACK, peer);
   }
 
   #reschedule(): void {
-    const [first] = this.#used.values();
+    const [first] = this.used.values();
     this.deadline = first === undefined ? NEVER : later(first.usedAt, IDLE_MS);
   }
 }

@@ -3,14 +3,14 @@ import { describe, expect, test } from "vitest";
 import { NO_PEER } from "../kernel/index.ts";
 import type { PeerId } from "../kernel/index.ts";
 import type { Outgoing } from "./packet.ts";
-import { news, NEWS } from "./test/news.ts";
+import { CODECS, news, NEWS } from "./test/news.ts";
 import type { News } from "./test/news.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 
 const ROOMY = { maxMessages: 1000, maxBytes: 1 << 20 };
 
 function queueOf(limits = ROOMY) {
-  const queue = new TransmitQueue(limits);
+  const queue = new TransmitQueue(limits, CODECS);
   let packets = 0;
   const take = (budget: number, to = NO_PEER) => {
     const parts: Outgoing[] = [];

@@ -14,8 +14,6 @@
 import type { Message, MessageType, PeerId, QueueLimits } from "../kernel/index.ts";
 import { Outgoing } from "./packet.ts";
 
-export type TransmitQueueLimits = QueueLimits;
-
 /** A packet while it is being filled. */
 export interface PacketDraft {
   readonly number: number;
@@ -27,23 +25,26 @@ export interface PacketDraft {
   readonly perPart: number;
 }
 
-class Entry extends Outgoing {
+/** `saveState` skips symbol keys, so the codec and the cached bytes stay out of the saved state. */
+const OUTGOING = Symbol("outgoing");
+
+interface Entry {
+  readonly message: Message;
+  readonly size: number;
   readonly key: string;
   readonly transmits: number;
   readonly order: number;
-  sent = 0;
+  sent: number;
   /** The last packet that it was put into. */
-  packet = -1;
+  packet: number;
+  [OUTGOING]: Outgoing | undefined;
+}
+
+/** A message that goes into several packets. */
+class Repeated extends Outgoing {
   /** Cached at the second send, so a message is encoded at most twice. */
   #encoded: Uint8Array | undefined;
   #isWritten = false;
-
-  constructor(wire: MessageType, message: Message, key: string, transmits: number, order: number) {
-    super(wire, message);
-    this.key = key;
-    this.transmits = transmits;
-    this.order = order;
-  }
 
   override encodeInto(target: Uint8Array, offset: number): number {
     if (this.#encoded !== undefined) {
@@ -57,89 +58,75 @@ class Entry extends Outgoing {
   }
 }
 
-/** A queued message in a saved state. */
-export interface SavedNews {
-  readonly message: Message;
-  readonly key: string;
-  readonly transmits: number;
-  readonly order: number;
-  readonly sent: number;
-  readonly packet: number;
-}
-
-export interface SavedTransmitQueue {
-  readonly news: readonly SavedNews[];
-  readonly order: number;
-  readonly dropped: number;
-  readonly newcomers: readonly (readonly [peer: PeerId, order: number])[];
-}
-
 export class TransmitQueue {
-  readonly #limits: TransmitQueueLimits;
+  readonly #limits: QueueLimits;
+  readonly #codecs: ReadonlyMap<string, MessageType>;
   /** Index: how often sent. Each bucket is sorted, largest first, then newest first. */
-  readonly #buckets: Entry[][] = [];
-  readonly #byKey = new Map<string, Entry>();
-  #length = 0;
-  #bytes = 0;
-  #order = 0;
-  #dropped = 0;
+  private readonly buckets: Entry[][] = [];
+  private readonly byKey = new Map<string, Entry>();
+  length = 0;
+  bytes = 0;
+  private order = 0;
+  /** Messages dropped because the queue was full. */
+  dropped = 0;
   /**
    * Peers that joined while messages were queued, each with the `order` of the first event that it
    * may get.
    */
-  readonly #newcomers = new Map<PeerId, number>();
+  private readonly newcomers = new Map<PeerId, number>();
 
-  constructor(limits: TransmitQueueLimits) {
+  /** @param codecs of the tenant's messages, by their `type` */
+  constructor(limits: QueueLimits, codecs: ReadonlyMap<string, MessageType>) {
+    this.#codecs = codecs;
     this.#limits = limits;
-  }
-
-  get length(): number {
-    return this.#length;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Messages dropped because the queue was full. */
-  get dropped(): number {
-    return this.#dropped;
   }
 
   /** Adds a message. A full queue drops the most often sent one, which peers most likely have. */
   offer(wire: MessageType, message: Message, transmits: number, key: string): void {
-    const replaced = key === "" ? undefined : this.#byKey.get(key);
+    const replaced = key === "" ? undefined : this.byKey.get(key);
     if (replaced !== undefined) this.#remove(replaced);
-    const entry = new Entry(wire, message, key, transmits, this.#order++);
+    const outgoing = new Repeated(wire, message);
+    const { size } = outgoing;
+    const order = this.order++;
+    const entry = {
+      message,
+      size,
+      key,
+      transmits,
+      order,
+      sent: 0,
+      packet: -1,
+      [OUTGOING]: outgoing,
+    };
     if (transmits < 1) return;
     if (entry.size > this.#limits.maxBytes) {
-      this.#dropped++;
+      this.dropped++;
       return;
     }
     this.#insert(entry);
-    while (this.#length > this.#limits.maxMessages || this.#bytes > this.#limits.maxBytes) {
+    while (this.length > this.#limits.maxMessages || this.bytes > this.#limits.maxBytes) {
       this.#remove(this.#mostSent());
-      this.#dropped++;
+      this.dropped++;
     }
   }
 
   /** A peer has joined. It does not get queued messages without a key, which are past events. */
   addPeer(peer: PeerId): void {
-    if (this.#length > 0) this.#newcomers.set(peer, this.#order);
+    if (this.length > 0) this.newcomers.set(peer, this.order);
   }
 
   removePeer(peer: PeerId): void {
-    this.#newcomers.delete(peer);
+    this.newcomers.delete(peer);
   }
 
   /** Empties the queue, and returns the keys of its messages. */
   clear(): string[] {
-    const keys = [...this.#byKey.keys()];
-    this.#buckets.length = 0;
-    this.#byKey.clear();
-    this.#newcomers.clear();
-    this.#length = 0;
-    this.#bytes = 0;
+    const keys = [...this.byKey.keys()];
+    this.buckets.length = 0;
+    this.byKey.clear();
+    this.newcomers.clear();
+    this.length = 0;
+    this.bytes = 0;
     return keys;
   }
 
@@ -148,10 +135,10 @@ export class TransmitQueue {
    * messages that were sent for the last time go to `spent`.
    */
   take(packet: PacketDraft, budget: number, spent: string[]): number {
-    const since = this.#newcomers.get(packet.to) ?? 0;
+    const since = this.newcomers.get(packet.to) ?? 0;
     const taken: Entry[] = [];
     let left = budget;
-    for (const bucket of this.#buckets) {
+    for (const bucket of this.buckets) {
       let at = 0;
       // Taken messages are usually adjacent, so one splice removes a whole run.
       let run = 0;
@@ -173,7 +160,7 @@ export class TransmitQueue {
         if (!isTaken) continue;
         run++;
         entry.packet = packet.number;
-        packet.parts.push(entry);
+        packet.parts.push((entry[OUTGOING] ??= this.#outgoingOf(entry)));
         taken.push(entry);
         left -= entry.size + packet.perPart;
       }
@@ -183,26 +170,9 @@ export class TransmitQueue {
     return budget - left;
   }
 
-  save(): SavedTransmitQueue {
-    const news = this.#buckets.flat().map((entry) => {
-      const { message, key, transmits, order, sent, packet } = entry;
-      return { message, key, transmits, order, sent, packet };
-    });
-    const newcomers = [...this.#newcomers];
-    return { news, order: this.#order, dropped: this.#dropped, newcomers };
-  }
-
-  /** Restores a saved state into an empty queue. `typeOf` finds the codec of a message. */
-  restore(saved: SavedTransmitQueue, typeOf: (message: Message) => MessageType): void {
-    for (const { message, key, transmits, order, sent, packet } of saved.news) {
-      const entry = new Entry(typeOf(message), message, key, transmits, order);
-      entry.sent = sent;
-      entry.packet = packet;
-      this.#insert(entry);
-    }
-    this.#order = saved.order;
-    this.#dropped = saved.dropped;
-    for (const [peer, order] of saved.newcomers) this.#newcomers.set(peer, order);
+  /** For an entry that was restored. */
+  #outgoingOf({ message }: Entry): Outgoing {
+    return new Repeated(this.#codecs.get(message.type) as MessageType, message);
   }
 
   /** Moves sent entries to their next bucket, or removes them after their last transmission. */
@@ -235,15 +205,15 @@ export class TransmitQueue {
   }
 
   #bucket(sent: number): Entry[] {
-    while (this.#buckets.length <= sent) this.#buckets.push([]);
-    return this.#buckets[sent] as Entry[];
+    while (this.buckets.length <= sent) this.buckets.push([]);
+    return this.buckets[sent] as Entry[];
   }
 
   #insert(entry: Entry): void {
     this.#place([entry]);
-    if (entry.key !== "") this.#byKey.set(entry.key, entry);
-    this.#length++;
-    this.#bytes += entry.size;
+    if (entry.key !== "") this.byKey.set(entry.key, entry);
+    this.length++;
+    this.bytes += entry.size;
   }
 
   #remove(entry: Entry): void {
@@ -254,16 +224,16 @@ export class TransmitQueue {
 
   /** Updates the totals for an entry that has left its bucket. */
   #forget(entry: Entry): void {
-    if (this.#byKey.get(entry.key) === entry) this.#byKey.delete(entry.key);
-    this.#length--;
-    this.#bytes -= entry.size;
-    if (this.#length === 0) this.#newcomers.clear();
+    if (this.byKey.get(entry.key) === entry) this.byKey.delete(entry.key);
+    this.length--;
+    this.bytes -= entry.size;
+    if (this.length === 0) this.newcomers.clear();
   }
 
   /** The oldest of the smallest of the most often sent. */
   #mostSent(): Entry {
-    for (let sent = this.#buckets.length - 1; ; sent--) {
-      const last = this.#buckets[sent]?.at(-1);
+    for (let sent = this.buckets.length - 1; ; sent--) {
+      const last = this.buckets[sent]?.at(-1);
       if (last !== undefined) return last;
     }
   }

@@ -69,6 +69,11 @@ export class WireRegistry {
     return latest;
   }
 
+  /** The codecs of a tenant's messages, by their `type`. */
+  codecsOf(tenant: number): ReadonlyMap<string, MessageType> {
+    return this.#byMessageType[tenant] as ReadonlyMap<string, MessageType>;
+  }
+
   /** The codec of a tenant's message. */
   typeOf(tenant: number, message: Message): MessageType {
     const type = this.#byMessageType[tenant]?.get(message.type);

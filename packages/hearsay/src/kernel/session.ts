@@ -23,11 +23,8 @@ export interface SessionUse {
    * unacknowledged.
    */
   readonly fullBytes: number;
-  /**
-   * Whether peers without sessions (9fb040c and earlier) read these messages on a link. They then get them there, unnumbered, and
-   * the session ends with the link. Otherwise the tenant gets `sessionDown` with the reason `incapable`.
-   */
-  readonly isReadByOldPeers: boolean;
+  /** @deprecated Ignored. A session with a node of 0.1 or 0.2 always ends as `incapable`. */
+  readonly isReadByOldPeers?: boolean;
   /** Links that the node dials for the sessions of all tenants. Beyond it, peers take turns. @default 512 */
   readonly maxLinks?: number;
 }
@@ -40,11 +37,11 @@ export type SessionEnd =
   | "refused"
   /** The peer does not know the session: it is a new process, or had declared this node dead. It can be reached. */
   | "replaced"
-  /** The link to a peer without sessions has ended. It may be reachable again. */
+  /** @deprecated No session ends for this reason: sessions outlive links. */
   | "linkDown"
   /** A tenant went on posting long after `sessionFull`, or the node may have no link at all. */
   | "overLimit"
-  /** The peer has no sessions, and does not read the messages of this tenant. */
+  /** The peer has no sessions, because it runs hearsay 0.1 or 0.2. No message has arrived. */
   | "incapable";
 
 /** What `handleSession` of a tenant receives. */
@@ -61,14 +58,12 @@ export type SessionInput =
   | { readonly type: "sessionFull"; readonly peer: PeerId }
   /** After `sessionFull`: half of them have been acknowledged. */
   | { readonly type: "sessionFree"; readonly peer: PeerId }
-  /**
-   * The answer to `flush`. A peer without sessions does not acknowledge: the messages were only
-   * written to its link.
-   */
+  /** The answer to `flush`. */
   | {
       readonly type: "flushed";
       readonly peer: PeerId;
       readonly ticket: number;
+      /** @deprecated Always true. */
       readonly isAcknowledged: boolean;
     }
   /** The answer to `recall`, unless the session has ended before. */

@@ -8,7 +8,7 @@ import type { NodeInput } from "../host.ts";
 import { NodeMachine } from "../node-machine.ts";
 import { PeerTable } from "../peer-table.ts";
 import { RecordedNodeEffects } from "../recording.ts";
-import { LINK_OPENER } from "../stream-router.ts";
+import { LINK_OPENER } from "../streams.ts";
 import { DROPPED, FORWARD, FORWARDED, readRelayed, RELAY_FRAME, relayHeader } from "./wire.ts";
 import { SESSION_HEADER_BYTES, SESSION_PING, UNREACHABLE, writeFrame } from "./wire.ts";
 
@@ -34,7 +34,7 @@ function helloOf(name: string): Uint8Array {
 function tenantWith(members: readonly PeerId[]): Tenant {
   return {
     name: "members",
-    wire: { messages: [], sessions: { fullBytes: 1024, isReadByOldPeers: false } },
+    wire: { messages: [], sessions: { fullBytes: 1024 } },
     deadline: Infinity as Instant,
     handle: ({ type }, _now, _rng, effects) => {
       for (const peer of type === "start" ? members : []) effects.signal({ type: "peerUp", peer });

@@ -11,16 +11,9 @@ import { NO_PEER } from "../../kernel/index.ts";
 import type { PeerId, Peers } from "../../kernel/index.ts";
 import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
-import type { NodeCall } from "../node-call.ts";
 import type { LinkPool } from "./link-pool.ts";
-import {
-  DROPPED,
-  FORWARDED,
-  SESSION_HEADER_BYTES,
-  SESSION_PING,
-  relayHeader,
-  UNREACHABLE,
-} from "./wire.ts";
+import { DROPPED, FORWARDED, relayHeader, SESSION_HEADER_BYTES, SESSION_PING } from "./wire.ts";
+import { UNREACHABLE } from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
 /**
@@ -29,37 +22,30 @@ const NO_FRAME = new Uint8Array(0);
  */
 const MAX_RELAY_DIALS = 8;
 
-export type SavedForwarder = readonly (readonly [
-  PeerId,
-  ReadonlyMap<PeerId, Uint8Array | undefined>,
-])[];
-
 export class Forwarder {
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
-  readonly #call: NodeCall;
   /** For each receiver: its senders, each with its latest unanswered ping. */
-  readonly #senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
+  private readonly senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
-  constructor(peers: Peers, links: Links, pool: LinkPool, call: NodeCall) {
+  constructor(peers: Peers, links: Links, pool: LinkPool) {
     this.#peers = peers;
     this.#links = links;
     this.#pool = pool;
-    this.#call = call;
   }
 
   /** `to` is the peer with this name, or `NO_PEER`. */
   forward(from: PeerId, name: string, to: PeerId, frame: Uint8Array): void {
     this.#pool.touch(from, true);
     if (to === NO_PEER || to === from) return this.#send(from, UNREACHABLE, name);
-    const answered = this.#senders.get(from);
+    const answered = this.senders.get(from);
     if (answered?.has(to) === true) answered.set(to, undefined);
     const isPing = frame[1] === SESSION_PING && frame.length === SESSION_HEADER_BYTES;
     const isReachable = this.#links.isUp(to) || (isPing && this.#mayDial(to));
     if (!isReachable) return this.#send(from, DROPPED, name);
-    const senders = this.#senders.get(to) ?? new Map<PeerId, Uint8Array | undefined>();
-    this.#senders.set(to, senders.set(from, isPing ? frame.slice() : senders.get(from)));
+    const senders = this.senders.get(to) ?? new Map<PeerId, Uint8Array | undefined>();
+    this.senders.set(to, senders.set(from, isPing ? frame.slice() : senders.get(from)));
     if (this.#links.isUp(to)) this.#pass(from, to, frame);
     else this.#pool.want(to);
   }
@@ -69,44 +55,36 @@ export class Forwarder {
    * an unanswered ping, a new dial finds out whether the peer lives.
    */
   linkEnded(to: PeerId): void {
-    for (const others of this.#senders.values()) others.delete(to);
-    const senders = this.#senders.get(to);
+    for (const others of this.senders.values()) others.delete(to);
+    const senders = this.senders.get(to);
     for (const [from, ping] of senders ?? []) {
       if (ping !== undefined) continue;
       senders?.delete(from);
       this.#send(from, DROPPED, this.#peers.nameOf(to));
     }
     if (senders !== undefined && senders.size > 0) this.#pool.want(to);
-    else this.#senders.delete(to);
+    else this.senders.delete(to);
   }
 
   /** The dial to a peer has succeeded or failed. */
   linkDecided(to: PeerId): void {
-    const senders = this.#senders.get(to);
+    const senders = this.senders.get(to);
     for (const [from, ping] of senders ?? []) {
       senders?.set(from, undefined);
       if (ping !== undefined) this.#pass(from, to, ping);
     }
-    if (!this.#links.isUp(to)) this.#senders.delete(to);
+    if (!this.#links.isUp(to)) this.senders.delete(to);
   }
 
   /** The peer was declared dead. */
   forget(to: PeerId): void {
-    this.#senders.delete(to);
-  }
-
-  save(): SavedForwarder {
-    return Array.from(this.#senders, ([to, senders]) => [to, new Map(senders)]);
-  }
-
-  restore(saved: SavedForwarder): void {
-    for (const [to, senders] of saved) this.#senders.set(to, new Map(senders));
+    this.senders.delete(to);
   }
 
   #mayDial(to: PeerId): boolean {
-    if (this.#senders.has(to)) return true;
+    if (this.senders.has(to)) return true;
     let dials = 0;
-    for (const peer of this.#senders.keys()) if (!this.#links.isUp(peer)) dials++;
+    for (const peer of this.senders.keys()) if (!this.#links.isUp(peer)) dials++;
     return dials < MAX_RELAY_DIALS;
   }
 
@@ -124,6 +102,6 @@ export class Forwarder {
       target.set(frame, at + header.length);
     });
     this.#pool.touch(peer, true);
-    this.#links.writer.sendFramed(peer, framed, false, this.#call);
+    this.#links.sendFramed(peer, framed, false);
   }
 }

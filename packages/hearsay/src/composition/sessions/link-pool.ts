@@ -1,5 +1,5 @@
 /**
- * The links that sessions use, within the limits on links.
+ * The links that sessions use, within the limits on links, and the frames that they write to them.
  *
  *     want ──there is room──▶ dialed ──▶ used ──idle for a minute, or its place is needed──▶ closed
  *       └───there is none──▶ waits for its turn
@@ -8,12 +8,16 @@
  * time slice.
  * @module
  */
-import { earlier, later, NEVER } from "../../kernel/index.ts";
+import { earlier, later, MINUTE_MS, NEVER, ROUND_TRIP_MS } from "../../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../kernel/index.ts";
+import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
 import { isExpecting } from "./session.ts";
 import type { Session } from "./session.ts";
+import { FORWARD, frameSize, relayHeader, REST, SESSION_HEADER_BYTES } from "./wire.ts";
+import { SESSION_PING, writeFrame } from "./wire.ts";
+import type { Header, Piece } from "./wire.ts";
 
 /** The holder id of the sessions. Tenants use their index. */
 export const SESSIONS = -2;
@@ -22,28 +26,21 @@ export const SESSIONS = -2;
  * A link that has carried nothing for this time is closed, unless something is expected. Longer
  * saves dials, and keeps more sockets open.
  */
-export const IDLE_MS = 60_000;
+export const IDLE_MS: number = MINUTE_MS;
 /**
  * How long a busy link stays open while others wait. Enough for a dial and some round trips between
  * continents.
  */
-const TIME_SLICE_MS = 1500;
+const TIME_SLICE_MS = 6 * ROUND_TRIP_MS;
 
-/** How much a session needs its link, least first. `pinned` is never closed. */
-const NEED = { none: 0, expecting: 1, busy: 2, pinned: 3 } as const;
+/** How much a session needs its link, least first. */
+const NEED = { none: 0, expecting: 1, busy: 2 } as const;
 
-export function needOf(session: Session | undefined): number {
+function needOf(session: Session | undefined): number {
   if (session === undefined) return NEED.none;
   const isBusy = !session.queue.isEmpty || session.search !== undefined;
   if (!isBusy && !isExpecting(session)) return NEED.none;
-  if (session.isLegacy) return NEED.pinned;
   return isBusy ? NEED.busy : NEED.expecting;
-}
-
-export interface PoolUser {
-  needOf(peer: PeerId): number;
-  /** The link is about to be closed. */
-  closing(peer: PeerId): void;
 }
 
 interface UsedLink {
@@ -56,11 +53,7 @@ interface UsedLink {
   relaysUntil: number;
 }
 
-export interface SavedLinkPool {
-  readonly used: readonly (readonly [PeerId, Readonly<UsedLink>])[];
-  readonly waiting: readonly PeerId[];
-  readonly deadline: Instant;
-}
+const NO_PIECES: readonly Piece[] = [];
 
 export class LinkPool {
   /** When the next time slice ends, if a peer waits for a link. */
@@ -68,53 +61,78 @@ export class LinkPool {
   readonly #maxHeld: number;
   readonly #peers: Peers;
   readonly #links: Links;
-  readonly #user: PoolUser;
   readonly #call: NodeCall;
+  private readonly sessions: ReadonlyMap<PeerId, Session>;
   /** Each peer in here is retained once. */
-  readonly #used = new Map<PeerId, UsedLink>();
-  readonly #waiting = new Set<PeerId>();
-  #held = 0;
+  private readonly used = new Map<PeerId, UsedLink>();
+  private readonly waiting = new Set<PeerId>();
+  private held = 0;
 
-  constructor(maxHeld: number, peers: Peers, links: Links, user: PoolUser, call: NodeCall) {
+  constructor(
+    maxHeld: number,
+    peers: Peers,
+    links: Links,
+    sessions: ReadonlyMap<PeerId, Session>,
+    call: NodeCall,
+  ) {
     this.#maxHeld = maxHeld;
     this.#peers = peers;
     this.#links = links;
-    this.#user = user;
+    this.sessions = sessions;
     this.#call = call;
   }
 
   get isEmpty(): boolean {
-    return this.#used.size === 0;
+    return this.used.size === 0;
   }
 
   /** Whether the link to this peer has not been dialed for lack of room. */
   isWaiting(peer: PeerId): boolean {
-    return this.#waiting.has(peer);
+    return this.waiting.has(peer);
   }
 
   /** Asks for a link. `serve` dials it. */
   want(peer: PeerId): void {
-    if (this.#links.isUp(peer) || this.#used.has(peer) || this.#waiting.has(peer)) return;
+    if (this.#links.isUp(peer) || this.used.has(peer) || this.waiting.has(peer)) return;
     this.#peers.retain(peer);
-    this.#waiting.add(peer);
+    this.waiting.add(peer);
   }
 
   /** A link that is up has carried a frame. */
   touch(peer: PeerId, isRelayed: boolean): void {
-    const link = this.#used.get(peer) ?? this.#add(peer);
+    const link = this.used.get(peer) ?? this.#add(peer);
     link.usedAt = this.#call.now;
     if (isRelayed) link.relaysUntil = link.usedAt + TIME_SLICE_MS;
   }
 
-  /** Keeps a link open after the tenant that dialed it has released it. */
-  keep(peer: PeerId): void {
-    this.touch(peer, false);
-    this.#links.keep(SESSIONS, peer);
+  /** Sends a frame of a session. Every frame also acknowledges the received pieces. */
+  send(
+    session: Session,
+    route: PeerId,
+    kind: number,
+    count = 0,
+    pieces: readonly Piece[] = NO_PIECES,
+  ): void {
+    if (route === session.ackRoute) session.unackedBytes = 0;
+    this.sendAs(session.peer, route, headerOf(session, kind, count), pieces);
+  }
+
+  /** Nothing is sent if the link of the route is not up. */
+  sendAs(peer: PeerId, route: PeerId, header: Header, pieces: readonly Piece[] = NO_PIECES): void {
+    if (!this.#links.hasSessions(route)) return;
+    const relayed = route === peer ? undefined : relayHeader(FORWARD, this.#peers.nameOf(peer));
+    const start = relayed?.length ?? 0;
+    const framed = frameOf(start + frameSize(pieces), (target, at) => {
+      if (relayed !== undefined) target.set(relayed, at);
+      writeFrame(header, pieces, target, at + start);
+    });
+    this.touch(route, relayed !== undefined);
+    this.#links.sendFramed(route, framed, pieces.length > 0);
   }
 
   linkUp(peer: PeerId): void {
     this.#stopWaiting(peer);
-    const link = this.#used.get(peer);
+    const link = this.used.get(peer);
     if (link === undefined) return;
     link.since = link.usedAt = this.#call.now;
     // The peer's dial has won.
@@ -123,30 +141,30 @@ export class LinkPool {
 
   /** The link has ended, or did not come up. */
   linkDown(peer: PeerId): void {
-    const link = this.#used.get(peer);
+    const link = this.used.get(peer);
     if (link === undefined) return;
     this.#setHeld(link, false);
-    this.#used.delete(peer);
+    this.used.delete(peer);
     this.#peers.release(peer);
   }
 
   /** No session needs the link any more. */
   forget(peer: PeerId): void {
     this.#stopWaiting(peer);
-    if (this.#used.has(peer)) this.#links.release(SESSIONS, peer, this.#call);
+    if (this.used.has(peer)) this.#links.release(SESSIONS, peer);
     this.linkDown(peer);
   }
 
   /** Dials the waiting peers, and closes other links for them if needed. */
   serve(): void {
     this.deadline = NEVER;
-    if (this.#waiting.size === 0) return;
-    for (const peer of this.#waiting) {
-      if (this.#held >= this.#maxHeld && !this.#closeOne(true)) return;
+    if (this.waiting.size === 0) return;
+    for (const peer of this.waiting) {
+      if (this.held >= this.#maxHeld && !this.#closeOne(true)) return;
       if (this.#links.isFull && this.#links.size > 0 && !this.#closeOne(false)) return;
-      this.#setHeld(this.#used.get(peer) ?? this.#add(peer), true);
+      this.#setHeld(this.used.get(peer) ?? this.#add(peer), true);
       this.#stopWaiting(peer);
-      this.#links.hold(SESSIONS, peer, this.#call);
+      this.#links.hold(SESSIONS, peer);
     }
   }
 
@@ -156,39 +174,27 @@ export class LinkPool {
   }
 
   closeIdle(): void {
-    for (const [peer, { usedAt }] of this.#used) {
+    for (const [peer, { usedAt }] of this.used) {
       const isIdle = later(usedAt, IDLE_MS) <= this.#call.now;
-      if (isIdle && this.#user.needOf(peer) === NEED.none) this.#close(peer, false);
+      if (isIdle && needOf(this.sessions.get(peer)) === NEED.none) this.#close(peer, false);
     }
-  }
-
-  save(): SavedLinkPool {
-    const used = Array.from(this.#used, ([peer, link]) => [peer, { ...link }] as const);
-    return { used, waiting: [...this.#waiting], deadline: this.deadline };
-  }
-
-  restore({ used, waiting, deadline }: SavedLinkPool): void {
-    for (const [peer, link] of used) this.#used.set(peer, { ...link });
-    for (const peer of waiting) this.#waiting.add(peer);
-    this.#held = used.filter(([, link]) => link.isHeld).length;
-    this.deadline = deadline;
   }
 
   #add(peer: PeerId): UsedLink {
     const { now } = this.#call;
     const link = { isHeld: false, since: now, usedAt: now, relaysUntil: -Infinity };
     this.#peers.retain(peer);
-    this.#used.set(peer, link);
+    this.used.set(peer, link);
     return link;
   }
 
   #setHeld(link: UsedLink, isHeld: boolean): void {
-    this.#held += Number(isHeld) - Number(link.isHeld);
+    this.held += Number(isHeld) - Number(link.isHeld);
     link.isHeld = isHeld;
   }
 
   #stopWaiting(peer: PeerId): void {
-    if (this.#waiting.delete(peer)) this.#peers.release(peer);
+    if (this.waiting.delete(peer)) this.#peers.release(peer);
   }
 
   /**
@@ -199,12 +205,11 @@ export class LinkPool {
     const { now } = this.#call;
     let best: { peer: PeerId; need: number; usedAt: Instant } | undefined;
     let soonest = NEVER;
-    for (const [peer, link] of this.#used) {
+    for (const [peer, link] of this.used) {
       if (isOfHeld ? !link.isHeld : !this.#links.isOnlyFor(SESSIONS, peer)) continue;
       const isBusy = link.relaysUntil > now || !this.#links.isUp(peer);
-      const need = Math.max(this.#user.needOf(peer), isBusy ? NEED.busy : NEED.none);
+      const need = Math.max(needOf(this.sessions.get(peer)), isBusy ? NEED.busy : NEED.none);
       const sliceEndsAt = later(link.since, TIME_SLICE_MS);
-      if (need === NEED.pinned) continue;
       if (need === NEED.busy && sliceEndsAt > now) soonest = earlier(soonest, sliceEndsAt);
       else if (!best || need < best.need || (need === best.need && link.usedAt < best.usedAt)) {
         best = { peer, need, usedAt: link.usedAt };
@@ -219,10 +224,27 @@ export class LinkPool {
   #close(peer: PeerId, isPlaceNeeded: boolean): void {
     const links = this.#links;
     if (links.isOnlyFor(SESSIONS, peer) && (isPlaceNeeded || links.isDialed(peer))) {
-      this.#user.closing(peer);
-      links.close(peer, this.#call);
-    } else if (isPlaceNeeded || links.isDialed(peer)) links.release(SESSIONS, peer, this.#call);
+      this.#announceClose(peer);
+      links.close(peer);
+    } else if (isPlaceNeeded || links.isDialed(peer)) links.release(SESSIONS, peer);
     else return;
     this.linkDown(peer);
   }
+
+  #announceClose(peer: PeerId): void {
+    const session = this.sessions.get(peer);
+    if (session === undefined || session.otherId === 0) return;
+    session.isClosedOnPurpose = true;
+    this.send(session, peer, REST);
+  }
+}
+
+export function openingPing(session: Session): Uint8Array {
+  const frame = new Uint8Array(SESSION_HEADER_BYTES);
+  writeFrame(headerOf(session, SESSION_PING, session.queue.acknowledged), NO_PIECES, frame, 0);
+  return frame;
+}
+
+function headerOf({ id, otherId, received }: Session, kind: number, count: number): Header {
+  return { kind, from: id, to: otherId, received, count };
 }

@@ -12,20 +12,18 @@ import type { Piece } from "./wire.ts";
  */
 const MAX_PARTIAL_BYTES: number = 1 << 30;
 
-export type SavedReassembly = readonly (readonly [PeerId, number, readonly Uint8Array[]])[];
-
 export class Reassembly {
   /** By peer and flow. */
-  readonly #parts = new Map<PeerId, Map<number, Uint8Array[]>>();
-  #bytes = 0;
+  private readonly parts = new Map<PeerId, Map<number, Uint8Array[]>>();
+  private bytes = 0;
 
   get isFull(): boolean {
-    return this.#bytes > MAX_PARTIAL_BYTES;
+    return this.bytes > MAX_PARTIAL_BYTES;
   }
 
   /** Returns the message if this piece completes it. */
   add(peer: PeerId, { flow, bytes, isLast }: Piece): Uint8Array | undefined {
-    const flows = this.#parts.size === 0 ? undefined : this.#parts.get(peer);
+    const flows = this.parts.size === 0 ? undefined : this.parts.get(peer);
     const parts = flows?.get(flow);
     if (!isLast) {
       this.#keep(peer, flow, bytes.slice());
@@ -33,37 +31,27 @@ export class Reassembly {
     }
     if (flows === undefined || parts === undefined) return bytes;
     flows.delete(flow);
-    if (flows.size === 0) this.#parts.delete(peer);
+    if (flows.size === 0) this.parts.delete(peer);
     this.#release(parts);
     return joined([...parts, bytes]);
   }
 
   /** The session with this peer has ended. */
   forget(peer: PeerId): void {
-    for (const parts of this.#parts.get(peer)?.values() ?? []) this.#release(parts);
-    this.#parts.delete(peer);
-  }
-
-  save(): SavedReassembly {
-    return [...this.#parts].flatMap(([peer, flows]) => {
-      return [...flows].map(([flow, parts]) => [peer, flow, [...parts]] as const);
-    });
-  }
-
-  restore(saved: SavedReassembly): void {
-    for (const [peer, flow, parts] of saved) for (const part of parts) this.#keep(peer, flow, part);
+    for (const parts of this.parts.get(peer)?.values() ?? []) this.#release(parts);
+    this.parts.delete(peer);
   }
 
   #keep(peer: PeerId, flow: number, part: Uint8Array): void {
-    const flows = this.#parts.get(peer) ?? new Map<number, Uint8Array[]>();
+    const flows = this.parts.get(peer) ?? new Map<number, Uint8Array[]>();
     const parts = flows.get(flow) ?? [];
     parts.push(part);
-    this.#parts.set(peer, flows.set(flow, parts));
-    this.#bytes += BOOKKEEPING_BYTES + part.length;
+    this.parts.set(peer, flows.set(flow, parts));
+    this.bytes += BOOKKEEPING_BYTES + part.length;
   }
 
   #release(parts: readonly Uint8Array[]): void {
-    for (const part of parts) this.#bytes -= BOOKKEEPING_BYTES + part.length;
+    for (const part of parts) this.bytes -= BOOKKEEPING_BYTES + part.length;
   }
 }
 

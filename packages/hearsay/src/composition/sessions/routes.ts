@@ -9,28 +9,36 @@
  * A session sends its messages in pieces. A ping follows the pieces on its route, so its pong shows
  * exactly whether some were lost. Nothing is retransmitted on a timeout alone. Silence ends no
  * session: the failure detector does that.
+ *
+ * In an overloaded cluster all peers are late, and each question to a relay makes them later still.
+ * So a node whose late peers repeatedly turn out to be reachable waits longer before it asks relays.
+ * @see RFC 4015, The Eifel response algorithm for TCP, which also lengthens a spurious timeout
  * @module
  */
-import { Deadlines, later, NO_PEER } from "../../kernel/index.ts";
-import type { Instant, NodeEvent, PeerId, Peers } from "../../kernel/index.ts";
-import type { SessionEnd, StreamFailure } from "../../kernel/index.ts";
+import { Deadlines, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
+import type { Instant, NodeEvent, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
+import type { StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
-import { FalseAlarms, STALL_MS } from "./false-alarms.ts";
-import type { SavedFalseAlarms } from "./false-alarms.ts";
-import type { FrameSender } from "./frame-sender.ts";
 import { IDLE_MS } from "./link-pool.ts";
 import type { LinkPool } from "./link-pool.ts";
-import { isLegacyLink } from "./peers-of-9fb040c.ts";
 import { isExpecting, isRelayed } from "./session.ts";
 import type { RouteSearch, Session } from "./session.ts";
 import { SESSION_PING } from "./wire.ts";
 
+/** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
+const STALL_MS = RESPONSE_MS;
+/** Longest wait before relays are asked: less than half the default time limit of a request. */
+const MAX_WAIT_MS = 4 * STALL_MS;
+/**
+ * After this time without a false alarm, the wait is `STALL_MS` again.
+ */
+const CALM_MS = 5 * MAX_WAIT_MS;
 /**
  * Longest pause between two rounds of a search for a route. Longer sends less in a partition, but
  * notices its end later.
  */
-const MAX_ROUND_MS = 4000;
+const MAX_ROUND_MS = 4 * STALL_MS;
 /**
  * Shortest time between two dials of one peer. Too short to notice, but a link that always breaks
  * costs at most 50 dials a second.
@@ -62,53 +70,65 @@ export interface LinkBrokenEvent extends NodeEvent, BrokenLink {
   readonly type: "linkBroken";
 }
 
-export interface RoutesParts {
-  readonly peers: Peers;
-  readonly links: Links;
-  readonly pool: LinkPool;
-  readonly sender: FrameSender;
-  readonly call: NodeCall;
-  readonly members: ReadonlySet<PeerId>;
-  readonly sessions: ReadonlyMap<PeerId, Session>;
+/** What routes ask of the sessions. */
+export interface RouteEvents {
   /** The session may be able to send, or may need a route. */
   wake(session: Session): void;
   end(session: Session, reason: SessionEnd): void;
 }
 
-export interface SavedRoutes {
-  readonly timers: readonly (readonly [PeerId, Instant])[];
-  readonly viaRelay: readonly PeerId[];
-  readonly falseAlarms: SavedFalseAlarms;
-}
-
 export class Routes {
-  readonly #parts: RoutesParts;
-  readonly #timers = new Deadlines<PeerId>();
+  /** Living members. Empty if no tenant uses sessions, which saves memory in large simulations. */
+  readonly members: Set<PeerId> = new Set();
+  readonly #peers: Peers;
+  readonly #links: Links;
+  readonly #pool: LinkPool;
+  readonly #call: NodeCall;
+  readonly #events: RouteEvents;
+  private readonly sessions: ReadonlyMap<PeerId, Session>;
+  private readonly timers = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
-  readonly #viaRelay = new Set<Session>();
-  readonly #falseAlarms = new FalseAlarms();
+  private readonly viaRelay = new Set<Session>();
+  /** The latest false alarm, and the wait that it has caused. */
+  private alarmAt = -Infinity;
+  private alarmWaitMs = STALL_MS;
 
-  constructor(parts: RoutesParts) {
-    this.#parts = parts;
+  constructor(
+    peers: Peers,
+    links: Links,
+    pool: LinkPool,
+    sessions: ReadonlyMap<PeerId, Session>,
+    call: NodeCall,
+    events: RouteEvents,
+  ) {
+    this.#peers = peers;
+    this.#links = links;
+    this.#pool = pool;
+    this.sessions = sessions;
+    this.#call = call;
+    this.#events = events;
   }
 
   get deadline(): Instant {
-    return this.#timers.next;
+    return this.timers.next;
   }
 
   brokenLinks(): BrokenLink[] {
     const isBroken = (one: Session): boolean =>
       isRelayed(one) && one.relayedChecks >= BROKEN_AFTER_CHECKS;
-    return [...this.#viaRelay].filter(isBroken).map((session) => this.#brokenLink(session));
+    return [...this.viaRelay].filter(isBroken).map((session) => this.#brokenLink(session));
   }
 
   /** The peer that a relayed frame names: one that is a member, or has a session or a link. */
   peerNamed(name: string): PeerId {
-    const { peers, links, members, sessions } = this.#parts;
     let known = NO_PEER;
-    for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
-      if (members.has(peer)) return peer;
-      if (sessions.has(peer) || links.isUp(peer)) known = peer;
+    for (
+      let peer = this.#peers.firstNamed(name);
+      peer !== NO_PEER;
+      peer = this.#peers.nextNamed(peer)
+    ) {
+      if (this.members.has(peer)) return peer;
+      if (this.sessions.has(peer) || this.#links.isUp(peer)) known = peer;
     }
     return known;
   }
@@ -116,34 +136,34 @@ export class Routes {
   /** Begins to look for a route. */
   search(session: Session): void {
     if (session.search !== undefined) return;
-    const { now } = this.#parts.call;
+    const { now } = this.#call;
     const since = session.route === NO_PEER ? now : session.progressAt;
     const flags = { isLate: false, isRefused: false, isUnreachable: false };
     session.search = { since, round: 0, relays: [], ...flags };
     const pauseMs = session.dialedAt + REDIAL_MS - now;
-    if (pauseMs > 0 && !this.#parts.links.isUp(session.peer))
+    if (pauseMs > 0 && !this.#links.isUp(session.peer))
       return this.#scheduleCheck(session, pauseMs);
     this.#round(session, session.search);
   }
 
   /** Asks relays without waiting for `STALL_MS`, unless peers are often late. */
   hurry(peer: PeerId): void {
-    const session = this.#parts.sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (session === undefined || session.queue.isEmpty) return;
-    if (this.#falseAlarms.waitMs(this.#parts.call.now) > STALL_MS) return;
+    if (this.#waitMs() > STALL_MS) return;
     this.search(session);
     if (session.search?.relays.length === 0) this.#askRelays(session, session.search);
   }
 
   /** Starts the stall timer, when pieces are sent after a pause. */
   watch(session: Session): void {
-    session.progressAt = this.#parts.call.now;
-    if (this.#timers.get(session.peer) === Infinity) this.#scheduleCheck(session, STALL_MS);
+    session.progressAt = this.#call.now;
+    if (this.timers.get(session.peer) === Infinity) this.#scheduleCheck(session, STALL_MS);
   }
 
   /** The peer has acknowledged more. On another route, that does not show that this one works in both directions. */
   progress(session: Session, route: PeerId): void {
-    session.progressAt = this.#parts.call.now;
+    session.progressAt = this.#call.now;
     if (session.search !== undefined && session.route === route) this.#found(session);
   }
 
@@ -160,38 +180,37 @@ export class Routes {
   take(session: Session, route: PeerId): void {
     if (route === session.peer) {
       const wasBrief = isRelayed(session) && session.relayedChecks < BROKEN_AFTER_CHECKS;
-      if (wasBrief) this.#falseAlarms.add(this.#parts.call.now);
+      if (wasBrief) this.#onFalseAlarm();
       session.relayedChecks = 0;
     }
     session.route = route;
     session.hasRelayedPong = true;
     session.isInDoubt = false;
-    session.progressAt = this.#parts.call.now;
+    session.progressAt = this.#call.now;
     session.queue.rewind();
     this.#found(session);
   }
 
   /** The link to a peer is up. */
   linkUp(peer: PeerId): void {
-    const { sessions, links } = this.#parts;
-    const session = sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (session?.search !== undefined) session.search.isRefused = false;
     if (session && (session.search || isRelayed(session))) this.#ping(session, peer);
-    for (const other of this.#viaRelay) {
+    for (const other of this.viaRelay) {
       if (other.search?.relays.includes(peer) !== true) continue;
-      if (links.hasSessions(peer)) this.#ping(other, peer);
+      if (this.#links.hasSessions(peer)) this.#ping(other, peer);
       else this.relayFailed(other, peer, false);
     }
   }
 
   /** The link to a peer has ended, or with a `failure` did not come up. */
   linkDown(peer: PeerId, failure?: StreamFailure | "closed"): void {
-    const session = this.#parts.sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (session?.route === peer) {
       session.isInDoubt = !session.isClosedOnPurpose && isExpecting(session);
       this.#lose(session);
     } else if (session?.search !== undefined) this.#dialFailed(session, session.search, failure);
-    for (const other of this.#viaRelay) if (other !== session) this.relayFailed(other, peer, false);
+    for (const other of this.viaRelay) if (other !== session) this.relayFailed(other, peer, false);
   }
 
   /**
@@ -207,68 +226,56 @@ export class Routes {
     if (search?.relays.includes(relay) !== true) return;
     search.relays = search.relays.filter((other) => other !== relay);
     search.isUnreachable ||= isUnreachable;
-    if (search.isRefused && search.relays.length === 0) this.#parts.end(session, "refused");
+    if (search.isRefused && search.relays.length === 0) this.#events.end(session, "refused");
   }
 
   timeout(): void {
     for (;;) {
-      const peer = this.#timers.takeDue(this.#parts.call.now);
+      const peer = this.timers.takeDue(this.#call.now);
       if (peer === undefined) return;
-      this.#check(this.#parts.sessions.get(peer) as Session);
+      this.#check(this.sessions.get(peer) as Session);
     }
   }
 
   /** The session has ended, or needs no route. */
   forget(session: Session): void {
     session.search = undefined;
-    this.#timers.delete(session.peer);
-    this.#viaRelay.delete(session);
-  }
-
-  save(): SavedRoutes {
-    const viaRelay = Array.from(this.#viaRelay, ({ peer }) => peer);
-    return { timers: this.#timers.entries(), viaRelay, falseAlarms: this.#falseAlarms.save() };
-  }
-
-  restore({ timers, viaRelay, falseAlarms }: SavedRoutes): void {
-    this.#falseAlarms.restore(falseAlarms);
-    for (const [peer, at] of timers) this.#timers.set(peer, at);
-    for (const peer of viaRelay) this.#viaRelay.add(this.#parts.sessions.get(peer) as Session);
+    this.timers.delete(session.peer);
+    this.viaRelay.delete(session);
   }
 
   #found(session: Session): void {
     const isFalseAlarm = session.search?.isLate === true && !isRelayed(session);
-    if (isFalseAlarm) this.#falseAlarms.add(this.#parts.call.now);
+    if (isFalseAlarm) this.#onFalseAlarm();
     session.search = undefined;
-    if (isRelayed(session)) this.#viaRelay.add(session);
-    else this.#viaRelay.delete(session);
+    if (isRelayed(session)) this.viaRelay.add(session);
+    else this.viaRelay.delete(session);
     this.#scheduleCheck(session, STALL_MS);
-    this.#parts.wake(session);
+    this.#events.wake(session);
   }
 
   #lose(session: Session): void {
     session.route = NO_PEER;
     this.forget(session);
-    this.#parts.wake(session);
+    this.#events.wake(session);
   }
 
   #check(session: Session): void {
     const { search, queue, progressAt } = session;
-    const { now } = this.#parts.call;
+    const { now } = this.#call;
     if (search !== undefined) {
-      if (search.isRefused && search.isUnreachable) this.#parts.end(session, "refused");
+      if (search.isRefused && search.isUnreachable) this.#events.end(session, "refused");
       else if (queue.isEmpty && !session.isInDoubt) this.#lose(session);
       else this.#round(session, search);
     } else if (!queue.isEmpty && later(progressAt, STALL_MS) <= now) this.search(session);
     else if (isRelayed(session)) this.#tryDirect(session);
-    else if (!queue.isEmpty) this.#timers.set(session.peer, later(progressAt, STALL_MS));
+    else if (!queue.isEmpty) this.timers.set(session.peer, later(progressAt, STALL_MS));
   }
 
   #round(session: Session, search: RouteSearch): void {
-    const { call, pool } = this.#parts;
-    search.isLate ||= later(search.since, this.#falseAlarms.waitMs(call.now)) <= call.now;
+    search.isLate ||= later(search.since, this.#waitMs()) <= this.#call.now;
     const mayUseRelay =
-      (search.isLate || session.relayedChecks > 0) && !pool.isWaiting(session.peer);
+      (search.isLate || session.relayedChecks > 0) && !this.#pool.isWaiting(session.peer);
     this.#reach(session, session.peer);
     if (isRelayed(session)) this.#ping(session, session.route);
     if (mayUseRelay) this.#askRelays(session, search);
@@ -277,17 +284,16 @@ export class Routes {
 
   /** While a relay is in use: tests whether the direct link works again. */
   #tryDirect(session: Session): void {
-    const { call, pool, links } = this.#parts;
-    if (later(session.usedAt, IDLE_MS) <= call.now) {
+    if (later(session.usedAt, IDLE_MS) <= this.#call.now) {
       session.relayedChecks = 0;
       return this.#lose(session);
     }
-    const counts = session.hasRelayedPong && !pool.isWaiting(session.peer);
+    const counts = session.hasRelayedPong && !this.#pool.isWaiting(session.peer);
     if (counts && ++session.relayedChecks === BROKEN_AFTER_CHECKS) {
       const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
-      call.host.notify(event);
+      this.#call.host.notify(event);
       // TCP would take minutes to give up the connection, or to notice a repair.
-      if (links.isUp(session.peer)) links.drop(session.peer, call);
+      if (this.#links.isUp(session.peer)) this.#links.drop(session.peer);
     }
     session.hasRelayedPong = false;
     this.#reach(session, session.peer);
@@ -296,62 +302,78 @@ export class Routes {
   }
 
   #dialFailed(session: Session, search: RouteSearch, failure?: StreamFailure | "closed"): void {
-    const { call, links, end } = this.#parts;
-    if (failure === "overLimit" && links.isFull && links.size === 0) return end(session, failure);
+    if (failure === "overLimit" && this.#links.isFull && this.#links.size === 0)
+      return this.#events.end(session, failure);
     // `malformed` and `undecryptable` mean that another node has the address now.
     const isRefused =
       failure === "refused" || failure === "malformed" || failure === "undecryptable";
     const wasRefused = search.isRefused;
     search.isRefused = isRefused;
     // Jitter, so that the many nodes that an overloaded peer has rejected do not redial at once.
-    // The factor 4 is our choice: a wider spread spares the peer, but delays the session.
+    // A wider spread spares the peer, but delays the session.
     if (!isRefused) {
       const spreadMs = Math.min(4 * REDIAL_MS * search.round, STALL_MS);
-      return this.#scheduleCheck(session, REDIAL_MS + call.rng.below(spreadMs + 1));
+      return this.#scheduleCheck(session, REDIAL_MS + this.#call.rng.below(spreadMs + 1));
     }
-    if (!this.#parts.members.has(session.peer) && !isRelayed(session))
-      return end(session, "refused");
+    if (!this.members.has(session.peer) && !isRelayed(session))
+      return this.#events.end(session, "refused");
     if (!wasRefused) this.#askRelays(session, search);
-    if (search.relays.length === 0 && !isRelayed(session)) end(session, "refused");
+    if (search.relays.length === 0 && !isRelayed(session)) this.#events.end(session, "refused");
     else if (!wasRefused) this.#scheduleCheck(session, STALL_MS);
   }
 
   /** Prefers members that already have a link: they answer soonest. */
   #askRelays(session: Session, search: RouteSearch): void {
-    const { members, links, peers, call } = this.#parts;
-    const others = [...members].filter((peer) => {
-      return peer !== session.peer && peers.channelsOf(peer) !== 0 && !isLegacyLink(links, peer);
+    const others = [...this.members].filter((peer) => {
+      return (
+        peer !== session.peer &&
+        this.#peers.channelsOf(peer) !== 0 &&
+        !this.#links.lacksSessions(peer)
+      );
     });
-    const linked = others.filter((peer) => links.isUp(peer));
+    const linked = others.filter((peer) => this.#links.isUp(peer));
     const hasEnough = search.round <= LINKED_ROUNDS && linked.length >= ENOUGH_LINKS;
     const choice = hasEnough || (search.round <= 1 && linked.length >= RELAYS) ? linked : others;
     const relays: PeerId[] = [];
     while (relays.length < RELAYS && choice.length > 0) {
-      relays.push(...choice.splice(call.rng.below(choice.length), 1));
+      relays.push(...choice.splice(this.#call.rng.below(choice.length), 1));
     }
     search.relays = relays;
-    this.#viaRelay.add(session);
+    this.viaRelay.add(session);
     for (const relay of relays) this.#reach(session, relay);
   }
 
   /** Pings on a route now, or when its link is up. */
   #reach(session: Session, route: PeerId): void {
-    const { links, pool, call } = this.#parts;
-    if (links.isUp(route)) return this.#ping(session, route);
-    if (route === session.peer) session.dialedAt = call.now;
-    pool.want(route);
+    if (this.#links.isUp(route)) return this.#ping(session, route);
+    if (route === session.peer) session.dialedAt = this.#call.now;
+    this.#pool.want(route);
   }
 
   #ping(session: Session, route: PeerId): void {
     const mark = route === session.route ? session.queue.cursor : session.queue.acknowledged;
-    this.#parts.sender.send(session, route, SESSION_PING, mark);
+    this.#pool.send(session, route, SESSION_PING, mark);
   }
 
   #scheduleCheck(session: Session, ms: number): void {
-    this.#timers.set(session.peer, later(this.#parts.call.now, ms));
+    this.timers.set(session.peer, later(this.#call.now, ms));
   }
 
   #brokenLink({ peer, route }: Session): BrokenLink {
-    return { member: this.#parts.peers.nameOf(peer), relay: this.#parts.peers.nameOf(route) };
+    return { member: this.#peers.nameOf(peer), relay: this.#peers.nameOf(route) };
+  }
+
+  /** How long a peer may be silent before relays are asked. */
+  #waitMs(): number {
+    return this.#call.now - this.alarmAt < CALM_MS ? this.alarmWaitMs : STALL_MS;
+  }
+
+  /** Relays were asked, but the direct link works. Alarms within one wait have one cause, and a single cause changes nothing. */
+  #onFalseAlarm(): void {
+    const { now } = this.#call;
+    const sinceMs = now - this.alarmAt;
+    if (sinceMs < this.alarmWaitMs) return;
+    this.alarmWaitMs = sinceMs < CALM_MS ? Math.min(2 * this.alarmWaitMs, MAX_WAIT_MS) : STALL_MS;
+    this.alarmAt = now;
   }
 }

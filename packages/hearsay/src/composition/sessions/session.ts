@@ -5,7 +5,6 @@
 import { NO_PEER } from "../../kernel/index.ts";
 import type { Instant, PeerId } from "../../kernel/index.ts";
 import { SendQueue } from "./send-queue.ts";
-import type { SavedSendQueue } from "./send-queue.ts";
 
 /** One tenant's use of a session. */
 export interface TenantQuota {
@@ -31,14 +30,12 @@ export interface RouteSearch {
   isUnreachable: boolean;
 }
 
-interface SessionState {
+export interface Session {
   readonly peer: PeerId;
   /** The random id of this end. */
   readonly id: number;
   /** The id of the other end; 0 until it is known. It never changes after that. */
   otherId: number;
-  /** The peer runs 9fb040c or earlier, and has no sessions: see `peers-of-9fb040c.ts`. */
-  isLegacy: boolean;
   /** Number of received pieces. */
   received: number;
   /** Received bytes that are not acknowledged yet, and the route that they came on. */
@@ -65,14 +62,6 @@ interface SessionState {
   relayedChecks: number;
   /** Whether the next `Sessions.settle` will advance it. */
   isDue: boolean;
-}
-
-export interface SavedSession extends Readonly<SessionState> {
-  readonly queue: SavedSendQueue;
-  readonly quotas: ReadonlyMap<number, Readonly<TenantQuota>>;
-}
-
-export interface Session extends SessionState {
   readonly queue: SendQueue;
   /** By tenant. */
   readonly quotas: Map<number, TenantQuota>;
@@ -83,7 +72,6 @@ export function newSession(peer: PeerId, id: number, now: Instant): Session {
     peer,
     id,
     otherId: 0,
-    isLegacy: false,
     received: 0,
     unackedBytes: 0,
     ackRoute: NO_PEER,
@@ -109,18 +97,4 @@ export function isRelayed({ route, peer }: Session): boolean {
 export function isExpecting({ quotas }: Session): boolean {
   for (const quota of quotas.values()) if (quota.isExpecting) return true;
   return false;
-}
-
-export function saveSession({ queue, quotas, search, ...state }: Session): SavedSession {
-  return { ...state, search: search && { ...search }, queue: queue.save(), quotas: copy(quotas) };
-}
-
-export function restoreSession({ queue, quotas, search, ...state }: SavedSession): Session {
-  const session = newSession(state.peer, state.id, state.usedAt);
-  session.queue.restore(queue);
-  return Object.assign(session, state, { search: search && { ...search }, quotas: copy(quotas) });
-}
-
-function copy(quotas: ReadonlyMap<number, Readonly<TenantQuota>>): Map<number, TenantQuota> {
-  return new Map(Array.from(quotas, ([tenant, quota]) => [tenant, { ...quota }]));
 }

@@ -1,42 +1,38 @@
 /**
  * Sessions: one reliable, ordered channel to each peer, for all tenants of a node. `kernel/session.ts` has their promises.
  *
- *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder) ─▶ FrameReceiver ─▶ tenant
+ *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder) ─▶ Reassembly ─▶ tenant
  *                         ▲                                                                  │
  *                         └────────────────────── acknowledgement ───────────────────────────┘
  *
+ * Each end of a session has a random id, and accepts only frames that name it. A new process, or a
+ * node that has ended the session, answers `reset`. So no piece is delivered twice. Data is sent
+ * only when both ids are known.
+ *
  * Tenants and links can call at any time, so those calls only queue work. `settle` does it when the
  * node has handled its input.
+ * @see RFC 9293, 3.5.1, half-open connections
  * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
  * @module
  */
-import { earlier, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers, SessionEnd, Tenant } from "../../kernel/index.ts";
+import { earlier, invariant, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
+import type { SessionUse, Tenant } from "../../kernel/index.ts";
+import type { Inbox } from "../inbox.ts";
 import type { LinkInput, Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
-import { FrameSender, openingPing } from "./frame-sender.ts";
-import { IDLE_MS, LinkPool, needOf, SESSIONS } from "./link-pool.ts";
-import { isLegacyLink, LegacySessions } from "./peers-of-9fb040c.ts";
-import { Reassembly } from "./reassembly.ts";
-import { FrameReceiver } from "./frame-receiver.ts";
 import { Forwarder } from "./forwarder.ts";
+import { IDLE_MS, LinkPool, openingPing, SESSIONS } from "./link-pool.ts";
+import { Reassembly } from "./reassembly.ts";
 import { Routes } from "./routes.ts";
-import type { BrokenLink } from "./routes.ts";
-import type { SavedSessions } from "./saved-sessions.ts";
-import { isRelayed, newSession, restoreSession, saveSession } from "./session.ts";
-import type { Session } from "./session.ts";
-import { Quotas } from "./quotas.ts";
-import * as wire from "./wire.ts";
-
-export interface SessionsParts {
-  readonly tenants: readonly Tenant[];
-  readonly peers: Peers;
-  readonly links: Links;
-  readonly call: NodeCall;
-  readonly maxFrameBytes: number;
-  /** Hands a whole message to its tenant. */
-  readonly deliver: (peer: PeerId, message: Uint8Array) => void;
-}
+import { BOOKKEEPING_BYTES } from "./send-queue.ts";
+import type { SentPiece } from "./send-queue.ts";
+import { isRelayed, newSession } from "./session.ts";
+import type { Session, TenantQuota } from "./session.ts";
+import { DATA, FORWARD, FORWARDED, MAX_HEADER_BYTES, readHeader, readPieces } from "./wire.ts";
+import { readRelayed, RESET, REST, SESSION_FRAME, SESSION_PING, SESSION_PONG } from "./wire.ts";
+import { UNREACHABLE, unwrap } from "./wire.ts";
+import type { Header } from "./wire.ts";
 
 /** Bytes of a data frame: what Node.js reads from a socket at once. */
 const FRAME_BYTES: number = 64 << 10;
@@ -56,77 +52,80 @@ const MAX_NON_MEMBER_SESSIONS = 1024;
  */
 const DEFAULT_LINKS = 512;
 
+/**
+ * Delayed acknowledgements: one waits so long for data to piggyback on, unless so many bytes have
+ * arrived. A `flush` gets one at once. A tenth of `STALL_MS`, and an eighth of `WINDOW_BYTES`, so
+ * that the sender never waits for it.
+ */
+const ACK_DELAY_MS = 100;
+const ACK_BYTES: number = 128 << 10;
+/**
+ * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
+ * (`overLimit`). Two messages of the largest size, 64 MiB.
+ */
+const MAX_EXCESS_BYTES: number = 128 << 20;
+
+const NO_COUNTS = { received: 0, count: 0 };
+
 export class Sessions {
-  readonly #parts: SessionsParts;
-  readonly #sessions = new Map<PeerId, Session>();
-  /** Living members. Empty if no tenant uses sessions, which saves memory in large simulations. */
-  readonly #members = new Set<PeerId>();
+  /** The node reads the members and the broken links from the routes, and lets the pool make room. */
+  readonly routes: Routes;
+  readonly pool: LinkPool;
+  readonly #tenants: readonly Tenant[];
+  readonly #peers: Peers;
+  readonly #links: Links;
+  readonly #call: NodeCall;
+  readonly #inbox: Inbox;
   readonly #isUsed: boolean;
   /** Bytes of the pieces in one frame. */
   readonly #room: number;
-  readonly #pool: LinkPool;
-  readonly #sender: FrameSender;
-  readonly #quotas: Quotas;
-  readonly #reassembly = new Reassembly();
-  readonly #routes: Routes;
-  readonly #receiver: FrameReceiver;
-  readonly #forwarder: Forwarder;
-  readonly #of9fb040c: LegacySessions;
-  /** Work for `settle`. */
+  /** Work for `settle`. It is empty between two inputs. */
   readonly #deferred: (() => void)[] = [];
-  readonly #due: Session[] = [];
+  private readonly sessions = new Map<PeerId, Session>();
+  private readonly reassembly = new Reassembly();
+  private readonly forwarder: Forwarder;
+  private readonly due: Session[] = [];
   /** Sessions that wait for a link to drain. */
-  readonly #blocked = new Set<Session>();
-  #sweepAt: Instant = NEVER;
+  private readonly blocked = new Set<Session>();
+  /** Peers with a delayed acknowledgement, and when it is sent. */
+  private readonly delayedAcks = new Set<PeerId>();
+  private ackAt: Instant = NEVER;
+  private sweepAt: Instant = NEVER;
 
-  constructor(parts: SessionsParts) {
-    const { tenants, peers, links, call, deliver } = parts;
+  constructor(
+    tenants: readonly Tenant[],
+    peers: Peers,
+    links: Links,
+    inbox: Inbox,
+    call: NodeCall,
+    maxFrameBytes: number,
+  ) {
     const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
     const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
-    const user = {
-      needOf: (peer: PeerId) => needOf(this.#sessions.get(peer)),
-      closing: (peer: PeerId) => this.#announceClose(peer),
-    };
-    const pool = new LinkPool(maxHeld, peers, links, user, call);
-    const sender = new FrameSender(peers, links, pool, call);
-    const quotas = new Quotas(tenants, call);
-    const wake = (session: Session): void => this.#wake(session);
-    const end = (session: Session, reason: SessionEnd): void => this.#end(session, reason);
-    const shared = { sessions: this.#sessions, sender, call, wake, end };
-    const routes = new Routes({ ...shared, peers, links, pool, members: this.#members });
-    const accept = (peer: PeerId): Session | undefined => this.#accept(peer);
-    const reassembly = this.#reassembly;
-    this.#parts = parts;
+    this.#tenants = tenants;
+    this.#peers = peers;
+    this.#links = links;
+    this.#inbox = inbox;
+    this.#call = call;
     this.#isUsed = uses.length > 0;
-    this.#room = Math.min(FRAME_BYTES, parts.maxFrameBytes) - wire.MAX_HEADER_BYTES;
-    this.#pool = pool;
-    this.#sender = sender;
-    this.#quotas = quotas;
-    this.#routes = routes;
-    this.#receiver = new FrameReceiver({ ...shared, routes, quotas, reassembly, accept, deliver });
-    this.#forwarder = new Forwarder(peers, links, pool, call);
-    const hasRoom = (session: Session): boolean => this.#hasRoom(session, session.peer);
-    this.#of9fb040c = new LegacySessions({ links, pool, quotas, routes, call, end, hasRoom });
+    this.#room = Math.min(FRAME_BYTES, maxFrameBytes) - MAX_HEADER_BYTES;
+    this.pool = new LinkPool(maxHeld, peers, links, this.sessions, call);
+    this.forwarder = new Forwarder(peers, links, this.pool);
+    this.routes = new Routes(peers, links, this.pool, this.sessions, call, {
+      wake: (session) => this.#wake(session),
+      end: (session, reason) => this.#end(session, reason),
+    });
   }
 
   get deadline(): Instant {
-    const timers = earlier(this.#routes.deadline, this.#receiver.deadline);
-    return earlier(timers, earlier(this.#pool.deadline, this.#sweepAt));
-  }
-
-  /** Living members, each of which may dial a link. */
-  get members(): number {
-    return this.#members.size;
-  }
-
-  brokenLinks(): BrokenLink[] {
-    return this.#routes.brokenLinks();
+    const timers = earlier(this.routes.deadline, this.ackAt);
+    return earlier(timers, earlier(this.pool.deadline, this.sweepAt));
   }
 
   /** Names of the peers that have not acknowledged everything. */
   unflushed(): string[] {
-    const busy = [...this.#sessions.values()].filter(({ queue }) => !queue.isEmpty);
-    return busy.map(({ peer }) => this.#parts.peers.nameOf(peer));
+    const busy = [...this.sessions.values()].filter(({ queue }) => !queue.isEmpty);
+    return busy.map(({ peer }) => this.#peers.nameOf(peer));
   }
 
   // Called by tenants.
@@ -134,45 +133,45 @@ export class Sessions {
   post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
     const session = this.#use(peer);
     session.queue.post(tenant, flow, ticket, message);
-    if (this.#quotas.add(session, tenant, message.length)) return;
+    if (this.#charge(session, tenant, message.length)) return;
     this.#deferred.push(() => this.#end(session, "overLimit"));
   }
 
   recall(tenant: number, peer: PeerId, ticket: number): void {
-    const session = this.#sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (session === undefined) return;
     const posted = session.queue.recall(tenant, MAIN_FLOW, ticket);
-    this.#parts.call.deliverSession(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
-    if (posted !== undefined) this.#quotas.remove(session, tenant, posted.bytes.length, true);
+    this.#call.deliverSession(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
+    if (posted !== undefined) this.#refund(session, tenant, posted.bytes.length, true);
   }
 
   flush(tenant: number, peer: PeerId, ticket: number): void {
     const session = this.#use(peer);
-    this.#quotas.of(session, tenant);
+    this.#quotaOf(session, tenant);
     session.queue.flush(tenant, ticket);
   }
 
   expect(tenant: number, peer: PeerId, isExpected: boolean): void {
-    const session = isExpected ? this.#use(peer) : this.#sessions.get(peer);
-    if (session !== undefined) this.#quotas.of(session, tenant).isExpecting = isExpected;
+    const session = isExpected ? this.#use(peer) : this.sessions.get(peer);
+    if (session !== undefined) this.#quotaOf(session, tenant).isExpecting = isExpected;
   }
 
   isRelayed(peer: PeerId): boolean {
-    const session = this.#sessions.get(peer);
+    const session = this.sessions.get(peer);
     return session !== undefined && isRelayed(session);
   }
 
   hurry(peer: PeerId): void {
-    if (this.#sessions.get(peer)?.queue.isEmpty !== false) return;
-    this.#deferred.push(() => this.#routes.hurry(peer));
+    if (this.sessions.get(peer)?.queue.isEmpty !== false) return;
+    this.#deferred.push(() => this.routes.hurry(peer));
   }
 
   handleSignal(signal: NodeSignal): void {
     if (!this.#isUsed) return;
     const { peer } = signal;
-    if (signal.type === "peerUp") this.#members.add(peer);
+    if (signal.type === "peerUp") this.routes.members.add(peer);
     if (signal.type !== "peerDown") return;
-    this.#members.delete(peer);
+    this.routes.members.delete(peer);
     // A member that leaves finishes its work first.
     if (signal.reason !== "left") this.#deferred.push(() => this.#onDeath(peer));
   }
@@ -181,47 +180,43 @@ export class Sessions {
 
   /** A first ping, to go with the hello of a dial: it saves a round trip. */
   opening(peer: PeerId): Uint8Array | undefined {
-    const session = this.#sessions.get(peer);
+    const session = this.sessions.get(peer);
     return session && openingPing(session);
   }
 
   /** `wasUp` distinguishes a link that has ended from a dial that has failed. */
   handleLink(input: LinkInput, wasUp: boolean): void {
-    if (this.#sessions.size === 0 && this.#pool.isEmpty) return;
-    if (input.type === "linkUp") this.#pool.linkUp(input.peer);
-    if (input.type === "linkDown") this.#pool.linkDown(input.peer);
+    if (this.sessions.size === 0 && this.pool.isEmpty) return;
+    if (input.type === "linkUp") this.pool.linkUp(input.peer);
+    if (input.type === "linkDown") this.pool.linkDown(input.peer);
     this.#deferred.push(() => this.#onLink(input, wasUp));
-  }
-
-  makeRoom(): void {
-    this.#pool.makeRoom();
   }
 
   /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
   receive(link: PeerId, bytes: Uint8Array): void {
     if (this.#deferred.length > 0) this.#runDeferred();
-    if (!this.#parts.links.hasSessions(link)) return this.#parts.call.drop("noLink");
-    this.#pool.touch(link, false);
-    if (bytes[0] === wire.SESSION_FRAME) return this.#receiver.receive(link, link, bytes);
-    const { kind, name, frame } = wire.readRelayed(bytes);
-    const peer = this.#routes.peerNamed(name);
-    if (kind === wire.FORWARD) return this.#forwarder.forward(link, name, peer, frame);
-    if (peer === NO_PEER || peer === link) return this.#parts.call.drop("stranger");
-    if (kind === wire.FORWARDED) return this.#receiver.receive(peer, link, frame);
-    const session = this.#sessions.get(peer);
-    const isUnreachable = kind === wire.UNREACHABLE;
+    if (!this.#links.hasSessions(link)) return this.#call.drop("noLink");
+    this.pool.touch(link, false);
+    if (bytes[0] === SESSION_FRAME) return this.#onFrame(link, link, bytes);
+    const { kind, name, frame } = readRelayed(bytes);
+    const peer = this.routes.peerNamed(name);
+    if (kind === FORWARD) return this.forwarder.forward(link, name, peer, frame);
+    if (peer === NO_PEER || peer === link) return this.#call.drop("stranger");
+    if (kind === FORWARDED) return this.#onFrame(peer, link, frame);
+    const session = this.sessions.get(peer);
+    const isUnreachable = kind === UNREACHABLE;
     if (session && (isUnreachable || session.route === link)) {
-      this.#routes.relayFailed(session, link, isUnreachable);
+      this.routes.relayFailed(session, link, isUnreachable);
     }
   }
 
   // Called by the node.
 
   timeout(): void {
-    const { now } = this.#parts.call;
-    if (this.#receiver.deadline <= now) this.#receiver.timeout();
-    this.#routes.timeout();
-    if (this.#sweepAt <= now) this.#sweep();
+    const { now } = this.#call;
+    if (this.ackAt <= now) this.#sendDelayedAcks();
+    this.routes.timeout();
+    if (this.sweepAt <= now) this.#sweep();
   }
 
   /**
@@ -231,86 +226,57 @@ export class Sessions {
   settle(mayWait: boolean): void {
     if (mayWait && this.#deferred.length === 0) return;
     do {
-      while (this.#deferred.length + this.#due.length > 0) {
+      while (this.#deferred.length + this.due.length > 0) {
         this.#runDeferred();
-        const session = this.#due.pop();
+        const session = this.due.pop();
         if (session !== undefined) this.#advance(session);
       }
-      this.#pool.serve();
-    } while (this.#deferred.length + this.#due.length > 0);
-    if (this.#sweepAt !== NEVER || (this.#sessions.size === 0 && this.#pool.isEmpty)) return;
-    this.#sweepAt = later(this.#parts.call.now, IDLE_MS / 2);
-  }
-
-  save(): SavedSessions {
-    return {
-      sessions: Array.from(this.#sessions.values(), saveSession),
-      members: [...this.#members],
-      due: this.#due.map(({ peer }) => peer),
-      blocked: Array.from(this.#blocked, ({ peer }) => peer),
-      sweepAt: this.#sweepAt,
-      pool: this.#pool.save(),
-      reassembly: this.#reassembly.save(),
-      routes: this.#routes.save(),
-      receiver: this.#receiver.save(),
-      forwarder: this.#forwarder.save(),
-    };
-  }
-
-  restore(saved: SavedSessions): void {
-    for (const session of saved.sessions) this.#sessions.set(session.peer, restoreSession(session));
-    for (const peer of saved.members) this.#members.add(peer);
-    for (const peer of saved.due) this.#due.push(this.#sessions.get(peer) as Session);
-    for (const peer of saved.blocked) this.#blocked.add(this.#sessions.get(peer) as Session);
-    this.#sweepAt = saved.sweepAt;
-    this.#pool.restore(saved.pool);
-    this.#reassembly.restore(saved.reassembly);
-    this.#routes.restore(saved.routes);
-    this.#receiver.restore(saved.receiver);
-    this.#forwarder.restore(saved.forwarder);
+      this.pool.serve();
+    } while (this.#deferred.length + this.due.length > 0);
+    if (this.sweepAt !== NEVER || (this.sessions.size === 0 && this.pool.isEmpty)) return;
+    this.sweepAt = later(this.#call.now, IDLE_MS / 2);
   }
 
   #use(peer: PeerId): Session {
-    const session = this.#sessions.get(peer) ?? this.#begin(peer);
+    const session = this.sessions.get(peer) ?? this.#begin(peer);
     this.#wake(session);
     return session;
   }
 
   #accept(peer: PeerId): Session | undefined {
-    const hasRoom = this.#sessions.size < this.#members.size + MAX_NON_MEMBER_SESSIONS;
-    if (hasRoom || this.#members.has(peer)) return this.#begin(peer);
-    this.#parts.call.drop("tooManySessions");
+    const hasRoom = this.sessions.size < this.routes.members.size + MAX_NON_MEMBER_SESSIONS;
+    if (hasRoom || this.routes.members.has(peer)) return this.#begin(peer);
+    this.#call.drop("tooManySessions");
     return undefined;
   }
 
   #begin(peer: PeerId): Session {
-    const { peers, call } = this.#parts;
-    const session = newSession(peer, 1 + call.rng.below(0xffff_ffff), call.now);
-    peers.retain(peer);
-    this.#sessions.set(peer, session);
+    const session = newSession(peer, 1 + this.#call.rng.below(0xffff_ffff), this.#call.now);
+    this.#peers.retain(peer);
+    this.sessions.set(peer, session);
     return session;
   }
 
   #end(session: Session, reason: SessionEnd): void {
     const { peer, route } = session;
-    if (this.#sessions.get(peer) !== session) return;
+    if (this.sessions.get(peer) !== session) return;
     // A paused process reads the reset right after the last pieces, so it does not start the work
     // that they request.
     if (reason !== "replaced") {
-      this.#sender.send(session, route === NO_PEER ? peer : route, wire.RESET);
+      this.pool.send(session, route === NO_PEER ? peer : route, RESET);
     }
-    this.#sessions.delete(peer);
-    this.#blocked.delete(session);
-    this.#routes.forget(session);
-    this.#reassembly.forget(peer);
-    this.#parts.peers.release(peer);
-    this.#parts.call.batch(() => {
-      for (const tenant of session.quotas.keys()) this.#quotas.close(session, tenant, reason);
+    this.sessions.delete(peer);
+    this.blocked.delete(session);
+    this.routes.forget(session);
+    this.reassembly.forget(peer);
+    this.#peers.release(peer);
+    this.#call.batch(() => {
+      for (const tenant of session.quotas.keys()) this.#closeFor(session, tenant, reason);
     });
   }
 
   #wake(session: Session): void {
-    if (!session.isDue) this.#due.push(session);
+    if (!session.isDue) this.due.push(session);
     session.isDue = true;
   }
 
@@ -320,74 +286,203 @@ export class Sessions {
   }
 
   #advance(session: Session): void {
-    const { links, call } = this.#parts;
     const { peer, queue, route } = session;
     session.isDue = false;
-    if (this.#sessions.get(peer) !== session) return;
-    if (route !== peer && isLegacyLink(links, peer)) return this.#of9fb040c.advance(session);
+    if (this.sessions.get(peer) !== session) return;
+    if (route !== peer && this.#links.lacksSessions(peer)) {
+      // If the other end is known, the session began with another process, which had sessions.
+      return this.#end(session, session.otherId === 0 ? "incapable" : "replaced");
+    }
     if (route === NO_PEER) {
-      if (!queue.isEmpty || session.isInDoubt) this.#routes.search(session);
+      if (!queue.isEmpty || session.isInDoubt) this.routes.search(session);
       return;
     }
     if (!queue.isReady) return;
-    if (!queue.isInFlight) this.#routes.watch(session);
-    session.usedAt = call.now;
+    if (!queue.isInFlight) this.routes.watch(session);
+    session.usedAt = this.#call.now;
     session.isClosedOnPurpose = false;
-    while (queue.isReady && this.#hasRoom(session, route)) {
-      this.#sender.send(session, route, wire.DATA, queue.cursor, queue.take(this.#room));
+    while (queue.isReady) {
+      if (this.#links.backlogOf(route) >= LINK_BYTES) {
+        this.blocked.add(session);
+        return this.#links.awaitFree(SESSIONS, route);
+      }
+      this.pool.send(session, route, DATA, queue.cursor, queue.take(this.#room));
     }
-  }
-
-  /** If the link has no room, the session continues when it has drained. */
-  #hasRoom(session: Session, link: PeerId): boolean {
-    const { links } = this.#parts;
-    if (links.writer.backlogOf(link) < LINK_BYTES) return true;
-    links.writer.awaitFree(SESSIONS, link);
-    this.#blocked.add(session);
-    return false;
   }
 
   #onLink(input: LinkInput, wasUp: boolean): void {
     const { peer } = input;
-    const session = this.#sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (input.type === "linkFree") {
-      for (const blocked of this.#blocked) this.#wake(blocked);
-      return this.#blocked.clear();
+      for (const blocked of this.blocked) this.#wake(blocked);
+      return this.blocked.clear();
     }
-    if (input.type === "linkUp") this.#routes.linkUp(peer);
-    else if (session?.isLegacy === true) this.#end(session, "linkDown");
-    else this.#routes.linkDown(peer, wasUp ? undefined : input.reason);
+    if (input.type === "linkUp") this.routes.linkUp(peer);
+    else this.routes.linkDown(peer, wasUp ? undefined : input.reason);
     if (session !== undefined) this.#wake(session);
-    if (input.type === "linkDown" && wasUp) this.#forwarder.linkEnded(peer);
-    else this.#forwarder.linkDecided(peer);
+    if (input.type === "linkDown" && wasUp) this.forwarder.linkEnded(peer);
+    else this.forwarder.linkDecided(peer);
   }
 
   #onDeath(peer: PeerId): void {
-    const session = this.#sessions.get(peer);
+    const session = this.sessions.get(peer);
     if (session !== undefined) this.#end(session, "dead");
-    if (session?.isLegacy === true) this.#of9fb040c.reset(peer);
-    this.#forwarder.forget(peer);
-    if (this.#sessions.has(peer)) return;
-    this.#pool.forget(peer);
-    this.#routes.linkDown(peer);
+    this.forwarder.forget(peer);
+    if (this.sessions.has(peer)) return;
+    this.pool.forget(peer);
+    this.routes.linkDown(peer);
   }
 
   /** Closes idle links, and ends the sessions of peers that are no members and have gone. */
   #sweep(): void {
-    const { links, call } = this.#parts;
-    this.#sweepAt = NEVER;
-    this.#pool.closeIdle();
-    for (const session of this.#sessions.values()) {
+    this.sweepAt = NEVER;
+    this.pool.closeIdle();
+    for (const session of this.sessions.values()) {
       const { peer, usedAt } = session;
-      const isGone = !links.isUp(peer) && later(usedAt, IDLE_MS) <= call.now;
-      if (isGone && !this.#members.has(peer)) this.#end(session, "dead");
+      const isGone = !this.#links.isUp(peer) && later(usedAt, IDLE_MS) <= this.#call.now;
+      if (isGone && !this.routes.members.has(peer)) this.#end(session, "dead");
     }
   }
 
-  #announceClose(peer: PeerId): void {
-    const session = this.#sessions.get(peer);
-    if (session === undefined || session.otherId === 0) return;
-    session.isClosedOnPurpose = true;
-    this.#sender.send(session, peer, wire.REST);
+  // Received frames.
+
+  /** @throws DecodeError */
+  #onFrame(peer: PeerId, route: PeerId, frame: Uint8Array): void {
+    const header = readHeader(frame);
+    const { kind, to, count } = header;
+    const session = this.#sessionOf(peer, route, header);
+    if (session === undefined) return;
+    if (kind === RESET) return this.#end(session, "replaced");
+    session.isClosedOnPurpose = kind === REST;
+    if (to !== 0) this.#onAcknowledged(session, route, header.received);
+    const isWorking = route === peer && to !== 0 && kind !== REST;
+    if (isWorking && session.route === NO_PEER) this.routes.take(session, route);
+    if (kind === DATA) this.#onData(session, route, count, frame);
+    else if (kind === SESSION_PING) this.pool.send(session, route, SESSION_PONG, count);
+    else if (kind === SESSION_PONG) {
+      const { acknowledged } = session.queue;
+      this.routes.pong(session, route, unwrap(count, acknowledged) > acknowledged);
+    }
+  }
+
+  /** Sends the delayed acknowledgements. */
+  #sendDelayedAcks(): void {
+    this.ackAt = NEVER;
+    for (const peer of this.delayedAcks) {
+      const session = this.sessions.get(peer);
+      if (session !== undefined && session.unackedBytes > 0) this.#acknowledge(session);
+    }
+    this.delayedAcks.clear();
+  }
+
+  /** The session of a frame. If there is none, the sender gets `reset` or a ping. */
+  #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
+    const isOpening = to === 0 && kind === SESSION_PING;
+    const session = this.sessions.get(peer) ?? (isOpening ? this.#accept(peer) : undefined);
+    if (session !== undefined && (to === session.id || isOpening)) {
+      if (session.otherId === 0 && kind !== RESET) session.otherId = from;
+      if (session.otherId === from) return session;
+    }
+    if (kind === RESET) return undefined;
+    if (to !== 0) this.pool.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
+    // An opening frame may be stale, so it ends no session: the answer to this ping decides. After
+    // a reset, the peer can accept this node's session.
+    if (session && (isOpening || session.otherId === 0)) {
+      this.pool.send(session, route, SESSION_PING, session.queue.acknowledged);
+    }
+    return undefined;
+  }
+
+  #onAcknowledged(session: Session, route: PeerId, received: number): void {
+    const { queue } = session;
+    const count = unwrap(received, queue.acknowledged);
+    if (count <= queue.acknowledged) return;
+    const pieces = queue.acknowledge(count);
+    this.routes.progress(session, route);
+    if (!queue.isEmpty) this.#wake(session);
+    for (const piece of pieces) this.#onDelivered(session, piece);
+  }
+
+  #onData(session: Session, route: PeerId, first: number, frame: Uint8Array): void {
+    const pieces = readPieces(frame);
+    if (pieces.length === 0) return;
+    const repeats = session.received - unwrap(first, session.received);
+    if (repeats < 0) return this.#call.drop("pieceAfterGap");
+    const { peer } = session;
+    // The peer has switched to a relay, because the direct link is broken.
+    const isNewRelay = route !== peer && repeats < pieces.length && !isRelayed(session);
+    if (isNewRelay) this.routes.take(session, route);
+    session.usedAt = this.#call.now;
+    session.ackRoute = route;
+    session.unackedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
+    for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
+      session.received++;
+      if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
+      const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece);
+      if (message !== undefined) this.#inbox.posted(peer, message);
+    }
+    if (this.reassembly.isFull) {
+      this.#call.drop("tooManyParts");
+      return this.#end(session, "overLimit");
+    }
+    if (session.unackedBytes >= ACK_BYTES) return this.#acknowledge(session);
+    this.delayedAcks.add(peer);
+    this.ackAt = earlier(this.ackAt, later(this.#call.now, ACK_DELAY_MS));
+  }
+
+  #acknowledge(session: Session): void {
+    this.pool.send(session, session.ackRoute, DATA);
+  }
+
+  // Back-pressure: the unacknowledged bytes of each tenant.
+
+  #useOf(tenant: number): SessionUse {
+    const use = this.#tenants[tenant]?.wire.sessions;
+    invariant(use !== undefined, "a tenant that uses sessions says so in `wire.sessions`");
+    return use;
+  }
+
+  #quotaOf({ quotas }: Session, tenant: number): TenantQuota {
+    let quota = quotas.get(tenant);
+    if (quota === undefined) {
+      quota = { bytes: 0, isFull: false, isExpecting: false };
+      quotas.set(tenant, quota);
+    }
+    return quota;
+  }
+
+  /** Counts a message. Returns false if the tenant is far beyond its limit. */
+  #charge(session: Session, tenant: number, bytes: number): boolean {
+    const quota = this.#quotaOf(session, tenant);
+    const { fullBytes } = this.#useOf(tenant);
+    quota.bytes += BOOKKEEPING_BYTES + bytes;
+    if (quota.bytes < fullBytes) return true;
+    if (!quota.isFull)
+      this.#call.deliverSession(tenant, { type: "sessionFull", peer: session.peer });
+    quota.isFull = true;
+    return quota.bytes <= 2 * fullBytes + MAX_EXCESS_BYTES;
+  }
+
+  /** Stops counting a message or a piece. */
+  #refund(session: Session, tenant: number, bytes: number, isLast: boolean): void {
+    const quota = this.#quotaOf(session, tenant);
+    quota.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
+    if (!quota.isFull || quota.bytes > this.#useOf(tenant).fullBytes / 2) return;
+    quota.isFull = false;
+    this.#call.deliverSession(tenant, { type: "sessionFree", peer: session.peer });
+  }
+
+  /** The peer has acknowledged this piece. */
+  #onDelivered(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
+    if (bytes.length > 0) return this.#refund(session, tenant, bytes.length, isLast);
+    const { peer } = session;
+    this.#call.deliverSession(tenant, { type: "flushed", peer, ticket, isAcknowledged: true });
+  }
+
+  /** The session is over for this tenant. */
+  #closeFor(session: Session, tenant: number, reason: SessionEnd): void {
+    session.quotas.delete(tenant);
+    const unsent = session.queue.abandon(tenant);
+    this.#call.deliverSession(tenant, { type: "sessionDown", peer: session.peer, reason, unsent });
   }
 }

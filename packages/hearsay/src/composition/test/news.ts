@@ -21,3 +21,5 @@ export const NEWS: MessageType<News> = {
 export function news(label: string, size: number): News {
   return { type: "news", label, size };
 }
+
+export const CODECS: ReadonlyMap<string, MessageType> = new Map([[NEWS.type, NEWS]]);
