@@ -7,18 +7,27 @@
  * @module
  */
 import { assertNever, CONTROL_FLOW, Deadlines, earlier, later } from "../kernel/index.ts";
-import { LivingMembers, unknownMemberWords } from "../kernel/index.ts";
+import { LivingMembers, NEVER, RESPONSE_MS, restoreState, saveState } from "../kernel/index.ts";
+import { unknownMemberWords, wiring } from "../kernel/index.ts";
 import type { ErrorCode, Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
 import { Conversations } from "./conversations.ts";
-import type { Conversation, SavedConversations } from "./conversations.ts";
+import type { Conversation } from "./conversations.ts";
 import type { ChannelEnd, ChannelsCommand, ChannelsEvent } from "./events.ts";
-import { Acknowledgements, CHANNEL_WINDOW_BYTES } from "./acknowledgements.ts";
-import type { SavedAcknowledgements } from "./acknowledgements.ts";
 import { CHANNELS_ID, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.ts";
 import type { ChannelsMessage, ChannelValue } from "./wire.ts";
 
+/**
+ * Bytes of one channel that a member has not handled, from which on a sender waits. A larger window
+ * is faster on long links, and holds more memory.
+ */
+const CHANNEL_WINDOW_BYTES: number = 1 << 20;
+/**
+ * Handled values are reported after this time, or when a quarter of the window is free. Many values
+ * share one acknowledgement.
+ */
+const REPORT_MS = 20;
 /**
  * Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send`
  * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. As much as the largest value.
@@ -30,47 +39,41 @@ const VALUE_BYTES = 128;
  * A living member whose conversation has ended is asked again after this time. No busy loop with a
  * member that stays behind.
  */
-const REOPEN_MS = 1000;
+const REOPEN_MS = RESPONSE_MS;
 /** Flows of a session that conversations are spread over. So many that two rarely share one. */
 const FLOWS = 0xff_ffff;
 
 type Effects = SessionEffects<ChannelsMessage>;
 
-interface SavedChannels extends SavedAcknowledgements {
-  readonly members: ReadonlyMap<string, PeerId>;
-  readonly conversations: SavedConversations;
-  readonly full: readonly PeerId[];
-  readonly flushes: ReadonlyMap<number, PeerId>;
-  readonly reopenings: readonly (readonly [PeerId, Instant])[];
-}
-
 export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   readonly name = "hearsay.channels";
-  readonly wire: TenantWire<ChannelsMessage> = {
+  readonly wire: TenantWire<ChannelsMessage> = wiring({
     messages: CHANNELS_MESSAGES,
-    sessions: { fullBytes: 4 * MAX_CHANNEL_BACKLOG_BYTES, isReadByOldPeers: false },
-  };
+    sessions: { fullBytes: 4 * MAX_CHANNEL_BACKLOG_BYTES },
+  });
   readonly #peers: Peers;
-  readonly #members: LivingMembers;
-  readonly #conversations = new Conversations();
+  private readonly members: LivingMembers;
+  private readonly conversations = new Conversations();
   /** Peers for which all channels together have too much. */
-  readonly #full = new Set<PeerId>();
-  readonly #flushes = new Map<number, PeerId>();
-  readonly #reopenings = new Deadlines<PeerId>();
-  readonly #acks = new Acknowledgements(this.#conversations);
+  private readonly full = new Set<PeerId>();
+  private readonly flushes = new Map<number, PeerId>();
+  private readonly reopenings = new Deadlines<PeerId>();
+  /** Conversations with handled values that are not acknowledged yet, and when they will be. */
+  private readonly unreported = new Set<number>();
+  private reportAt: Instant = NEVER;
 
   constructor(peers: Peers) {
     this.#peers = peers;
-    this.#members = new LivingMembers(peers);
+    this.members = new LivingMembers(peers);
   }
 
   get deadline(): Instant {
-    return earlier(this.#acks.deadline, this.#reopenings.next);
+    return earlier(this.reportAt, this.reopenings.next);
   }
 
   /** The conversations of a channel, or the one with a member. */
   conversationsOf(name: string, member?: string): readonly Readonly<Conversation>[] {
-    const all = this.#conversations.of(name);
+    const all = this.conversations.of(name);
     if (member === undefined) return [...(all?.values() ?? [])];
     const one = all?.get(member);
     return one === undefined ? [] : [one];
@@ -83,13 +86,13 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   /** Why a value cannot be sent to a member. */
   refusalOf(name: string, member: string): readonly [ErrorCode, string] | undefined {
-    const conversation = this.#conversations.of(name)?.get(member);
-    const peer = conversation?.peer ?? this.#members.get(member);
+    const conversation = this.conversations.of(name)?.get(member);
+    const peer = conversation?.peer ?? this.members.get(member);
     if (peer === undefined) return ["ERR_UNKNOWN_MEMBER", unknownMemberWords(member)];
     if (!this.#peers.understands(peer, CHANNELS_ID)) {
       return ["ERR_PEER_INCAPABLE", `${member} has no channels: it runs plain memberlist or Serf`];
     }
-    if (!this.#full.has(peer) && !(conversation && isOverfull(conversation))) return undefined;
+    if (!this.full.has(peer) && !(conversation && isOverfull(conversation))) return undefined;
     return ["ERR_QUEUE_FULL", `too much waits for ${member} already: await what send returns`];
   }
 
@@ -115,47 +118,34 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
     const { peer } = input;
-    if (input.type === "flushed") this.#flushed(input.ticket, input.isAcknowledged, effects);
-    if (input.type === "sessionFull") this.#full.add(peer);
-    if (input.type === "sessionFree") this.#full.delete(peer);
+    if (input.type === "flushed") this.#flushed(input.ticket, effects);
+    if (input.type === "sessionFull") this.full.add(peer);
+    if (input.type === "sessionFree") this.full.delete(peer);
     if (input.type !== "sessionDown") return;
     const { reason } = input;
-    this.#full.delete(peer);
-    for (const one of this.#conversations.withPeer(peer)) this.#end(one, reason, effects);
-    for (const [id, flushed] of this.#flushes) {
-      if (flushed === peer) this.#flushed(id, reason !== "incapable", effects);
+    this.full.delete(peer);
+    for (const one of this.conversations.withPeer(peer)) this.#end(one, reason, effects);
+    for (const [id, flushed] of this.flushes) {
+      if (flushed === peer) this.#flushed(id, effects);
     }
     if (reason === "incapable" || !this.#isMember(peer)) return;
-    this.#reopenings.set(peer, later(now, reason === "replaced" ? 0 : REOPEN_MS));
+    this.reopenings.set(peer, later(now, reason === "replaced" ? 0 : REOPEN_MS));
   }
 
-  save(): SavedChannels {
-    return {
-      members: this.#members.save(),
-      conversations: this.#conversations.save(),
-      full: [...this.#full],
-      flushes: new Map(this.#flushes),
-      reopenings: this.#reopenings.entries(),
-      ...this.#acks.save(),
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
-  restore(given: Saved): void {
-    const saved = given as SavedChannels;
-    this.#members.restore(saved.members);
-    this.#conversations.restore(saved.conversations);
-    for (const peer of saved.full) this.#full.add(peer);
-    for (const [id, peer] of saved.flushes) this.#flushes.set(id, peer);
-    for (const [peer, at] of saved.reopenings) this.#reopenings.set(peer, at);
-    this.#acks.restore(saved);
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
   #onCommand(command: ChannelsCommand, now: Instant, effects: Effects): void {
-    const conversations = this.#conversations;
+    const conversations = this.conversations;
     switch (command.type) {
       case "open":
         conversations.open(command.name);
-        for (const peer of this.#members.peers) this.#offerChannel(command.name, peer, effects);
+        for (const peer of this.members.peers) this.#offerChannel(command.name, peer, effects);
         return;
       case "close":
         for (const one of conversations.of(command.name)?.values() ?? []) {
@@ -166,7 +156,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
         if (command.to === undefined) return this.#publish(command.name, command, now, effects);
         return this.#sendTo(command.name, command.to, command, effects);
       case "take":
-        return this.#acks.take(command, now, effects);
+        return this.#take(command, now, effects);
       case "ask":
         for (const one of command.conversations.flatMap((n) => conversations.numbered(n) ?? [])) {
           effects.post(
@@ -187,7 +177,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     const { number } = message;
     if (message.type === "open") return this.#onOpen(peer, message.name, number, effects);
     const isOfOurs = message.type === "decline" || message.type === "taken";
-    const conversations = this.#conversations;
+    const conversations = this.conversations;
     const one = isOfOurs ? conversations.numbered(number) : conversations.incoming(peer, number);
     // It was under way when the conversation ended.
     if (one?.peer !== peer) return;
@@ -195,7 +185,9 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       case "value":
         return this.#onValue(one, message, now, effects);
       case "ask":
-        return this.#acks.ask(one, message.count, effects);
+        one.asked = message.count;
+        if (one.taken >= one.asked) this.#report(one, effects);
+        return;
       case "taken":
         one.handled = Math.min(message.count, one.sent);
         one.handledBytes = Math.min(message.bytes, one.sentBytes);
@@ -210,24 +202,23 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   #onOpen(peer: PeerId, name: string, number: number, effects: Effects): void {
     const member = this.#peers.nameOf(peer);
-    const all = this.#conversations.of(name);
-    if (number === 0 || this.#conversations.incoming(peer, number))
-      return effects.drop("malformed");
+    const all = this.conversations.of(name);
+    if (number === 0 || this.conversations.incoming(peer, number)) return effects.drop("malformed");
     if (all === undefined) return effects.post(peer, { type: "decline", number }, CONTROL_FLOW);
     const known = all.get(member);
     if (known !== undefined && known.peer !== peer) this.#end(known, "replaced", effects);
     // The peer's earlier `open` crossed this node's `end`. Values that were sent since then still
     // count at the peer.
     else if (known !== undefined && known.otherNumber !== 0) this.#resetIncoming(known, effects);
-    this.#conversations.openIncoming(all.get(member) ?? this.#begin(name, peer, effects), number);
+    this.conversations.openIncoming(all.get(member) ?? this.#begin(name, peer, effects), number);
     effects.expect(peer, true);
     notify({ type: "channelUp", name, member }, effects);
   }
 
   #resetIncoming(one: Conversation, effects: Effects): void {
     const { name, member } = one;
-    this.#acks.forget(one);
-    this.#conversations.closeIncoming(one);
+    this.unreported.delete(one.number);
+    this.conversations.closeIncoming(one);
     notify({ type: "channelDown", name, member, reason: "closed", wasUp: true, lost: 0 }, effects);
   }
 
@@ -244,44 +235,70 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
     );
   }
 
+  /** The program has handled values. The sender learns it soon, or at once if it asks or would wait. */
+  #take(command: Extract<ChannelsCommand, { type: "take" }>, now: Instant, effects: Effects): void {
+    const one = this.conversations.numbered(command.conversation);
+    if (one?.otherNumber !== command.direction) return;
+    one.taken += command.count;
+    one.takenBytes += command.bytes;
+    const isAsked = one.asked > 0 && one.taken >= one.asked;
+    if (isAsked || one.takenBytes - one.reportedBytes >= CHANNEL_WINDOW_BYTES / 4) {
+      return this.#report(one, effects);
+    }
+    this.unreported.add(one.number);
+    this.reportAt = earlier(this.reportAt, later(now, REPORT_MS));
+  }
+
+  #report(one: Conversation, effects: Effects): void {
+    const { peer, otherNumber: number, taken: count, takenBytes: bytes } = one;
+    this.unreported.delete(one.number);
+    one.reportedBytes = bytes;
+    if (count >= one.asked) one.asked = 0;
+    effects.post(peer, { type: "taken", number, count, bytes }, CONTROL_FLOW);
+  }
+
   #onSignal(signal: NodeSignal, effects: Effects): void {
-    this.#members.handle(signal);
-    if (signal.type === "peerDown") this.#reopenings.delete(signal.peer);
+    this.members.handle(signal);
+    if (signal.type === "peerDown") this.reopenings.delete(signal.peer);
     if (signal.type !== "peerUp" && signal.type !== "channelsLearnt") return;
-    for (const name of this.#conversations.names) this.#offerChannel(name, signal.peer, effects);
+    for (const name of this.conversations.names) this.#offerChannel(name, signal.peer, effects);
   }
 
   #onTimeout(now: Instant, effects: Effects): void {
     for (;;) {
-      const peer = this.#reopenings.takeDue(now);
+      const peer = this.reopenings.takeDue(now);
       if (peer === undefined) break;
-      if (this.#full.has(peer)) this.#reopenings.set(peer, later(now, REOPEN_MS));
-      else for (const name of this.#conversations.names) this.#offerChannel(name, peer, effects);
+      if (this.full.has(peer)) this.reopenings.set(peer, later(now, REOPEN_MS));
+      else for (const name of this.conversations.names) this.#offerChannel(name, peer, effects);
     }
-    this.#acks.handleTimeout(now, effects);
+    if (now < this.reportAt) return;
+    this.reportAt = NEVER;
+    for (const number of this.unreported) {
+      this.#report(this.conversations.numbered(number) as Conversation, effects);
+    }
   }
 
   #isMember(peer: PeerId): boolean {
-    return this.#members.get(this.#peers.nameOf(peer)) === peer;
+    return this.members.get(this.#peers.nameOf(peer)) === peer;
   }
 
   #offerChannel(name: string, peer: PeerId, effects: Effects): void {
-    const known = this.#conversations.of(name)?.get(this.#peers.nameOf(peer));
+    const known = this.conversations.of(name)?.get(this.#peers.nameOf(peer));
     if (known?.peer === peer || !this.#peers.understands(peer, CHANNELS_ID)) return;
     if (known !== undefined) this.#end(known, "replaced", effects);
     this.#begin(name, peer, effects);
   }
 
   #begin(name: string, peer: PeerId, effects: Effects): Conversation {
-    const one = this.#conversations.begin(name, this.#peers.nameOf(peer), peer);
+    const one = this.conversations.begin(name, this.#peers.nameOf(peer), peer);
     effects.post(peer, { type: "open", number: one.number, name }, CONTROL_FLOW);
     return one;
   }
 
   #sendTo(name: string, member: string, value: ChannelValue, effects: Effects): void {
-    const all = this.#conversations.of(name);
+    const all = this.conversations.of(name);
     if (all === undefined || this.refusalOf(name, member)) return effects.drop("channelRefused");
-    const one = all.get(member) ?? this.#begin(name, this.#members.get(member) as PeerId, effects);
+    const one = all.get(member) ?? this.#begin(name, this.members.get(member) as PeerId, effects);
     one.isAddressed = true;
     this.#send(one, value, effects);
   }
@@ -291,8 +308,8 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
    * misses a value without notice.
    */
   #publish(name: string, value: ChannelValue, now: Instant, effects: Effects): void {
-    for (const one of this.#conversations.of(name)?.values() ?? []) {
-      if (isOverfull(one) || this.#full.has(one.peer)) this.#giveUp(one, now, effects);
+    for (const one of this.conversations.of(name)?.values() ?? []) {
+      if (isOverfull(one) || this.full.has(one.peer)) this.#giveUp(one, now, effects);
       else this.#send(one, value, effects);
     }
   }
@@ -306,12 +323,12 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
 
   #giveUp(one: Conversation, now: Instant, effects: Effects): void {
     this.#close(one, "overLimit", effects);
-    if (this.#isMember(one.peer)) this.#reopenings.set(one.peer, later(now, REOPEN_MS));
+    if (this.#isMember(one.peer)) this.reopenings.set(one.peer, later(now, REOPEN_MS));
   }
 
   /** Ends a conversation, and notifies its member. */
   #close(one: Conversation, reason: ChannelEnd, effects: Effects): void {
-    this.#acks.flush(one, effects);
+    if (this.unreported.has(one.number)) this.#report(one, effects);
     effects.post(one.peer, { type: "end", number: one.number }, CONTROL_FLOW);
     this.#end(one, reason, effects);
   }
@@ -319,26 +336,26 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   #end(one: Conversation, reason: ChannelEnd, effects: Effects): void {
     const { name, member, peer } = one;
     const wasUp = one.otherNumber !== 0;
-    this.#conversations.end(one);
-    this.#acks.forget(one);
-    if (wasUp && !this.#conversations.isUp(peer)) effects.expect(peer, false);
+    this.conversations.end(one);
+    this.unreported.delete(one.number);
+    if (wasUp && !this.conversations.isUp(peer)) effects.expect(peer, false);
     // Published values are no loss for a member that never had the channel open.
     const lost = wasUp || one.isAddressed ? one.sent - one.handled : 0;
     notify({ type: "channelDown", name, member, reason, wasUp, lost }, effects);
   }
 
   #flush(id: number, member: string, effects: Effects): void {
-    const peer = this.#members.get(member);
+    const peer = this.members.get(member);
     if (peer === undefined || !this.#peers.understands(peer, CHANNELS_ID)) {
-      return this.#flushed(id, true, effects);
+      return this.#flushed(id, effects);
     }
-    this.#flushes.set(id, peer);
+    this.flushes.set(id, peer);
     effects.flush(peer, id);
   }
 
-  #flushed(id: number, isAcknowledged: boolean, effects: Effects): void {
-    this.#flushes.delete(id);
-    notify({ type: "memberFlushed", id, isAcknowledged }, effects);
+  #flushed(id: number, effects: Effects): void {
+    this.flushes.delete(id);
+    notify({ type: "memberFlushed", id }, effects);
   }
 }
 

@@ -32,108 +32,77 @@ export interface Conversation {
   asked: number;
 }
 
-export interface SavedConversations {
-  readonly names: readonly string[];
-  readonly conversations: readonly Readonly<Conversation>[];
-  readonly count: number;
-}
-
 export class Conversations {
   /** By channel and member. */
-  readonly #channels = new Map<string, Map<string, Conversation>>();
-  readonly #byNumber = new Map<number, Conversation>();
+  private readonly channels = new Map<string, Map<string, Conversation>>();
+  private readonly byNumber = new Map<number, Conversation>();
   /** Those that are up, by peer and `otherNumber`. */
-  readonly #incoming = new Map<PeerId, Map<number, Conversation>>();
-  #count = 0;
+  private readonly byOtherNumber = new Map<PeerId, Map<number, Conversation>>();
+  private count = 0;
 
   /** The open channels. */
   get names(): Iterable<string> {
-    return this.#channels.keys();
+    return this.channels.keys();
   }
 
   open(name: string): void {
-    if (!this.#channels.has(name)) this.#channels.set(name, new Map());
+    if (!this.channels.has(name)) this.channels.set(name, new Map());
   }
 
   close(name: string): void {
-    this.#channels.delete(name);
+    this.channels.delete(name);
   }
 
   /** By member; `undefined` if the channel is not open. */
   of(name: string): ReadonlyMap<string, Conversation> | undefined {
-    return this.#channels.get(name);
+    return this.channels.get(name);
   }
 
   withPeer(peer: PeerId): Conversation[] {
-    return [...this.#byNumber.values()].filter((one) => one.peer === peer);
+    return [...this.byNumber.values()].filter((one) => one.peer === peer);
   }
 
   numbered(number: number): Conversation | undefined {
-    return this.#byNumber.get(number);
+    return this.byNumber.get(number);
   }
 
   incoming(peer: PeerId, otherNumber: number): Conversation | undefined {
-    return this.#incoming.get(peer)?.get(otherNumber);
+    return this.byOtherNumber.get(peer)?.get(otherNumber);
   }
 
   /** Whether any conversation with this peer is up. */
   isUp(peer: PeerId): boolean {
-    return this.#incoming.has(peer);
+    return this.byOtherNumber.has(peer);
   }
 
   begin(name: string, member: string, peer: PeerId): Conversation {
-    const number = ++this.#count;
+    const number = ++this.count;
     const sending = { isAddressed: false, sent: 0, sentBytes: 0, handled: 0, handledBytes: 0 };
-    return this.#insert({
-      name,
-      member,
-      peer,
-      number,
-      otherNumber: 0,
-      ...sending,
-      ...NOTHING_RECEIVED,
-    });
+    const one = { name, member, peer, number, otherNumber: 0, ...sending, ...NOTHING_RECEIVED };
+    this.channels.get(name)?.set(member, one);
+    this.byNumber.set(number, one);
+    return one;
   }
 
   /** The member has opened its direction. */
   openIncoming(conversation: Conversation, otherNumber: number): void {
     conversation.otherNumber = otherNumber;
-    const incoming = this.#incoming.get(conversation.peer) ?? new Map<number, Conversation>();
-    this.#incoming.set(conversation.peer, incoming.set(otherNumber, conversation));
+    const incoming = this.byOtherNumber.get(conversation.peer) ?? new Map<number, Conversation>();
+    this.byOtherNumber.set(conversation.peer, incoming.set(otherNumber, conversation));
   }
 
   /** The member's direction is over. */
   closeIncoming(conversation: Conversation): void {
-    const incoming = this.#incoming.get(conversation.peer);
+    const incoming = this.byOtherNumber.get(conversation.peer);
     incoming?.delete(conversation.otherNumber);
-    if (incoming?.size === 0) this.#incoming.delete(conversation.peer);
+    if (incoming?.size === 0) this.byOtherNumber.delete(conversation.peer);
     Object.assign(conversation, NOTHING_RECEIVED, { otherNumber: 0 });
   }
 
   end(conversation: Conversation): void {
-    this.#channels.get(conversation.name)?.delete(conversation.member);
-    this.#byNumber.delete(conversation.number);
+    this.channels.get(conversation.name)?.delete(conversation.member);
+    this.byNumber.delete(conversation.number);
     this.closeIncoming(conversation);
-  }
-
-  save(): SavedConversations {
-    const conversations = Array.from(this.#byNumber.values(), (one) => ({ ...one }));
-    return { names: [...this.names], conversations, count: this.#count };
-  }
-
-  restore({ names, conversations, count }: SavedConversations): void {
-    for (const name of names) this.open(name);
-    for (const saved of conversations) {
-      const conversation = this.#insert({ ...saved });
-      if (saved.otherNumber !== 0) this.openIncoming(conversation, saved.otherNumber);
-    }
-    this.#count = count;
-  }
-
-  #insert(conversation: Conversation): Conversation {
-    this.#channels.get(conversation.name)?.set(conversation.member, conversation);
-    this.#byNumber.set(conversation.number, conversation);
-    return conversation;
   }
 }
 

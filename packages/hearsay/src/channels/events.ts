@@ -56,4 +56,4 @@ export type ChannelsEvent =
   | ChannelDownEvent
   /** A member has handled more values. */
   | { readonly type: "channelProgress"; readonly name: string }
-  | { readonly type: "memberFlushed"; readonly id: number; readonly isAcknowledged: boolean };
+  | { readonly type: "memberFlushed"; readonly id: number };

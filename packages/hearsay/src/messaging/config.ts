@@ -2,13 +2,13 @@
  * Options of user messages.
  * @module
  */
-import { checkInteger, withDefaults } from "../kernel/index.ts";
-import type { QueueLimits } from "../kernel/index.ts";
+import { checkInteger, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable, QueueLimits } from "../kernel/index.ts";
 import { MAX_USER_MESSAGE_BYTES } from "./wire.ts";
 
 export interface MessagingConfig {
   /**
-   * Bytes of the largest datagram message with its header: `packetBytes` less 16. Range 128..65507.
+   * Bytes of the largest datagram message with its header: `packetBytes` less 16.
    * @default 1384
    */
   readonly datagramBytes: number;
@@ -18,7 +18,7 @@ export interface MessagingConfig {
    */
   readonly reliableBytes: number;
   /**
-   * Each node sends a broadcast `retransmitMult * ceil(log10(n + 1))` times. Range 1..32. @default
+   * Each node sends a broadcast `retransmitMult * ceil(log10(n + 1))` times. @default
    * 4
    */
   readonly retransmitMult: number;
@@ -47,40 +47,42 @@ export interface MessagingConfig {
   readonly maxOrigins: number;
 }
 
-// `datagramBytes` is memberlist's `UDPBufferSize` less 16, and `retransmitMult` its
-// `RetransmitMult`. The limits are our choice: higher ones allow larger bursts, and take more
-// memory.
-const DEFAULTS: MessagingConfig = {
-  datagramBytes: 1384,
-  reliableBytes: 1 << 20,
-  retransmitMult: 4,
-  maxReliableSends: 64,
-  maxOutboundBytes: 16 << 20,
-  maxInboundBytes: 16 << 20,
-  broadcastQueue: undefined,
-  maxOrigins: 4096,
-};
+const BUFFER_BYTES = 16 << 20;
+
+export const MESSAGING_OPTIONS: OptionTable<MessagingConfig> = optionTable<MessagingConfig>(
+  {
+    // memberlist's `UDPBufferSize` less 16.
+    datagramBytes: option.integer(128, 65_507, 1384),
+    reliableBytes: option.integer(1, MAX_USER_MESSAGE_BYTES - 256, 1 << 20),
+    // memberlist's `RetransmitMult`.
+    retransmitMult: option.integer(1, 32, 4),
+    maxReliableSends: option.integer(1, 4096, 64),
+    maxOutboundBytes: option.integer(1, 1 << 30, BUFFER_BYTES),
+    maxInboundBytes: option.integer(1, 1 << 30, BUFFER_BYTES),
+    broadcastQueue: option.rule<QueueLimits | undefined>(
+      "an object with maxMessages and maxBytes",
+      (value) => typeof value === "object" && value !== null,
+      undefined,
+    ),
+    maxOrigins: option.integer(1, 1 << 20, 4096),
+  },
+  {
+    check({ datagramBytes, reliableBytes, broadcastQueue: queue, ...config }) {
+      checkInteger("maxOutboundBytes", config.maxOutboundBytes, reliableBytes, 1 << 30);
+      checkInteger("maxInboundBytes", config.maxInboundBytes, reliableBytes, 1 << 30);
+      if (queue === undefined) return;
+      checkInteger("broadcastQueue.maxMessages", queue.maxMessages, 1, 1 << 20);
+      checkInteger("broadcastQueue.maxBytes", queue.maxBytes, datagramBytes, 1 << 30);
+    },
+  },
+);
 
 /**
  * Fills defaults and checks every rule.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveMessagingConfig(partial: Partial<MessagingConfig> = {}): MessagingConfig {
-  const reliableBytes = partial.reliableBytes ?? DEFAULTS.reliableBytes;
-  const maxInboundBytes = Math.max(DEFAULTS.maxInboundBytes, reliableBytes);
-  const maxOutboundBytes = Math.max(DEFAULTS.maxOutboundBytes, reliableBytes);
-  const config = withDefaults({ ...DEFAULTS, maxInboundBytes, maxOutboundBytes }, partial);
-  checkInteger("datagramBytes", config.datagramBytes, 128, 65_507);
-  checkInteger("reliableBytes", config.reliableBytes, 1, MAX_USER_MESSAGE_BYTES - 256);
-  checkInteger("retransmitMult", config.retransmitMult, 1, 32);
-  checkInteger("maxReliableSends", config.maxReliableSends, 1, 4096);
-  checkInteger("maxOutboundBytes", config.maxOutboundBytes, config.reliableBytes, 1 << 30);
-  checkInteger("maxInboundBytes", config.maxInboundBytes, config.reliableBytes, 1 << 30);
-  const { broadcastQueue: queue } = config;
-  if (queue !== undefined) {
-    checkInteger("broadcastQueue.maxMessages", queue.maxMessages, 1, 1 << 20);
-    checkInteger("broadcastQueue.maxBytes", queue.maxBytes, config.datagramBytes, 1 << 30);
-  }
-  checkInteger("maxOrigins", config.maxOrigins, 1, 1 << 20);
-  return config;
+  const bytes = Math.max(BUFFER_BYTES, partial.reliableBytes ?? 0);
+  const { maxOutboundBytes = bytes, maxInboundBytes = bytes } = partial;
+  return MESSAGING_OPTIONS.resolve({ ...partial, maxOutboundBytes, maxInboundBytes });
 }

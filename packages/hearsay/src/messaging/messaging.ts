@@ -12,36 +12,16 @@
  * @module
  */
 import { NO_BYTES, TYPE_BYTE } from "../codec/index.ts";
-import {
-  assertNever,
-  LivingMembers,
-  NEVER,
-  retransmitLimit,
-  SeenOrigins,
-  unknownMemberWords,
-} from "../kernel/index.ts";
-import type {
-  Address,
-  ErrorCode,
-  Instant,
-  NodeSignal,
-  PeerId,
-  Peers,
-  Rng,
-  Saved,
-  SavedSeenOrigins,
-  Tenant,
-  TenantEffects,
-  TenantInput,
-  TenantWire,
-} from "../kernel/index.ts";
+import { assertNever, LivingMembers, NEVER, restoreState } from "../kernel/index.ts";
+import { retransmitLimit, saveState, SeenOrigins, unknownMemberWords } from "../kernel/index.ts";
+import { wiring } from "../kernel/index.ts";
+import type { Address, ErrorCode, Instant, NodeSignal, Peers, Rng } from "../kernel/index.ts";
+import type { Saved, Tenant, TenantEffects, TenantInput, TenantWire } from "../kernel/index.ts";
 import { resolveMessagingConfig } from "./config.ts";
 import type { MessagingConfig } from "./config.ts";
 import type { MessageEvent, MessagingCommand, SendOutcome } from "./events.ts";
 import { ReliableReceiver } from "./reliable-receiver.ts";
-import type { SavedReceiving } from "./reliable-receiver.ts";
 import { ReliableSender } from "./reliable-sender.ts";
-import type { SavedSender } from "./reliable-sender.ts";
 import { BROADCAST, DIRECT, MESSAGING_CHANNEL, MESSAGING_MESSAGES } from "./wire.ts";
 import type { Broadcast, Direct, MessagingMessage } from "./wire.ts";
 
@@ -59,15 +39,6 @@ export interface MessagingOptions {
   readonly config?: Partial<MessagingConfig>;
 }
 
-interface SavedMessaging {
-  readonly members: ReadonlyMap<string, PeerId>;
-  readonly seen: SavedSeenOrigins;
-  readonly sender: SavedSender;
-  readonly receiver: readonly SavedReceiving[];
-  readonly epoch: number;
-  readonly broadcasts: number;
-}
-
 /** No key: broadcasts do not replace each other. */
 const UNIQUE = "";
 
@@ -78,31 +49,31 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   readonly deadline: Instant = NEVER;
   readonly #name: string;
   /** Distinguishes broadcasts of this run from those of an earlier one. */
-  #epoch: number;
+  private epoch: number;
   readonly #peers: Peers;
   readonly #config: MessagingConfig;
-  readonly #members: LivingMembers;
-  readonly #seen: SeenOrigins;
-  readonly #sender: ReliableSender;
-  readonly #receiver: ReliableReceiver;
-  #broadcasts = 0;
+  private readonly members: LivingMembers;
+  private readonly seen: SeenOrigins;
+  private readonly sender: ReliableSender;
+  private readonly receiver: ReliableReceiver;
+  private broadcasts = 0;
 
   constructor(options: MessagingOptions) {
     this.#name = options.name;
-    this.#epoch = options.epoch;
+    this.epoch = options.epoch;
     this.#peers = options.peers;
-    this.#members = new LivingMembers(options.peers);
+    this.members = new LivingMembers(options.peers);
     this.#config = resolveMessagingConfig(options.config);
-    this.wire = {
+    this.wire = wiring({
       channel: MESSAGING_CHANNEL,
       messages: MESSAGING_MESSAGES,
       streams: [TYPE_BYTE.user],
       queue: this.#config.broadcastQueue,
       newsFor: "present",
-    };
-    this.#seen = new SeenOrigins(this.#config.maxOrigins);
-    this.#sender = new ReliableSender(this.#config);
-    this.#receiver = new ReliableReceiver(this.#config);
+    });
+    this.seen = new SeenOrigins(this.#config.maxOrigins);
+    this.sender = new ReliableSender(this.#config);
+    this.receiver = new ReliableReceiver(this.#config);
   }
 
   /** Largest payload of a broadcast. */
@@ -135,14 +106,14 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       case "command":
         return this.#onCommand(input.command, effects);
       case "accepted":
-        return this.#receiver.accept(input.exchange, input.from);
+        return this.receiver.accept(input.exchange, input.from);
       case "opened":
       case "ended":
       case "failed":
-        this.#receiver.close(input, effects);
-        return this.#sender.handle(input, effects);
+        this.receiver.close(input, effects);
+        return this.sender.handle(input, effects);
       case "chunk": {
-        const received = this.#receiver.chunk(input.exchange, input.bytes, effects);
+        const received = this.receiver.chunk(input.exchange, input.bytes, effects);
         if (received !== undefined) {
           notify(received.message, received.from, "stream", now, effects);
         }
@@ -162,33 +133,20 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     }
   }
 
-  save(): SavedMessaging {
-    return {
-      members: this.#members.save(),
-      seen: this.#seen.save(),
-      sender: this.#sender.save(),
-      receiver: this.#receiver.save(),
-      epoch: this.#epoch,
-      broadcasts: this.#broadcasts,
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { members, seen, sender, receiver, epoch, broadcasts } = saved as SavedMessaging;
-    this.#members.restore(members);
-    this.#seen.restore(seen);
-    this.#sender.restore(sender);
-    this.#receiver.restore(receiver);
-    this.#epoch = epoch;
-    this.#broadcasts = broadcasts;
+    restoreState(this, saved);
   }
 
   #onSignal(signal: NodeSignal): void {
-    if (signal.type === "outdated" && signal.epoch > this.#epoch) {
-      this.#epoch = signal.epoch;
-      this.#broadcasts = 0;
+    if (signal.type === "outdated" && signal.epoch > this.epoch) {
+      this.epoch = signal.epoch;
+      this.broadcasts = 0;
     }
-    this.#members.handle(signal);
+    this.members.handle(signal);
   }
 
   #onCommand(command: MessagingCommand, effects: TenantEffects<MessagingMessage>): void {
@@ -196,7 +154,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       case "send":
         return this.#send(command, effects);
       case "broadcast": {
-        const message = this.#broadcastOf(++this.#broadcasts, command.payload);
+        const message = this.#broadcastOf(++this.broadcasts, command.payload);
         return effects.offer(message, this.#transmits(), UNIQUE);
       }
       default:
@@ -212,7 +170,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     const fail = (code: ErrorCode, message: string): void => {
       effects.notify({ type: "sendFailed", id, code, message } satisfies SendOutcome);
     };
-    const peer = this.#members.get(to);
+    const peer = this.members.get(to);
     if (peer === undefined) return fail("ERR_UNKNOWN_MEMBER", unknownMemberWords(to));
     if (!this.#peers.understands(peer, MESSAGING_CHANNEL)) {
       return fail("ERR_PEER_INCAPABLE", `${to} does not read hearsay's user messages`);
@@ -222,7 +180,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
       effects.send(peer, message);
       return effects.notify({ type: "sent", id } satisfies SendOutcome);
     }
-    if (!this.#sender.send(id, this.#peers.addressOf(peer), message, effects)) {
+    if (!this.sender.send(id, this.#peers.addressOf(peer), message, effects)) {
       const { maxReliableSends, maxOutboundBytes } = this.#config;
       const limits = `${maxReliableSends} reliable messages or ${maxOutboundBytes} bytes of them`;
       fail("ERR_QUEUE_FULL", `${limits} are on their way`);
@@ -237,21 +195,21 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
   ): void {
     const { origin, epoch, number, payload } = message;
     if (origin === this.#name) return;
-    const { givenUp } = this.#seen;
-    const sighting = this.#seen.see(origin, epoch, number, now);
+    const { givenUp } = this.seen;
+    const sighting = this.seen.see(origin, epoch, number, now);
     if (sighting === "repeated") return effects.drop("repeatedBroadcast");
     if (sighting === "tooManyOrigins") return effects.drop(sighting);
-    if (this.#seen.givenUp > givenUp) effects.drop("originGivenUp");
+    if (this.seen.givenUp > givenUp) effects.drop("originGivenUp");
     effects.offer(message, this.#transmits(), UNIQUE);
     notify({ from: origin, payload }, from, "broadcast", now, effects);
   }
 
   #broadcastOf(number: number, payload: Uint8Array | undefined): Broadcast {
-    return { type: "broadcast", origin: this.#name, epoch: this.#epoch, number, payload };
+    return { type: "broadcast", origin: this.#name, epoch: this.epoch, number, payload };
   }
 
   #transmits(): number {
-    return retransmitLimit(this.#config.retransmitMult, this.#members.size + 1);
+    return retransmitLimit(this.#config.retransmitMult, this.members.size + 1);
   }
 }
 

@@ -26,18 +26,10 @@ export interface Received {
 /** Bytes of the header of a reliable message. Today's has at most 18. */
 const MAX_HEADER_BYTES = 64;
 
-/** A partly received message. */
-export interface SavedReceiving {
-  readonly exchange: ExchangeId;
-  readonly from: Address;
-  readonly read: Uint8Array;
-  readonly length: number | undefined;
-}
-
 export class ReliableReceiver {
   readonly #config: ReliableReceiverConfig;
-  readonly #sessions = new Map<ExchangeId, Session>();
-  #waitingBytes = 0;
+  private readonly sessions = new Map<ExchangeId, Session>();
+  private waitingBytes = 0;
 
   constructor(config: ReliableReceiverConfig) {
     this.#config = config;
@@ -45,7 +37,7 @@ export class ReliableReceiver {
 
   accept(exchange: ExchangeId, from: Address): void {
     const reader = new StreamReader(this.#config.reliableBytes + MAX_HEADER_BYTES);
-    this.#sessions.set(exchange, { from, reader, length: undefined });
+    this.sessions.set(exchange, { from, reader, length: undefined });
   }
 
   /** Adds a chunk, and returns the message if it is complete. */
@@ -54,9 +46,9 @@ export class ReliableReceiver {
     bytes: Uint8Array,
     effects: TenantEffects<MessagingMessage>,
   ): Received | undefined {
-    const session = this.#sessions.get(exchange);
+    const session = this.sessions.get(exchange);
     if (session === undefined) return undefined;
-    if (this.#waitingBytes + bytes.length > this.#config.maxInboundBytes + MAX_HEADER_BYTES) {
+    if (this.waitingBytes + bytes.length > this.#config.maxInboundBytes + MAX_HEADER_BYTES) {
       this.#end(exchange, session);
       effects.drop("receiverFull");
       effects.abort(exchange);
@@ -66,14 +58,14 @@ export class ReliableReceiver {
     try {
       session.reader.push(bytes);
       const message = this.#read(session);
-      this.#waitingBytes += session.reader.available - before;
+      this.waitingBytes += session.reader.available - before;
       if (message === undefined) return undefined;
       this.#end(exchange, session);
       effects.finish(exchange);
       return { message, from: session.from };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#waitingBytes += session.reader.available - before;
+      this.waitingBytes += session.reader.available - before;
       this.#end(exchange, session);
       effects.drop(error.reason);
       effects.abort(exchange);
@@ -86,32 +78,16 @@ export class ReliableReceiver {
     input: { readonly type: string; readonly exchange: ExchangeId },
     effects: TenantEffects<MessagingMessage>,
   ): void {
-    const session = this.#sessions.get(input.exchange);
+    const session = this.sessions.get(input.exchange);
     if (session === undefined) return;
     this.#end(input.exchange, session);
     effects.drop("unfinishedStream");
     if (input.type === "ended") effects.abort(input.exchange);
   }
 
-  save(): SavedReceiving[] {
-    return [...this.#sessions].map(([exchange, { from, reader, length }]) => {
-      return { exchange, from, read: reader.save(), length };
-    });
-  }
-
-  restore(saved: readonly SavedReceiving[]): void {
-    for (const { exchange, from, read, length } of saved) {
-      this.accept(exchange, from);
-      const session = this.#sessions.get(exchange) as Session;
-      session.reader.push(read);
-      session.length = length;
-      this.#waitingBytes += read.length;
-    }
-  }
-
   #end(exchange: ExchangeId, session: Session): void {
-    this.#sessions.delete(exchange);
-    this.#waitingBytes -= session.reader.available;
+    this.sessions.delete(exchange);
+    this.waitingBytes -= session.reader.available;
   }
 
   #read(session: Session): Direct | undefined {

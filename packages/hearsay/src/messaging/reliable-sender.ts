@@ -27,16 +27,11 @@ export type SenderInput =
 
 export type ReliableSenderConfig = Pick<MessagingConfig, "maxReliableSends" | "maxOutboundBytes">;
 
-export interface SavedSender {
-  readonly sends: ReadonlyMap<ExchangeId, Send>;
-  readonly dialed: number;
-}
-
 export class ReliableSender {
   readonly #config: ReliableSenderConfig;
-  readonly #sends = new Map<ExchangeId, Send>();
-  #bytes = 0;
-  #dialed = 0;
+  private readonly sends = new Map<ExchangeId, Send>();
+  private bytes = 0;
+  private dialed = 0;
 
   constructor(config: ReliableSenderConfig) {
     this.#config = config;
@@ -50,30 +45,17 @@ export class ReliableSender {
     effects: TenantEffects<MessagingMessage>,
   ): boolean {
     const { maxReliableSends, maxOutboundBytes } = this.#config;
-    if (this.#sends.size >= maxReliableSends) return false;
-    if (this.#bytes + bytesOf(message) > maxOutboundBytes) return false;
-    this.#bytes += bytesOf(message);
-    const exchange = ++this.#dialed as ExchangeId;
-    this.#sends.set(exchange, { id, message, written: false });
+    if (this.sends.size >= maxReliableSends) return false;
+    if (this.bytes + bytesOf(message) > maxOutboundBytes) return false;
+    this.bytes += bytesOf(message);
+    const exchange = ++this.dialed as ExchangeId;
+    this.sends.set(exchange, { id, message, written: false });
     effects.dial(exchange, to);
     return true;
   }
 
-  save(): SavedSender {
-    const sends = new Map([...this.#sends].map(([exchange, send]) => [exchange, { ...send }]));
-    return { sends, dialed: this.#dialed };
-  }
-
-  restore({ sends, dialed }: SavedSender): void {
-    this.#dialed = dialed;
-    for (const [exchange, send] of sends) {
-      this.#sends.set(exchange, { ...send });
-      this.#bytes += bytesOf(send.message);
-    }
-  }
-
   handle(input: SenderInput, effects: TenantEffects<MessagingMessage>): void {
-    const send = this.#sends.get(input.exchange);
+    const send = this.sends.get(input.exchange);
     if (send === undefined) return;
     if (input.type === "opened") {
       send.written = true;
@@ -81,8 +63,8 @@ export class ReliableSender {
       effects.finish(input.exchange);
       return;
     }
-    this.#sends.delete(input.exchange);
-    this.#bytes -= bytesOf(send.message);
+    this.sends.delete(input.exchange);
+    this.bytes -= bytesOf(send.message);
     if (input.type === "ended" && send.written) {
       return effects.notify({ type: "sent", id: send.id } satisfies SendOutcome);
     }

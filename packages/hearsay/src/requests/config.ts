@@ -2,7 +2,8 @@
  * Options of requests between members.
  * @module
  */
-import { checkInteger, withDefaults } from "../kernel/index.ts";
+import { checkNames, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 
 /** Limits of requests between members. */
 export interface RequestsConfig {
@@ -34,23 +35,22 @@ export interface RequestsConfig {
  */
 export const SHARES = 8;
 
-const DEFAULTS: RequestsConfig = {
-  // Bounds on memory and sockets that ordinary load does not reach.
-  maxRequests: 65_536,
-  maxHandled: 16_384,
-  maxWaitingBytes: 64 << 20,
-  maxMembers: 512,
-};
+export const REQUESTS_OPTIONS: OptionTable<RequestsConfig> = optionTable<RequestsConfig>(
+  {
+    maxRequests: option.integer(1, 1 << 20, 65_536),
+    maxHandled: option.integer(1, 1 << 20, 16_384),
+    maxWaitingBytes: option.integer(1 << 20, 1 << 30, 64 << 20),
+    maxMembers: option.integer(1, 65_536, 512),
+  },
+  { group: "requests", isQualified: true },
+);
 
 /**
  * Fills defaults and checks every rule.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveRequestsConfig(partial: Partial<RequestsConfig> = {}): RequestsConfig {
-  const config = withDefaults(DEFAULTS, partial);
-  checkInteger("requests.maxRequests", config.maxRequests, 1, 1 << 20);
-  checkInteger("requests.maxHandled", config.maxHandled, 1, 1 << 20);
-  checkInteger("requests.maxWaitingBytes", config.maxWaitingBytes, 1 << 20, 1 << 30);
-  checkInteger("requests.maxMembers", config.maxMembers, 1, 65_536);
-  return config;
+  // The error for an unknown name has no prefix, unlike that for an invalid value.
+  checkNames(partial, REQUESTS_OPTIONS.rows);
+  return REQUESTS_OPTIONS.resolve(partial);
 }

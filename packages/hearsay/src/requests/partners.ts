@@ -27,26 +27,20 @@ interface Partner {
   departure: "none" | "leaving" | "released";
 }
 
-export interface SavedPartners {
-  readonly partners: readonly (readonly [PeerId, Readonly<Partner>])[];
-  readonly hasLeft: boolean;
-  readonly awaited: readonly PeerId[] | undefined;
-}
-
 export class Partners {
   /** From the first request until the session ends. */
-  readonly #partners = new Map<PeerId, Partner>();
-  #hasLeft = false;
+  private readonly partners = new Map<PeerId, Partner>();
+  private hasLeft = false;
   /** While this node drains: the partners that have not released it yet. */
-  #awaited: Set<PeerId> | undefined;
+  private awaited: Set<PeerId> | undefined;
 
   get(peer: PeerId): Readonly<Partner> | undefined {
-    return this.#partners.get(peer);
+    return this.partners.get(peer);
   }
 
   /** A request has begun or ended. */
   count(peer: PeerId, side: "asked" | "handled", change: 1 | -1, effects: Effects): void {
-    const partner = change === 1 ? this.#partnerOf(peer, effects) : this.#partners.get(peer);
+    const partner = change === 1 ? this.#partnerOf(peer, effects) : this.partners.get(peer);
     if (partner === undefined) return;
     if (side === "asked") partner.asked += change;
     else partner.handled += change;
@@ -57,15 +51,15 @@ export class Partners {
   }
 
   setFull(peer: PeerId, isFull: boolean): void {
-    const partner = this.#partners.get(peer);
+    const partner = this.partners.get(peer);
     if (partner !== undefined) partner.isFull = isFull;
   }
 
   /** This node leaves. The event `requestsDrained` follows when all partners have released it. */
   drain(effects: Effects): void {
-    this.#hasLeft = true;
-    this.#awaited = new Set([...this.#partners.keys()].filter((peer) => peer !== SELF));
-    for (const peer of this.#awaited) this.#announce(peer, effects);
+    this.hasLeft = true;
+    this.awaited = new Set([...this.partners.keys()].filter((peer) => peer !== SELF));
+    for (const peer of this.awaited) this.#announce(peer, effects);
     this.onReleased(SELF, effects);
   }
 
@@ -78,46 +72,35 @@ export class Partners {
   }
 
   onReleased(peer: PeerId, effects: Effects): void {
-    this.#awaited?.delete(peer);
-    if (this.#awaited?.size !== 0) return;
-    this.#awaited = undefined;
+    this.awaited?.delete(peer);
+    if (this.awaited?.size !== 0) return;
+    this.awaited = undefined;
     effects.notify({ type: "requestsDrained" } satisfies RequestsEvent);
   }
 
   /** The peer is a member again. */
   onReturned(peer: PeerId): void {
-    const partner = this.#partners.get(peer);
+    const partner = this.partners.get(peer);
     if (partner !== undefined) partner.departure = "none";
   }
 
   /** The session with a peer has ended. */
   forget(peer: PeerId, effects: Effects): void {
-    this.#partners.delete(peer);
+    this.partners.delete(peer);
     this.onReleased(peer, effects);
   }
 
-  save(): SavedPartners {
-    const partners = Array.from(this.#partners, ([peer, one]) => [peer, { ...one }] as const);
-    return { partners, hasLeft: this.#hasLeft, awaited: this.#awaited && [...this.#awaited] };
-  }
-
-  restore({ partners, hasLeft, awaited }: SavedPartners): void {
-    for (const [peer, partner] of partners) this.#partners.set(peer, { ...partner });
-    this.#hasLeft = hasLeft;
-    this.#awaited = awaited && new Set(awaited);
-  }
-
   #partnerOf(peer: PeerId, effects: Effects): Partner {
-    const known = this.#partners.get(peer);
+    const known = this.partners.get(peer);
     if (known !== undefined) return known;
     const partner: Partner = { asked: 0, handled: 0, isFull: false, departure: "none" };
-    this.#partners.set(peer, partner);
-    if (this.#hasLeft && peer !== SELF) this.#announce(peer, effects);
+    this.partners.set(peer, partner);
+    if (this.hasLeft && peer !== SELF) this.#announce(peer, effects);
     return partner;
   }
 
   #announce(peer: PeerId, effects: Effects): void {
-    this.#awaited?.add(peer);
+    this.awaited?.add(peer);
     effects.post(peer, { type: "leaving" });
     effects.expect(peer, true);
   }

@@ -10,7 +10,7 @@
  *
  *     asker    cancel ───────────────▶            the answer is no longer needed
  *
- *     asker    request (isQuestion) ─▶            see `HandlerDirectory`
+ *     asker    request (isQuestion) ─▶            see `KeyServers`
  *                      ◀────────────── presence   now, and at each change
  *
  *     asker            ◀────────────── leaving    see `Partners`
@@ -71,11 +71,11 @@ export interface RequestMessage extends EncodedValue {
   readonly isStream: boolean;
   /** Whether a handler may have run for this request before. */
   readonly isRetry: boolean;
-  /** Whether the members before the receiver in line for the key seem to lack the handler. Nodes of 9fb040c do not read it. */
+  /** Whether the members before the receiver in line for the key seem to lack the handler. */
   readonly isPassedOn?: boolean | undefined;
-  /** Whether it only asks if the receiver has the handler. Nodes of 9fb040c do not read it. */
+  /** Whether it only asks if the receiver has the handler. */
   readonly isQuestion?: boolean | undefined;
-  /** The headers of the caller's trace, as JSON. Nodes of 9fb040c do not read it. */
+  /** The headers of the caller's trace, as JSON. */
   readonly trace?: string | undefined;
 }
 
@@ -113,7 +113,7 @@ export interface RefusalMessage {
   readonly words: string;
   /** Whether the handler has begun to run. */
   readonly hasRun: boolean;
-  /** The name and the code of what the handler threw. Nodes of 9fb040c send and read neither. */
+  /** The name and the code of what the handler threw. */
   readonly thrownName?: string | undefined;
   readonly thrownCode?: string | undefined;
   /** Whether that code was a number. */

@@ -16,7 +16,7 @@ test("those for a member that goes down are lost, and never reach its next proce
       machine: () => machine as never,
       isReady: () => isReady,
       command: (command) => void commands.push(command),
-      after: () => expect.unreachable(),
+      clock: { now: () => expect.unreachable(), wake: () => expect.unreachable() },
       threw: () => expect.unreachable(),
       trouble: (error) => void troubles.push(error),
       closed: () => expect.unreachable(),

@@ -5,24 +5,22 @@
 import { MAX_CHANNEL_NAME_BYTES } from "../../channels/index.ts";
 import type { ChannelsCommand, ChannelsEvent } from "../../channels/index.ts";
 import type { LinkBrokenEvent } from "../../composition/index.ts";
-import { checkNames, HearsayError, later, optionError, Throttle } from "../../kernel/index.ts";
-import type { NodeEvent } from "../../kernel/index.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import { HearsayError, option, optionError, optionTable } from "../../kernel/index.ts";
+import { REPORT_INTERVAL_MS, Throttle, waitFor } from "../../kernel/index.ts";
+import type { NodeEvent, OptionTable, Waiter } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
-import type { Readiness } from "../ownership/readiness.ts";
-import type { NodeRequests } from "../requests/node-requests.ts";
-import { checkShortText } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import { checkShortText } from "../requests/request-options.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { ChannelListener } from "./listener-calls.ts";
-import { flushByRequest } from "./peers-of-9fb040c.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
 
 export interface NodeChannelsPorts {
   readonly host: SubsystemHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
-  readonly requests: NodeRequests | undefined;
 }
 
 /**
@@ -34,14 +32,14 @@ const MAX_OPEN_CHANNELS = 1024;
  * A broken link is reported once in this time, and only so many links. A relay works meanwhile, so
  * it is not urgent.
  */
-const REPORT_MS = 600_000;
+const REPORT_MS = 10 * REPORT_INTERVAL_MS;
 const REPORTED_LINKS = 64;
 
-const LISTENER: Readonly<Record<keyof ChannelListener, true>> = {
-  message: true,
-  up: true,
-  down: true,
-};
+export const LISTENER_OPTIONS: OptionTable<ChannelListener> = optionTable<ChannelListener>({
+  message: option.function(undefined),
+  up: option.function(undefined),
+  down: option.function(undefined),
+});
 
 /** Channels of the program and of adapters, and their values since the start. */
 export interface ChannelStats {
@@ -56,7 +54,7 @@ export interface ChannelStats {
 export class NodeChannels implements Subsystem {
   readonly #ports: NodeChannelsPorts;
   readonly #open = new Map<string, ReliableChannel<never>>();
-  readonly #flushes = new Map<number, (isAcknowledged: boolean) => void>();
+  readonly #flushes = new Map<number, Waiter<void>>();
   readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
   readonly #stats = { sent: 0, received: 0, lost: 0 };
   #count = 0;
@@ -90,7 +88,7 @@ export class NodeChannels implements Subsystem {
         this.#command(command);
       },
       isReady: () => readiness.by !== undefined,
-      after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
+      clock,
       threw: (what, error) => host.threw(what, error),
       trouble: (error) => host.trouble(error),
       closed: () => void this.#open.delete(name),
@@ -113,15 +111,15 @@ export class NodeChannels implements Subsystem {
     await Promise.all(Array.from(this.#open.values(), (channel) => channel.close()));
   }
 
-  /** Resolves when a member has read all that was sent to it, in its session and on its link, or is gone. */
+  /** Resolves when a member has read all that was sent to it, is gone, or has no sessions. */
   async flush(member: string): Promise<void> {
     if (this.#ports.host.running === undefined) return;
     const id = ++this.#count;
-    const isAcknowledged = await new Promise<boolean>((resolve) => {
-      this.#flushes.set(id, resolve);
+    await waitFor<void>((waiter) => {
+      this.#flushes.set(id, waiter);
       this.#command({ type: "flush", id, member });
+      return () => this.#flushes.delete(id);
     });
-    if (!isAcknowledged) await flushByRequest(this.#ports.requests, member);
   }
 
   /** Members that have not acknowledged all that was sent in their sessions. */
@@ -149,8 +147,7 @@ export class NodeChannels implements Subsystem {
         this.#open.get(known.name)?.deliver(known);
         return true;
       case "memberFlushed":
-        this.#flushes.get(known.id)?.(known.isAcknowledged);
-        this.#flushes.delete(known.id);
+        this.#flushes.get(known.id)?.resolve();
         return true;
       case "linkBroken":
         this.#onBroken(known);
@@ -163,8 +160,7 @@ export class NodeChannels implements Subsystem {
   close(error: Error): void {
     this.#error = error;
     for (const channel of this.#open.values()) channel.end(error);
-    for (const resolve of this.#flushes.values()) resolve(true);
-    this.#flushes.clear();
+    for (const waiter of this.#flushes.values()) waiter.resolve();
   }
 
   #command(command: ChannelsCommand): void {
@@ -188,11 +184,7 @@ function checkListener(listener: ChannelListener<never>): void {
     throw optionError("listener", "an object with the functions message, up and down", listener);
   }
   // An instance of a class may have fields of its own.
-  if (Object.getPrototypeOf(listener) === Object.prototype) checkNames(listener, LISTENER);
-  for (const name of Object.keys(LISTENER) as (keyof ChannelListener)[]) {
-    const given: unknown = listener[name];
-    if (given !== undefined && typeof given !== "function") {
-      throw optionError(name, "a function", given);
-    }
-  }
+  const isPlain = Object.getPrototypeOf(listener) === Object.prototype;
+  const { message, up, down } = listener;
+  LISTENER_OPTIONS.resolve(isPlain ? listener : { message, up, down });
 }

@@ -8,10 +8,12 @@
 import { MAX_CHANNEL_VALUE_BYTES } from "../../channels/index.ts";
 import type { ChannelDownEvent, ChannelEnd, Channels } from "../../channels/index.ts";
 import type { ChannelsEvent, ChannelValue } from "../../channels/index.ts";
-import { abortable, HearsayError, optionError } from "../../kernel/index.ts";
-import type { AbortOptions, ErrorCode } from "../../kernel/index.ts";
-import { encodeArgument } from "../requests/request-value.ts";
+import { abortable, HearsayError, later, optionError, SECOND_MS } from "../../kernel/index.ts";
+import { waitFor, within } from "../../kernel/index.ts";
+import type { AbortOptions, ErrorCode, Waiter } from "../../kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
+import { encodeArgument } from "../requests/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
 
@@ -22,7 +24,7 @@ export interface ChannelPorts extends ListenerPorts {
   machine(): Channels | undefined;
   /** Whether the node knows its cluster. */
   isReady(): boolean;
-  after(ms: number, callback: () => void): () => void;
+  readonly clock: Pick<Clock, "now" | "wake">;
   trouble(error: Error): void;
   /** Frees the name. */
   closed(): void;
@@ -32,7 +34,7 @@ export interface ChannelPorts extends ListenerPorts {
  * How long `close` waits for members to confirm the last values. Five eighths of the default
  * `closeTimeoutMs`, the share that adapters get.
  */
-const CLOSE_MS = 5000;
+const CLOSE_MS = 5 * SECOND_MS;
 /**
  * Bytes that are buffered without back-pressure until the node is ready. Small sends at the start
  * need not wait.
@@ -55,19 +57,14 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
   incapable: ["ERR_PEER_INCAPABLE", "it runs a version without channels: upgrade it"],
 };
 
-interface Wait {
-  readonly isOver: () => boolean;
-  readonly resolve: () => void;
-  readonly reject: (error: Error) => void;
-}
-
 export class ReliableChannel<T = unknown> {
   /** The name that the channel was opened with. */
   readonly name: string;
   readonly #ports: ChannelPorts;
   readonly #calls: ListenerCalls<T>;
   readonly #handlesLosses: boolean;
-  readonly #waits = new Set<Wait>();
+  /** Calls that wait, each with its condition. */
+  readonly #waits = new Map<Waiter<void>, () => boolean>();
   /**
    * By member, the promise on which its senders wait for room. The key `undefined` means all
    * members.
@@ -174,7 +171,7 @@ export class ReliableChannel<T = unknown> {
   wake(): void {
     if (this.#buffered !== undefined && this.#isNodeReady())
       this.#sendBuffered(this.#buffered.values);
-    for (const wait of this.#waits) if (wait.isOver() && this.#waits.delete(wait)) wait.resolve();
+    for (const [waiter, isOver] of this.#waits) if (isOver()) waiter.resolve();
   }
 
   /** @internal */
@@ -187,8 +184,7 @@ export class ReliableChannel<T = unknown> {
       const message = `channel ${this.name}: ${unsent} values were never sent: it ended before the node knew its cluster`;
       this.#ports.trouble(new HearsayError("ERR_SEND", message));
     }
-    for (const wait of this.#waits) wait.reject(error);
-    this.#waits.clear();
+    for (const waiter of this.#waits.keys()) waiter.reject(error);
   }
 
   async #post(to: string | undefined, value: T): Promise<void> {
@@ -248,10 +244,9 @@ export class ReliableChannel<T = unknown> {
 
   async #close(): Promise<void> {
     if (this.#error === undefined && this.#ports.machine() !== undefined) {
-      let cancel = noop;
-      const late = new Promise<void>((resolve) => (cancel = this.#ports.after(CLOSE_MS, resolve)));
-      await Promise.race([this.handled().catch(noop), late]);
-      cancel();
+      const { clock } = this.#ports;
+      const deadline = { clock, at: later(clock.now(), CLOSE_MS), onTimeout: noop };
+      await within(this.handled(), { deadline }).catch(noop);
     }
     this.#calls.report();
     this.end(this.#closed());
@@ -289,7 +284,10 @@ export class ReliableChannel<T = unknown> {
   #until(isOver: () => boolean): Promise<void> {
     if (this.#error !== undefined) return Promise.reject(this.#error);
     if (isOver()) return Promise.resolve();
-    return new Promise((resolve, reject) => void this.#waits.add({ isOver, resolve, reject }));
+    return waitFor((waiter) => {
+      this.#waits.set(waiter, isOver);
+      return () => this.#waits.delete(waiter);
+    });
   }
 
   #isNodeReady(): boolean {

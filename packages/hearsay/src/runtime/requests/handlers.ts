@@ -37,7 +37,6 @@ export interface HandlerPorts {
   maxValueBytes(): number;
 }
 
-// Far more than a program names by hand.
 /** Handlers of a node. More are refused with `ERR_OPTION`. */
 const MAX_HANDLERS = 1024;
 

@@ -8,21 +8,20 @@
  * The machine has the time limit and all further attempts. `HearsayNode` documents each method.
  * @module
  */
-import { HearsayError, IdTable } from "../../kernel/index.ts";
+import { HearsayError, IdTable, Waiters } from "../../kernel/index.ts";
 import type { AbortSignalLike, NodeEvent } from "../../kernel/index.ts";
 import type { NoOwnerReason } from "../../ownership/index.ts";
 import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../../requests/index.ts";
-import type { RequestCommand, RequestFailed, RequestRoute } from "../../requests/index.ts";
+import type { KeyLine, RequestCommand, RequestFailed, RequestRoute } from "../../requests/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Ring } from "../ownership/ring.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
-import { preferenceListOf } from "./preference-list.ts";
 import { RequestError } from "./request-error.ts";
-import { checkShortText, resolveRequestOptions } from "./request-options.ts";
+import { checkShortText, REQUEST_OPTIONS } from "./request-options.ts";
 import type { RequestHandler, RequestOptions } from "./request-options.ts";
 import { decodeValue, encodeArgument } from "./request-value.ts";
 import { activeTrace } from "./tracing.ts";
@@ -87,11 +86,17 @@ const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
 /** If `ownerOf` takes longer in a large cluster, as when it founds a ring, the request is sent in a later turn. */
 const SLOW_OWNER_MS = 5;
 
+// One of the first few nearly always has the handler, and eight reads reach the limit.
+const FIRST_COUNT = 4;
+const GROWTH = 4;
+/** Owners of a key that a request considers; the limit of `ring.owners`. */
+const MAX_COUNT = 65_536;
+
 export class NodeRequests implements Subsystem {
   readonly handlers: Handlers;
   readonly #ports: NodeRequestsPorts;
   readonly #open = new IdTable<OpenRequest>();
-  readonly #onDrained: (() => void)[] = [];
+  readonly #drained = new Waiters();
   readonly #stats = { made: 0, failed: 0, open: 0, received: 0 };
   #count = 0;
 
@@ -167,7 +172,7 @@ export class NodeRequests implements Subsystem {
 
   /** Asks the other members to send no further requests. Resolves when they have all their answers, or this node has stopped. */
   drain(): Promise<void> {
-    const drained = new Promise<void>((resolve) => this.#onDrained.push(resolve));
+    const drained = this.#drained.wait();
     this.#ports.command({ type: "drain" });
     return drained;
   }
@@ -209,7 +214,7 @@ export class NodeRequests implements Subsystem {
         this.#route(outcome.id);
         break;
       case "requestsDrained":
-        for (const resolve of this.#onDrained.splice(0)) resolve();
+        this.#drained.resolve();
         break;
       default:
         return false;
@@ -220,7 +225,7 @@ export class NodeRequests implements Subsystem {
   close(error: Error): void {
     for (const id of this.#open.keys()) this.#end(id)?.fail(error);
     this.handlers.cancelAll();
-    for (const resolve of this.#onDrained.splice(0)) resolve();
+    this.#drained.resolve();
   }
 
   #toOwner(name: string, key: string, value: unknown, options: RequestOptions): PreparedRequest {
@@ -232,7 +237,7 @@ export class NodeRequests implements Subsystem {
   }
 
   #toMember(to: string, handler: string, value: unknown, options: RequestOptions): PreparedRequest {
-    const { timeoutMs, retry, signal } = resolveRequestOptions(options);
+    const { timeoutMs, retry, signal } = REQUEST_OPTIONS.resolve(options);
     checkShortText("name", handler, MAX_HANDLER_BYTES);
     const { payload, isJson } = encodeArgument(value, this.#ports.maxValueBytes());
     const command = {
@@ -389,4 +394,22 @@ function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): 
   const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
   if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
   return new RequestError(code, message, member, mayHaveRun, cause);
+}
+
+/**
+ * The owner of a key and those next in line, up to the first for which `isLast` holds. Only the start
+ * of this preference list is read, because a long list costs more to sort.
+ * @throws HearsayError as `ring.owners` does
+ */
+function preferenceListOf(
+  ring: Pick<Ring, "owners">,
+  key: string,
+  isLast: (member: string, rank: number) => boolean,
+): KeyLine {
+  for (let count = FIRST_COUNT, seen = 0; ; seen = count, count *= GROWTH) {
+    const members = ring.owners(key, count);
+    const last = members.findIndex((member, rank) => rank >= seen && isLast(member, rank));
+    if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
+    if (members.length < count || count >= MAX_COUNT) return { members, isWhole: true };
+  }
 }

@@ -3,8 +3,8 @@
  * @module
  */
 import { utf8Size } from "../../codec/index.ts";
-import { checkInteger, checkNames, checkSignal, optionError } from "../../kernel/index.ts";
-import type { AbortOptions, AbortSignalLike } from "../../kernel/index.ts";
+import { CONVERGENCE_MS, DAY_MS, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { AbortOptions, AbortSignalLike, OptionTable } from "../../kernel/index.ts";
 
 /** Options of `request`, `requestTo`, `stream` and `streamFrom`. */
 export interface RequestOptions extends AbortOptions {
@@ -49,32 +49,20 @@ export interface ResolvedRequestOptions {
   readonly retry: boolean;
 }
 
-// Time for a new owner to take over after a crash.
-const DEFAULT_TIMEOUT_MS = 10_000;
-// A day. A longer one is most likely a wrong unit.
-const LONGEST_TIMEOUT_MS = 86_400_000;
+export const REQUEST_OPTIONS: OptionTable<ResolvedRequestOptions> =
+  optionTable<ResolvedRequestOptions>({
+    // The default leaves time for a new owner to take over after a crash.
+    timeoutMs: option.integer(1, DAY_MS, 2 * CONVERGENCE_MS),
+    signal: option.rule<AbortSignalLike | undefined>("an AbortSignal", isSignal, undefined),
+    retry: option.boolean<boolean>(false),
+  });
 
-const NAMES: Readonly<Record<keyof RequestOptions, true>> = {
-  timeoutMs: true,
-  signal: true,
-  retry: true,
-};
-
-/** @throws HearsayError `ERR_OPTION` */
-export function resolveRequestOptions(options: RequestOptions): ResolvedRequestOptions {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, NAMES);
-  const { timeoutMs = DEFAULT_TIMEOUT_MS, signal, retry = false } = options;
-  checkInteger("timeoutMs", timeoutMs, 1, LONGEST_TIMEOUT_MS);
-  if (typeof retry !== "boolean") throw optionError("retry", "true or false", retry);
-  checkSignal(signal);
-  return { timeoutMs, signal, retry };
+function isSignal(value: unknown): boolean {
+  return typeof (value as Partial<AbortSignalLike> | null)?.addEventListener === "function";
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function checkShortText(option: string, text: unknown, maxBytes: number): void {
+export function checkShortText(name: string, text: unknown, maxBytes: number): void {
   if (typeof text === "string" && text !== "" && utf8Size(text) <= maxBytes) return;
-  throw optionError(option, `text of 1 to ${maxBytes} bytes`, text);
+  throw optionError(name, `text of 1 to ${maxBytes} bytes`, text);
 }
