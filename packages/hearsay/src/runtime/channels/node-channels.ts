@@ -21,6 +21,8 @@ export interface NodeChannelsPorts {
   readonly host: SubsystemHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
+  /** @deprecated Unused. */
+  readonly requests?: unknown;
 }
 
 /**
