@@ -37,7 +37,7 @@ const BEFORE_KEYS = [0xa4];
 const BEFORE_PRIMARY_KEY = [0xaa, ...encodeUtf8("Primary")];
 
 /** Keys of 16, 24 and 32 bytes in base64. */
-const BASE64_LENGTHS = [24, 32, 44];
+const BASE64_LENGTHS = new Set([24, 32, 44]);
 
 /** `bytes` without keys: a copy if there was a key, and otherwise the same array. */
 export function withoutKeys(bytes: Uint8Array): Uint8Array {
@@ -148,7 +148,7 @@ function scan(bytes: Uint8Array): { filtered: Uint8Array; openAt: number | undef
   };
   const overwrite = (reader: Reader, isBase64: boolean): void => {
     const length = readRawLength(reader, reader.uint8());
-    if (isBase64 ? !BASE64_LENGTHS.includes(length) : length <= 0 || length > 1024) return;
+    if (isBase64 ? !BASE64_LENGTHS.has(length) : length <= 0 || length > 1024) return;
     if (filtered === bytes) filtered = Uint8Array.from(bytes);
     filtered.fill(FILLER, reader.at, reader.at + length);
     reader.view(length);
