@@ -6,7 +6,9 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
-import { checkNames, optionError } from "hearsay/kernel";
+import { optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
+import { stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -20,6 +22,12 @@ export interface ChannelsOptions {
    */
   readonly name?: string;
 }
+
+export const CHANNELS_OPTIONS: OptionTable<Required<ChannelsOptions>> = optionTable<
+  Required<ChannelsOptions>
+>({
+  name: stringOption("cache"),
+});
 
 /** A message with its channel. */
 export type Envelope = readonly [channel: string, message: unknown];
@@ -41,13 +49,7 @@ export interface ChannelsUser {
  * @throws HearsayError `ERR_OPTION`
  */
 export function channelsName(options: ChannelsOptions): string {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, { name: true });
-  const { name = "cache" } = options;
-  if (typeof name !== "string") throw optionError("name", "text", name);
-  return name;
+  return CHANNELS_OPTIONS.resolve(options).name;
 }
 
 /**

@@ -21,7 +21,7 @@ import { secondLayer } from "../stores/bentocache-layer.ts";
 import type { SecondLayer } from "../stores/bentocache-layer.ts";
 import { prefixOf, splitKey } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
-import { resolveStoreOptions } from "../stores/store-options.ts";
+import { STORE_OPTIONS } from "../stores/store-options.ts";
 import type { SharedStoreOptions } from "../stores/store-options.ts";
 import type { StoreChange } from "../stores/store-rows.ts";
 import { watchStore } from "../stores/store-watchers.ts";
@@ -174,7 +174,7 @@ export function hearsayDriver(
   node?: NodeOrOptions,
   options: SharedStoreOptions = {},
 ): HearsaySecondLayer {
-  const resolved = resolveStoreOptions(options);
+  const resolved = STORE_OPTIONS.resolve(options);
   const program = programNode(node);
   // At once: an idle instance keeps a copy, too.
   const open = new OpenStore(program, "bentocache", resolved);

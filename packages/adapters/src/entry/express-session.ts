@@ -16,7 +16,7 @@ import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
 import type { Callback } from "../sessions/callbacks.ts";
-import { checkSessionOptions, Sessions } from "../sessions/sessions.ts";
+import { SESSION_OPTIONS, Sessions } from "../sessions/sessions.ts";
 import type { SessionOptions } from "../sessions/sessions.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -88,6 +88,6 @@ export function createExpressSessionStore(
   node?: NodeOrOptions,
   options: SessionOptions = {},
 ): ExpressSessionStore {
-  const checked = checkSessionOptions(options);
+  const checked = SESSION_OPTIONS.resolve(options);
   return new Store(new Sessions(programNode(node), checked));
 }

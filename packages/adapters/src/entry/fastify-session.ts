@@ -13,7 +13,7 @@
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
-import { checkSessionOptions, Sessions } from "../sessions/sessions.ts";
+import { SESSION_OPTIONS, Sessions } from "../sessions/sessions.ts";
 import type { SessionOptions } from "../sessions/sessions.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -52,7 +52,7 @@ export function createFastifySessionStore(
   node?: NodeOrOptions,
   options: SessionOptions = {},
 ): FastifySessionStore {
-  const checked = checkSessionOptions(options);
+  const checked = SESSION_OPTIONS.resolve(options);
   const sessions = new Sessions(programNode(node), checked);
   return {
     get: (id, callback) => callBack(sessions.get(id), callback),

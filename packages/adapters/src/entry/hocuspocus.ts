@@ -10,10 +10,12 @@
  * ```
  * @module
  */
-import { HearsayError } from "hearsay";
 import type { RingOptions } from "hearsay";
+import { optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import { SharedDocuments } from "../hocuspocus/documents.ts";
 import type { DocumentPayload, HocuspocusInstance } from "../hocuspocus/framework.ts";
+import { passedOption, topicKeyOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 
@@ -30,6 +32,13 @@ export interface ExtensionOptions {
   /** Which side of a cut network stores documents. Clients edit on all sides. @default "all" */
   readonly policy?: RingOptions["policy"];
 }
+
+type Settings = { [K in keyof ExtensionOptions]-?: NonNullable<ExtensionOptions[K]> };
+
+const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
+  key: topicKeyOption("hocuspocus"),
+  policy: passedOption("the policy of a ring", "all"),
+});
 
 /** An extension of Hocuspocus. */
 export interface HearsayExtension {
@@ -50,8 +59,7 @@ export function createExtension(
   node?: NodeOrOptions,
   options: ExtensionOptions = {},
 ): HearsayExtension {
-  checkOptions(options);
-  const { key = "hocuspocus", policy = "all" } = options;
+  const { key, policy } = EXTENSION_OPTIONS.resolve(options);
   const documents = new SharedDocuments(programNode(node), key, { policy });
   const hooks = {
     onConfigure: ({ instance, version }: { instance: HocuspocusInstance; version: string }) =>
@@ -63,18 +71,4 @@ export function createExtension(
     onDestroy: documents.close,
   };
   return { extensionName: "hearsay", priority: 1000, close: documents.close, ...hooks };
-}
-
-function checkOptions(options: ExtensionOptions): void {
-  const refuse = (option: string, expected: string, received: unknown): never => {
-    const message = `${option}: expected ${expected}, got ${String(received)}`;
-    throw new HearsayError("ERR_OPTION", message, { option, expected, received });
-  };
-  if (typeof options !== "object" || options === null) refuse("options", "an object", options);
-  const unknown = Object.keys(options).find((name) => name !== "key" && name !== "policy");
-  if (unknown !== undefined) refuse("options", "only key, policy", unknown);
-  const { key = "hocuspocus" } = options;
-  if (typeof key !== "string" || !/^[\w.:/-]{1,64}$/u.test(key)) {
-    refuse("key", "1 to 64 letters, digits, and _.:/-", key);
-  }
 }

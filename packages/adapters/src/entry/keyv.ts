@@ -16,7 +16,7 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { prefixOf } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
-import { resolveStoreOptions } from "../stores/store-options.ts";
+import { STORE_OPTIONS } from "../stores/store-options.ts";
 import type { SharedStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -37,7 +37,7 @@ export class HearsayKeyvStore {
 
   /** @internal */
   constructor(node: NodeOrOptions, options: SharedStoreOptions) {
-    const resolved = resolveStoreOptions(options);
+    const resolved = STORE_OPTIONS.resolve(options);
     this.#open = new OpenStore(programNode(node), "keyv", resolved);
   }
 

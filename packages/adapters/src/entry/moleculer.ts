@@ -11,8 +11,10 @@
  * @module
  */
 import type { HearsayNode, NodeOptions } from "hearsay";
-import { checkNames, optionError } from "hearsay/kernel";
+import { optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import { HearsayTransporter } from "../moleculer/transporter.ts";
+import { stringOption } from "../node/option-rows.ts";
 import { isNode } from "../node/program-node.ts";
 
 export { HearsayTransporter } from "../moleculer/transporter.ts";
@@ -22,6 +24,12 @@ export interface TransporterOptions {
   /** Brokers with the same key are connected. @default "moleculer" */
   readonly key?: string;
 }
+
+const TRANSPORTER_OPTIONS: OptionTable<Required<TransporterOptions>> = optionTable<
+  Required<TransporterOptions>
+>({
+  key: stringOption("moleculer"),
+});
 
 /**
  * The value for the option `transporter` of a broker. Each broker needs its own.
@@ -33,12 +41,7 @@ export function createTransporter(
   node?: HearsayNode | Omit<NodeOptions, "name">,
   options: TransporterOptions = {},
 ): HearsayTransporter {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, { key: true });
-  const { key = "moleculer" } = options;
-  if (typeof key !== "string") throw optionError("key", "a text", key);
+  const { key } = TRANSPORTER_OPTIONS.resolve(options);
   const nodeFor = (name: string) => (node === undefined || isNode(node) ? node : { ...node, name });
   return new HearsayTransporter(nodeFor, key);
 }

@@ -10,12 +10,14 @@
  * ```
  * @module
  */
-import { checkNames, optionError } from "hearsay/kernel";
+import { option, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import type { CacheHandler } from "../next/cache-handler.ts";
 import { earlyRevalidations } from "../next/early-revalidations.ts";
 import { startServerNode } from "../next/server-node.ts";
 import { SharedTags } from "../next/shared-tags.ts";
 import { installedVersion } from "../node/installed-version.ts";
+import { stringOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { requireVersion } from "../node/versions.ts";
@@ -37,8 +39,17 @@ export interface CacheHandlerOptions {
   readonly maxMemoryBytes?: number;
 }
 
-/** The default of `cacheMaxMemorySize` in Next.js. */
-const DEFAULT_MEMORY_BYTES: number = 50 << 20;
+const CACHE_HANDLER_OPTIONS: OptionTable<Required<CacheHandlerOptions>> = optionTable<
+  Required<CacheHandlerOptions>
+>({
+  key: stringOption("next"),
+  // The default of `cacheMaxMemorySize` in Next.js.
+  maxMemoryBytes: option.rule(
+    "a number of bytes, 0 or more",
+    (value) => typeof value === "number" && value >= 0,
+    50 << 20,
+  ),
+});
 
 requireVersion("next", installedVersion("next"), "16.0.0");
 
@@ -52,7 +63,7 @@ export async function createCacheHandler(
   node?: NodeOrOptions,
   options: CacheHandlerOptions = {},
 ): Promise<CacheHandler & { close(): Promise<void> }> {
-  const { key, maxMemoryBytes } = checkHandlerOptions(options);
+  const { key, maxMemoryBytes } = CACHE_HANDLER_OPTIONS.resolve(options);
   // Not imported above: unsupported versions of Next.js lack these files, and the import would fail before the version is checked.
   const [{ createDefaultCacheHandler }, { tagsManifest }] = await Promise.all([
     import("next/dist/server/lib/cache-handlers/default.js"),
@@ -71,17 +82,4 @@ export async function createCacheHandler(
   await program.started;
   await tags.ready();
   return { ...own, updateTags: (all, durations) => tags.update(all, durations), close: tags.close };
-}
-
-function checkHandlerOptions(options: CacheHandlerOptions): Required<CacheHandlerOptions> {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, { key: true, maxMemoryBytes: true });
-  const { key = "next", maxMemoryBytes = DEFAULT_MEMORY_BYTES } = options;
-  if (typeof key !== "string") throw optionError("key", "text", key);
-  if (typeof maxMemoryBytes !== "number" || !(maxMemoryBytes >= 0)) {
-    throw optionError("maxMemoryBytes", "a number of bytes, 0 or more", maxMemoryBytes);
-  }
-  return { key, maxMemoryBytes };
 }

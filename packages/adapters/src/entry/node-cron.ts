@@ -11,12 +11,11 @@
  * ```
  * @module
  */
-import { checkNames, optionError } from "hearsay/kernel";
 import { installedVersion } from "../node/installed-version.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { requireVersion } from "../node/versions.ts";
-import { Coordinator } from "../node-cron/coordinator.ts";
+import { Coordinator, COORDINATOR_OPTIONS } from "../node-cron/coordinator.ts";
 import type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
@@ -35,11 +34,6 @@ export function createCoordinator(
   node?: NodeOrOptions,
   options: CoordinatorOptions = {},
 ): Coordinator {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, { key: true, tags: true, policy: true });
-  const { key = "" } = options;
-  if (typeof key !== "string") throw optionError("key", "text", key);
+  COORDINATOR_OPTIONS.resolve(options);
   return new Coordinator(programNode(node), options);
 }

@@ -11,7 +11,9 @@
  * ```
  * @module
  */
-import { checkNames, optionError } from "hearsay/kernel";
+import { optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
+import { stringOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { HearsayAdapter } from "../socket.io/adapter.ts";
@@ -42,18 +44,19 @@ export interface AdapterFactory {
   close(): Promise<void>;
 }
 
+const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
+  Required<AdapterOptions>
+>({
+  key: stringOption("socket.io"),
+});
+
 /**
  * The value for the option `adapter` of a socket.io server.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes, starts, and stops with the server
  * @throws HearsayError `ERR_OPTION`
  */
 export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, { key: true });
-  const { key = "socket.io" } = options;
-  if (typeof key !== "string") throw optionError("key", "a text", key);
+  const { key } = ADAPTER_OPTIONS.resolve(options);
   const cluster = new Cluster(programNode(node), key);
   // socket.io calls it with `new`, which an arrow function does not allow.
   function adapter(namespace: Namespace): HearsayAdapter {

@@ -11,13 +11,14 @@
  * ```
  * @module
  */
-import { optionError } from "hearsay/kernel";
+import { option, optionError, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { OpenStore } from "../stores/open-store.ts";
-import { resolveStoreOptions } from "../stores/store-options.ts";
-import type { SharedStoreOptions } from "../stores/store-options.ts";
+import { STORE_OPTIONS } from "../stores/store-options.ts";
+import type { ResolvedStoreOptions, SharedStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 
@@ -69,14 +70,21 @@ export interface HearsayDriver {
   dispose(): Promise<void>;
 }
 
+type Settings = ResolvedStoreOptions & { readonly ttl: ReturnType<typeof ttlMsOf> };
+
+/** It converts `ttl` to milliseconds. */
+const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
+  ...STORE_OPTIONS.rows,
+  ttl: option.parsed("0 or more seconds", (_, ttl) => ttlMsOf((ttl ?? 0) as number), ttlMsOf(0)),
+});
+
 /**
  * Makes the value for the option `driver` of `createStorage`, or for `mount`.
  * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the driver makes
  * @throws HearsayError `ERR_OPTION`
  */
 export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}): HearsayDriver {
-  const resolved = resolveStoreOptions(options, { ttl: true });
-  const usualMs = ttlMsOf(options.ttl ?? 0);
+  const { ttl: usualMs, ...resolved } = DRIVER_OPTIONS.resolve(options);
   const open = new OpenStore(programNode(node), "unstorage", resolved);
   const set = async (key: string, value: unknown, { ttl }: ItemOptions = {}): Promise<void> => {
     await open.store.set(key, bytesOrText(value), ttl === undefined ? usualMs : ttlMsOf(ttl));

@@ -5,11 +5,13 @@
  * is a rejected promise. An event target has no other way to report a loss to a subscriber.
  * @module
  */
+import { option, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
-import { checkTriggerOptions } from "./options.ts";
-import type { TriggerOptions, TriggerRule } from "./options.ts";
+import { TRIGGER_KEY } from "./options.ts";
+import type { TriggerOptions } from "./options.ts";
 import { Triggers } from "./triggers.ts";
 import type { TriggerListener } from "./triggers.ts";
 
@@ -24,12 +26,16 @@ export interface EventTargetOptions extends TriggerOptions {
 /** Gets events whose `detail` is the payload. */
 export type YogaListener = ((event: any) => void) | { handleEvent(event: any): void };
 
-const RULES: Record<string, TriggerRule> = {
-  serializer: [
+export const EVENT_TARGET_OPTIONS: OptionTable<Required<EventTargetOptions>> = optionTable<
+  Required<EventTargetOptions>
+>({
+  key: TRIGGER_KEY,
+  serializer: option.rule(
     "an object with the functions stringify and parse",
     (value: any) => typeof value?.stringify === "function" && typeof value.parse === "function",
-  ],
-};
+    JSON,
+  ),
+});
 
 /** Sends events to the listeners of all instances. */
 export class HearsayEventTarget {
@@ -39,8 +45,7 @@ export class HearsayEventTarget {
 
   /** @internal */
   constructor(node: NodeOrOptions, options: EventTargetOptions) {
-    checkTriggerOptions(options, RULES);
-    const { key = "graphql", serializer = JSON } = options;
+    const { key, serializer } = EVENT_TARGET_OPTIONS.resolve(options);
     const program = programNode(node);
     this.#unsent = unsentReporter(program, key);
     this.#triggers = new Triggers(program, key, {

@@ -2,11 +2,13 @@
  * The `PubSubEngine` of graphql-subscriptions 2 and 3.
  * @module
  */
+import { option, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { EventIterator } from "./event-iterator.ts";
-import { A_FUNCTION, checkTriggerOptions, refusedArgument } from "./options.ts";
-import type { TriggerOptions, TriggerRule } from "./options.ts";
+import { refusedArgument, TRIGGER_KEY } from "./options.ts";
+import type { TriggerOptions } from "./options.ts";
 import { Triggers } from "./triggers.ts";
 import type { TriggerListener } from "./triggers.ts";
 
@@ -24,15 +26,21 @@ export interface PubSubOptions extends TriggerOptions {
   readonly maxQueuedBytes?: number;
 }
 
-const RULES: Record<string, TriggerRule> = {
-  serializer: A_FUNCTION,
-  deserializer: A_FUNCTION,
-  reviver: A_FUNCTION,
-  maxQueuedBytes: [
+type Settings = { readonly key: string; readonly maxQueuedBytes: number } & {
+  readonly [K in Exclude<keyof PubSubOptions, "key" | "maxQueuedBytes">]: PubSubOptions[K];
+};
+
+export const PUB_SUB_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
+  key: TRIGGER_KEY,
+  serializer: option.function(undefined),
+  deserializer: option.function(undefined),
+  reviver: option.function(undefined),
+  maxQueuedBytes: option.rule(
     "a whole number above 0",
     (value) => Number.isSafeInteger(value) && (value as number) > 0,
-  ],
-};
+    16 << 20,
+  ),
+});
 
 /** Sends events to the subscribers of all instances. */
 export class HearsayPubSub {
@@ -43,14 +51,14 @@ export class HearsayPubSub {
 
   /** @internal */
   constructor(node: NodeOrOptions, options: PubSubOptions) {
-    checkTriggerOptions(options, RULES);
-    const { key = "graphql", serializer, deserializer, reviver } = options;
+    const { key, serializer, deserializer, reviver, maxQueuedBytes } =
+      PUB_SUB_OPTIONS.resolve(options);
     if (deserializer !== undefined && reviver !== undefined) {
       throw refusedArgument("reviver", "none beside a deserializer", "both");
     }
     // The same as the default of a node's `eventBuffer`. More survives a longer stall of a reader,
     // and takes more memory for each.
-    this.#maxQueuedBytes = options.maxQueuedBytes ?? 16 << 20;
+    this.#maxQueuedBytes = maxQueuedBytes;
     this.#triggers = new Triggers(programNode(node), key, {
       stringify: serializer ?? ((payload) => JSON.stringify(payload) ?? "null"),
       parse: (text, channel) =>

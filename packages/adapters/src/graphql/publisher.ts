@@ -5,6 +5,7 @@
  */
 import { HearsayError, textEncoding } from "hearsay";
 import type { HearsayNode, Topic } from "hearsay";
+import { CONVERGENCE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
@@ -12,7 +13,7 @@ import type { ProgramNode } from "../node/program-node.ts";
  * How long events and subscriptions wait for the other instances. Those that come later get the
  * events from the log of the topic. Longer than a usual join.
  */
-export const READY_TIMEOUT_MS = 5000;
+export const READY_TIMEOUT_MS: number = CONVERGENCE_MS;
 /**
  * A topic without a subscriber stays open for so long, because closing it costs a round trip. A
  * burst of events opens it only once.

@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { Topic } from "hearsay";
+import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -35,11 +36,6 @@ interface Subscribed {
 
 /** The longest name of a topic. The library's `MAX_TOPIC_BYTES`. */
 const TOPIC_BYTES = 128;
-/**
- * Losses are reported at most once in this time. Often enough to be noticed, and rare enough for a
- * log.
- */
-const REPEAT_MS = 60_000;
 
 export class Triggers {
   /** Sends the last events, and closes the node if it is the adapter's own. */
@@ -135,7 +131,7 @@ export class Triggers {
 
   #report(error: HearsayError): void {
     const now = this.#program.platform.now();
-    if (now - this.#reportedAt < REPEAT_MS) return;
+    if (now - this.#reportedAt < REPORT_INTERVAL_MS) return;
     this.#reportedAt = now;
     reportTrouble(this.#program, error);
   }

@@ -4,6 +4,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
+import { waitFor } from "hearsay/kernel";
 
 interface Wait {
   readonly member: string;
@@ -18,10 +19,11 @@ export class PendingAcks {
   /** Rejects if `ask` does, or if the member is gone first. */
   await(member: string, ask: (ticket: number) => Promise<void>): Promise<void> {
     const ticket = ++this.#count;
-    return new Promise<void>((resolve, reject) => {
+    return waitFor<void>(({ resolve, reject }) => {
       this.#waits.set(ticket, { member, resolve, reject });
       ask(ticket).catch(reject);
-    }).finally(() => this.#waits.delete(ticket));
+      return () => this.#waits.delete(ticket);
+    });
   }
 
   take(member: string, ticket: number): void {

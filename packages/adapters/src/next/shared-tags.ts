@@ -10,6 +10,7 @@
  */
 import { createHash, randomUUID } from "node:crypto";
 import type { ReplicatedMap } from "hearsay";
+import { DAY_MS } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -32,7 +33,7 @@ interface RevalidatedTag {
 /**
  * How long a revalidation is kept. An application that is deployed more often has no older pages.
  */
-const KEEP_MS: number = 90 * 86_400_000;
+const KEEP_MS: number = 90 * DAY_MS;
 
 export class SharedTags {
   /** Hands on the last revalidations, and closes the node if it is the adapter's own. */

@@ -4,6 +4,9 @@
  * @module
  */
 import type { Ring, RingOptions } from "hearsay";
+import { DAY_MS, MINUTE_MS, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
+import { passedOption, stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
@@ -16,13 +19,18 @@ export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy">
   readonly key?: string;
 }
 
+export const COORDINATOR_OPTIONS: OptionTable<Partial<Record<keyof CoordinatorOptions, unknown>>> =
+  optionTable<Partial<Record<keyof CoordinatorOptions, unknown>>>({
+    key: stringOption("node-cron"),
+    tags: passedOption("the tags of a ring", undefined),
+    policy: passedOption("the policy of a ring", undefined),
+  });
+
 /**
  * How long the instances remember a run: far longer than their clocks differ. The default of
  * `ring.once`.
  */
-const MIN_TTL_MS = 300_000;
-/** The most that `ring.once` accepts. */
-const DAY_MS = 86_400_000;
+const MIN_TTL_MS = 5 * MINUTE_MS;
 
 /** The `RunCoordinator` of node-cron. */
 export class Coordinator {
@@ -38,6 +46,7 @@ export class Coordinator {
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
     const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
+    // `ring.once` accepts a day at most.
     return this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
   }
 

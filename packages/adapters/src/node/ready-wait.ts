@@ -3,6 +3,8 @@
  * @module
  */
 import type { ReliableChannel } from "hearsay";
+import { later, within } from "hearsay/kernel";
+import type { Instant, WaitDeadline } from "hearsay/kernel";
 import type { Platform } from "./platform.ts";
 
 /** Resolves when the channel is ready, or after a time. Instances that come later are found, too. */
@@ -11,13 +13,10 @@ export function readyWithin(
   ms: number,
   platform: Platform,
 ): Promise<void> {
-  return new Promise((resolve) => {
-    const cancel = platform.setTimeout(resolve, ms);
-    const end = (): void => {
-      cancel();
-      resolve();
-    };
-    // It rejects only if the channel closes first.
-    channel.ready().then(end, end);
-  });
+  const clock: WaitDeadline<void>["clock"] = {
+    wake: (_, callback) => platform.setTimeout(callback, ms),
+  };
+  const deadline = { clock, at: later(platform.now() as Instant, ms), onTimeout: () => {} };
+  // It rejects only if the channel closes first.
+  return within(channel.ready(), { deadline }).catch(() => {});
 }

@@ -3,13 +3,8 @@
  * @module
  */
 import { HearsayError } from "hearsay";
+import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import type { ProgramNode } from "./program-node.ts";
-
-/**
- * An adapter reports failed messages with the same code at most once in this time. Often enough to
- * be noticed, and rare enough for a log.
- */
-const REPEAT_MS = 60_000;
 
 /** Emits a `trouble`, and a warning of the process: no program listens to a node that an adapter has made. */
 export function reportTrouble({ node }: ProgramNode, error: HearsayError): void {
@@ -23,7 +18,7 @@ export function unsentReporter(program: ProgramNode, adapter: string): (cause: u
   return (cause) => {
     const { code, message } = cause as HearsayError;
     const now = program.platform.now();
-    if (now - (reportedAt.get(code) ?? -Infinity) < REPEAT_MS) return;
+    if (now - (reportedAt.get(code) ?? -Infinity) < REPORT_INTERVAL_MS) return;
     reportedAt.set(code, now);
     const text = `the adapter "${adapter}" could not send a message: ${message}`;
     reportTrouble(program, new HearsayError(code, text, { cause }));

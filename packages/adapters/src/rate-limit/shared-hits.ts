@@ -11,6 +11,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { ErrorCode } from "hearsay";
+import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LONGEST_MS } from "./hit-window.ts";
@@ -32,10 +33,6 @@ interface CountRequest {
  * and ids fit, and clients cannot fill the memory.
  */
 const MAX_KEY_LENGTH = 200;
-/**
- * A trouble is reported once in this time. Often enough to be noticed, and rare enough for a log.
- */
-const REPEAT_MS = 60_000;
 
 /** The handler that counts for a name. */
 export function handlerOf(name: string): string {
@@ -175,7 +172,7 @@ export class SharedHits {
   #report(code: ErrorCode, text: string): void {
     const { node, platform } = this.#program;
     const now = platform.now();
-    if (now - (this.#reportedAt.get(code) ?? -Infinity) < REPEAT_MS) return;
+    if (now - (this.#reportedAt.get(code) ?? -Infinity) < REPORT_INTERVAL_MS) return;
     this.#reportedAt.set(code, now);
     const error = new HearsayError(code, `the rate limit "${this.name}" is not exact: ${text}`);
     node.dispatchEvent({ type: "trouble", error });

@@ -3,6 +3,7 @@
  * @module
  */
 import type { HearsayError, ReliableChannel } from "hearsay";
+import { RESPONSE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -18,7 +19,7 @@ type Notice = readonly Copy[] | "reset all";
  * How long a request waits for another instance. A busy instance still answers, and a client does
  * not wait long.
  */
-export const REQUEST_TIMEOUT_MS = 1000;
+export const REQUEST_TIMEOUT_MS: number = RESPONSE_MS;
 /** Windows in one value of the channel. Parsing one value must not block the event loop. */
 const COPIES_AT_ONCE = 500;
 

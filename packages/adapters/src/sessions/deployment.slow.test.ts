@@ -3,7 +3,7 @@ import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
-import { checkSessionOptions, Sessions } from "./sessions.ts";
+import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 
 async function deploy(seed: number, size: number, policy: "majority" | "all") {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: 1 } });
@@ -22,7 +22,7 @@ async function deploy(seed: number, size: number, policy: "majority" | "all") {
     const name = `web-${count++}`;
     let store!: Sessions;
     await cluster.launch({ name, seeds: [...serving.keys()].slice(-3) }, (node, platform) => {
-      store = new Sessions(virtualProgram(node, platform), checkSessionOptions({ policy }));
+      store = new Sessions(virtualProgram(node, platform), SESSION_OPTIONS.resolve({ policy }));
     });
     await store.ready();
     serving.set(name, store);

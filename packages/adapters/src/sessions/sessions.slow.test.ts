@@ -3,7 +3,7 @@ import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
-import { checkSessionOptions, Sessions } from "./sessions.ts";
+import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 import type { SessionOptions } from "./sessions.ts";
 
 const MAP = "hearsay.sessions sessions";
@@ -20,7 +20,7 @@ class Session {
 }
 
 function open(node: HearsayNode, options: SessionOptions = {}): Sessions {
-  return new Sessions(programNode(node), checkSessionOptions(options));
+  return new Sessions(programNode(node), SESSION_OPTIONS.resolve(options));
 }
 
 function withThreeStores(
@@ -192,7 +192,7 @@ test("a lone instance works, and leaves the policy of other maps alone", () =>
 
 test("wrong options are refused", () => {
   for (const options of [{ ttl: 5 }, { ttlMs: 0 }, { name: "" }, { timeoutMs: "1" }]) {
-    expect(() => checkSessionOptions(options as SessionOptions)).toThrow(
+    expect(() => SESSION_OPTIONS.resolve(options as SessionOptions)).toThrow(
       expect.objectContaining({ code: "ERR_OPTION" }),
     );
   }

@@ -7,7 +7,9 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReplicatedMap, RequestError, RingPolicy } from "hearsay";
-import { checkInteger, checkNames, optionError } from "hearsay/kernel";
+import { DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
+import type { OptionTable } from "hearsay/kernel";
+import { passedOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { endsAlike, generationOf, isAlike, keyOf, sessionOf, storedOf } from "./stored-session.ts";
@@ -19,23 +21,14 @@ export interface SessionOptions {
   readonly name?: string;
   /** Which side of a cut goes on. With two instances, give an arbiter. @default "majority" */
   readonly policy?: RingPolicy;
-  /** Ms for which an unused session stays if its cookie has no `maxAge`. Range 1..31,536,000,000. @default 86400000, a day */
+  /** Ms for which an unused session stays if its cookie has no `maxAge`. @default 86400000, a day */
   readonly ttlMs?: number;
-  /** Ms after which a call fails that no quorum has answered. Range 1..3,600,000. @default 10000 */
+  /** Ms after which a call fails that no quorum has answered. @default 10000 */
   readonly timeoutMs?: number;
 }
 
 type Change = (stored: StoredSession | undefined) => StoredSession | undefined;
 
-const OPTIONS: Readonly<Record<keyof SessionOptions, true>> = {
-  name: true,
-  policy: true,
-  ttlMs: true,
-  timeoutMs: true,
-};
-
-const HOUR_MS = 3_600_000;
-const DAY_MS: number = 24 * HOUR_MS;
 /** The longest time to live of a map's value. */
 const YEAR_MS: number = 365 * DAY_MS;
 /**
@@ -46,16 +39,19 @@ const LOGOUT_MS: number = HOUR_MS;
 /** Sessions that `clear` ends at a time. Enough to hide the round trips. */
 const CLEARED_AT_ONCE = 256;
 
-/** @throws HearsayError `ERR_OPTION` */
-export function checkSessionOptions(options: SessionOptions): Required<SessionOptions> {
-  checkNames(options, OPTIONS, "options");
-  // A day as in connect-redis, and a timeout that gives a failover time to end.
-  const { name = "sessions", policy = "majority", ttlMs = DAY_MS, timeoutMs = 10_000 } = options;
-  if (typeof name !== "string" || name === "") throw optionError("name", "text", name);
-  checkInteger("ttlMs", ttlMs, 1, YEAR_MS);
-  checkInteger("timeoutMs", timeoutMs, 1, HOUR_MS);
-  return { name, policy, ttlMs, timeoutMs };
-}
+export const SESSION_OPTIONS: OptionTable<Required<SessionOptions>> = optionTable<
+  Required<SessionOptions>
+>(
+  {
+    name: option.rule("text", (value) => typeof value === "string" && value !== "", "sessions"),
+    policy: passedOption("the policy of a ring", "majority"),
+    // As in connect-redis.
+    ttlMs: option.integer(1, YEAR_MS, DAY_MS),
+    // Long enough for a failover.
+    timeoutMs: option.integer(1, HOUR_MS, 10_000),
+  },
+  { group: "options" },
+);
 
 export class Sessions {
   /** Hands the sessions on, and closes the node if it is the adapter's own. */

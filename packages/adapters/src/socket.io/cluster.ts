@@ -8,6 +8,7 @@
  * @module
  */
 import type { BroadcastFlags } from "socket.io-adapter";
+import { RESPONSE_MS } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
@@ -20,7 +21,7 @@ import { RoomChannel } from "./room-channel.ts";
  * How long a closing server waits for rooms that others have just announced. Half of the two
  * seconds that `node.stop()` allows.
  */
-const LAST_ROOMS_MS = 1000;
+const LAST_ROOMS_MS = RESPONSE_MS;
 
 /** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
 const SOCKET_ID = /^(?=.*[A-Z])[\w-]{20}$/u;

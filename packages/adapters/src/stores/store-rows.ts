@@ -3,6 +3,7 @@
  * @module
  */
 import type { ReplicatedMap, TopicEncoding } from "hearsay";
+import { DAY_MS } from "hearsay/kernel";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { Eviction } from "./eviction.ts";
@@ -23,7 +24,7 @@ export interface StoreChange {
 const AS_THEY_ARE: TopicEncoding<Uint8Array> = { encode: (row) => row, decode: (row) => row };
 const EVERYWHERE = { copies: "all" } as const;
 /** The longest time to live that a map takes. A value that lives longer is hidden after its time, and evicted in its turn. */
-const YEAR_MS = 31_536_000_000;
+const YEAR_MS = 365 * DAY_MS;
 
 export class StoreRows {
   /** Resolves when this instance has what the others have. */

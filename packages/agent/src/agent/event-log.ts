@@ -7,9 +7,10 @@
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";
+import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 
 /** Time until a summary. Shorter fills the log, and longer delays the news. */
-const PERIOD_MS = 60_000;
+const PERIOD_MS = REPORT_INTERVAL_MS;
 
 /** Events and queries with a line of their own in each minute. One a second on average. */
 const MAX_LINES = 60;

@@ -8,12 +8,12 @@
  */
 import type { HearsayEvent, HearsayNode, Logger } from "hearsay";
 import { reasonWords } from "hearsay/membership";
+import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 
 /**
- * A member that comes and goes gets one line in this time, after the first ones. Our choice, as for
- * other repeated entries of the log.
+ * A member that comes and goes gets one line in this time, after the first ones.
  */
-const REPEAT_MS = 60_000;
+const REPEAT_MS = REPORT_INTERVAL_MS;
 
 const CHANGES = ["join", "leave", "fail"] as const;
 

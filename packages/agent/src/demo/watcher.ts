@@ -36,7 +36,7 @@ export interface WatcherListener {
   told(change: StateChangeJson): void;
 }
 
-/** These times are our choice: quick for the eye, and little load for 25 agents. */
+/** These times look immediate, and cause little load for 25 agents. */
 const LIST_INTERVAL_MS = 1000;
 const LIST_TIMEOUT_MS = 3000;
 /** A stream that breaks is opened again after this time. */

@@ -13,12 +13,14 @@
 import { HearsayError, quantileOf } from "hearsay";
 import type { Aggregate, Aggregated, AggregateResult, HearsayNode } from "hearsay";
 import * as z from "zod";
+import { within } from "hearsay/kernel";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
 import { mapped } from "./mapped.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
+import { deadlineIn } from "./timeouts.ts";
 
 /** What aggregates need of a node. */
 export type AggregateNode = Pick<HearsayNode, "aggregates">;
@@ -139,16 +141,10 @@ function noResult({ name }: Aggregate): string {
 
 /** @throws HearsayError `ERR_TIMEOUT` */
 async function nextOf(aggregate: Aggregate): Promise<AggregateResult> {
-  let timer: NodeJS.Timeout | undefined;
-  const bound = new Promise<never>((_resolve, reject) => {
-    const late = (): void => reject(new HearsayError("ERR_TIMEOUT", noResult(aggregate)));
-    timer = setTimeout(late, RESULT_TIMEOUT_MS);
-  });
-  try {
-    return await Promise.race([aggregate.next(), bound]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const late = (): never => {
+    throw new HearsayError("ERR_TIMEOUT", noResult(aggregate));
+  };
+  return within(aggregate.next(), { deadline: deadlineIn(RESULT_TIMEOUT_MS, late) });
 }
 
 function jsonOf(result: AggregateResult): AggregateJson {

@@ -14,7 +14,7 @@ import type { Route } from "./route.ts";
 
 /**
  * Events and queries of Serf that the dashboard shows: the latest.
- * This and the next limit are our choice: enough to read, and some 30 kB.
+ * With the next limit, they take about 30 kB.
  */
 const MAX_SHOWN_EVENTS = 100;
 /** Characters of a payload that the dashboard shows. */

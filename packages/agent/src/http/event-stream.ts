@@ -8,8 +8,10 @@
  * source, which has a limit and counts what it had to drop.
  * @module
  */
+import { within } from "hearsay/kernel";
 import { jsonParts, textOf } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
+import { deadlineIn } from "./timeouts.ts";
 
 /** What goes out as one event: its `type` is the event's name. */
 interface Typed {
@@ -86,14 +88,6 @@ export class EventStream implements AsyncIterator<string, void> {
   }
 }
 
-async function orQuiet<T>(promise: Promise<T>): Promise<T | "quiet"> {
-  let timer: NodeJS.Timeout | undefined;
-  const quiet = new Promise<"quiet">((resolve) => {
-    timer = setTimeout(() => resolve("quiet"), KEEP_ALIVE_MS).unref();
-  });
-  try {
-    return await Promise.race([promise, quiet]);
-  } finally {
-    clearTimeout(timer);
-  }
+function orQuiet<T>(promise: Promise<T>): Promise<T | "quiet"> {
+  return within<T | "quiet">(promise, { deadline: deadlineIn(KEEP_ALIVE_MS, () => "quiet") });
 }

@@ -27,7 +27,7 @@ export type PresenceNode = Pick<HearsayNode, "presence">;
 
 /**
  * Keys of a room in one answer. The next page has further ones.
- * This and `PAGE_CHARS` are our choice: a page is made in one turn.
+ * With `PAGE_CHARS`, a page is made in one event-loop iteration.
  */
 const MAX_PRESENT_KEYS = 1000;
 /** A page takes no further key beyond so many characters. */

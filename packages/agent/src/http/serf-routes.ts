@@ -24,8 +24,8 @@ export type SerfNode = Pick<HearsayNode, "serf" | "name">;
 const MAX_EVENT_BODY_BYTES = 16 * 1024;
 
 /**
- * Longest timeout of a query in ms. Proxies and the command line do not wait longer. Our choice,
- * after the 60 s of nginx's `proxy_read_timeout`.
+ * Longest timeout of a query in ms. Proxies and the command line do not wait longer:
+ * nginx's `proxy_read_timeout` is 60 s.
  */
 export const MAX_QUERY_MS = 60_000;
 

@@ -21,7 +21,7 @@ import multicastDns from "multicast-dns";
 /** Serf's mdnsPollInterval. */
 const ASK_EVERY_MS = 60_000;
 
-/** Agents that start together may miss each other's first question. So we ask three times; the times are our choice. */
+/** Agents that start together may miss each other's first question, so each asks three times. */
 const EARLY_ASKS_MS = [0, 1000, 5000];
 
 /** Answers of several agents are joined in one go. Serf's mdnsQuietInterval. */

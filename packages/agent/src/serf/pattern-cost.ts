@@ -7,7 +7,7 @@
  */
 
 /**
- * Bytes of the regular expressions of one request. More are refused. This and the next three are our choice: room for
+ * Bytes of the regular expressions of one request. More are refused. This limit and the next three leave room for
  * filters that people write, in one short step.
  */
 const MAX_PATTERN_TEXT_BYTES = 1024;

@@ -131,3 +131,20 @@ export type {
   SavedSeenOrigins,
   SavedSeenWindow,
 } from "../kernel/index.ts";
+
+/** @tier private For the adapters and the agent. */
+export {
+  CONVERGENCE_MS,
+  DAY_MS,
+  HOUR_MS,
+  MINUTE_MS,
+  option,
+  optionTable,
+  OUTAGE_MS,
+  REPORT_INTERVAL_MS,
+  RESPONSE_MS,
+  Waiters,
+  waitFor,
+  within,
+} from "../kernel/index.ts";
+export type { OptionRow, OptionTable, WaitDeadline } from "../kernel/index.ts";

@@ -12,6 +12,7 @@
 import type { FileHandle } from "node:fs/promises";
 import type { Server } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
+import { RESPONSE_MS } from "../kernel/index.ts";
 import { noop } from "../runtime/index.ts";
 import { crypto, disk, fs, net, os, timers } from "./builtins.ts";
 
@@ -27,7 +28,7 @@ const MAX_PATH_BYTES = 100;
  * A process that does not answer in this time is paused, and keeps its lock. A start waits this
  * long.
  */
-const ANSWER_MS = 1000;
+const ANSWER_MS = RESPONSE_MS;
 /**
  * Time between two questions to a competitor that has not decided yet. Deciding takes only a few
  * local calls.

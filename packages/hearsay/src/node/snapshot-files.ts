@@ -13,7 +13,7 @@
  */
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
-import { HearsayError, optionError } from "../kernel/index.ts";
+import { HearsayError, HOUR_MS, optionError } from "../kernel/index.ts";
 import type { SnapshotStore } from "../replication/index.ts";
 import { noop } from "../runtime/index.ts";
 import { disk } from "./builtins.ts";
@@ -24,7 +24,7 @@ import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
 
 const OWNER_ONLY = 0o600;
 /** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
-const ABANDONED_MS = 3_600_000;
+const ABANDONED_MS = HOUR_MS;
 /**
  * Pieces are gathered until there are so many bytes: fewer, larger writes. 256 KiB cost little
  * memory.

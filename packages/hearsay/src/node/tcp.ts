@@ -10,8 +10,15 @@
  * @module
  */
 import type { Server, Socket } from "node:net";
-import { addressHost, addressPort, checkInteger, parseAddress, Slab } from "../kernel/index.ts";
-import type { Address } from "../kernel/index.ts";
+import {
+  addressHost,
+  addressPort,
+  option,
+  optionTable,
+  parseAddress,
+  Slab,
+} from "../kernel/index.ts";
+import type { Address, OptionTable } from "../kernel/index.ts";
 import { INERT_STREAM } from "../runtime/index.ts";
 import type {
   StreamAcceptor,
@@ -46,10 +53,15 @@ export interface TcpOptions {
   readonly lingerMs?: number;
 }
 
+type TcpLimits = Required<Omit<TcpOptions, "bind" | "ipv6Only">>;
+
 /** Bounds on the descriptors, memory and time that peers can take, far above normal use. */
-const DEFAULT_ACCEPTED_STREAMS = 4_096;
-const DEFAULT_UNSENT_BYTES = 32 << 20;
-const DEFAULT_LINGER_MS = 10_000;
+export const TCP_OPTIONS: OptionTable<TcpLimits> = optionTable<TcpLimits>({
+  maxAcceptedStreams: option.integer(1, 1 << 20, 4096),
+  maxUnsentBytes: option.integer(1, 1 << 30, 32 << 20),
+  lingerMs: option.integer(1, 1 << 30, 10_000),
+});
+
 /** Connections that the system queues until they are accepted. Node's default. */
 const BACKLOG = 511;
 
@@ -75,14 +87,15 @@ export class TcpStreams implements StreamTransport {
   constructor(options: TcpOptions) {
     this.#at = parseAddress(options.bind);
     this.#isDual = isDualStack(this.#at, options);
-    this.#maxAccepted = options.maxAcceptedStreams ?? DEFAULT_ACCEPTED_STREAMS;
-    const maxUnsentBytes = options.maxUnsentBytes ?? DEFAULT_UNSENT_BYTES;
-    const lingerMs = options.lingerMs ?? DEFAULT_LINGER_MS;
-    checkInteger("maxAcceptedStreams", this.#maxAccepted, 1, 1 << 20);
-    checkInteger("maxUnsentBytes", maxUnsentBytes, 1, 1 << 30);
-    checkInteger("lingerMs", lingerMs, 1, 1 << 30);
+    // The object may also have the options of UDP.
+    const { maxAcceptedStreams, ...limits } = TCP_OPTIONS.resolve({
+      maxAcceptedStreams: options.maxAcceptedStreams ?? undefined,
+      maxUnsentBytes: options.maxUnsentBytes ?? undefined,
+      lingerMs: options.lingerMs ?? undefined,
+    });
+    this.#maxAccepted = maxAcceptedStreams;
     this.#owner = {
-      limits: { maxUnsentBytes, lingerMs },
+      limits,
       starved: (error) => this.#noteError(error),
     };
   }

@@ -15,8 +15,8 @@
  * @module
  */
 import type { Socket } from "node:dgram";
-import { addressHost, addressPort, checkInteger, parseAddress } from "../kernel/index.ts";
-import type { Address } from "../kernel/index.ts";
+import { addressHost, addressPort, option, optionTable, parseAddress } from "../kernel/index.ts";
+import type { Address, OptionTable } from "../kernel/index.ts";
 import type { DatagramListener, DatagramTransport } from "../runtime/index.ts";
 import { dgram } from "./builtins.ts";
 import { familyOf, isDualStack, socketHost, toAddress } from "./socket-address.ts";
@@ -42,10 +42,6 @@ export interface UdpOptions {
   readonly receiveBufferBytes?: number;
 }
 
-/** The slots take 2 MiB at most. */
-const DEFAULT_SENDS_IN_FLIGHT = 1_024;
-/** Twice memberlist's `udpRecvBufSize`. */
-const DEFAULT_RECEIVE_BUFFER = 4 << 20;
 /** Room for the largest datagram. */
 const MIN_RECEIVE_BUFFER = 64 << 10;
 /**
@@ -53,6 +49,15 @@ const MIN_RECEIVE_BUFFER = 64 << 10;
  * of two above the default packet of 1,400 bytes.
  */
 const SLOT_BYTES = 2_048;
+
+type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only">>;
+
+export const UDP_OPTIONS: OptionTable<UdpLimits> = optionTable<UdpLimits>({
+  // The slots take 2 MiB at most.
+  maxSendsInFlight: option.integer(1, 1 << 20, 1024),
+  // Twice memberlist's `udpRecvBufSize`.
+  receiveBufferBytes: option.integer(MIN_RECEIVE_BUFFER, 1 << 30, 4 << 20),
+});
 
 export class UdpDatagrams implements DatagramTransport {
   readonly #at: Address;
@@ -75,11 +80,13 @@ export class UdpDatagrams implements DatagramTransport {
     this.#at = parseAddress(options.bind);
     this.#family = familyOf(this.#at);
     this.#isDual = isDualStack(this.#at, options);
-    this.#maxSends = options.maxSendsInFlight ?? DEFAULT_SENDS_IN_FLIGHT;
-    this.#wantedBuffer = options.receiveBufferBytes ?? DEFAULT_RECEIVE_BUFFER;
-    // The upper bounds are our choice: far above any real need, so they only catch mistakes.
-    checkInteger("maxSendsInFlight", this.#maxSends, 1, 1 << 20);
-    checkInteger("receiveBufferBytes", this.#wantedBuffer, MIN_RECEIVE_BUFFER, 1 << 30);
+    // The object may also have the options of TCP.
+    const limits = UDP_OPTIONS.resolve({
+      maxSendsInFlight: options.maxSendsInFlight ?? undefined,
+      receiveBufferBytes: options.receiveBufferBytes ?? undefined,
+    });
+    this.#maxSends = limits.maxSendsInFlight;
+    this.#wantedBuffer = limits.receiveBufferBytes;
   }
 
   /** Packets that were not sent, and errors: system codes, `sendsInFlight`, `wrongFamily`, … */

@@ -1,35 +1,54 @@
 /**
  * A node as a member of a cluster: its start and end, the other members, and messages to them.
  *
- * This class is the interface and its documentation. The work is done in
- *
- *     Lifecycle        start; commands to the machine and events from it
- *     Shutdown         close, leave, stop
- *     NodeMembers      join, tags, pings, explanations
- *     NodeMessages     send, broadcast
- *
+ * `Lifecycle` starts the node and carries its commands and events. `Shutdown` has the steps of `close`, `leave` and `stop`.
  * @module
  */
-import type { Judgement } from "../detection/index.ts";
+import type { HeartbeatDetection, Judgement } from "../detection/index.ts";
+import { refusalSentence } from "../diagnosis/index.ts";
 import type { NodeReport, ReportedHalt } from "../diagnosis/index.ts";
-import { optionError, abortable } from "../kernel/index.ts";
+import { abortable, HearsayError, optionError } from "../kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../kernel/index.ts";
-import type { Explanation, MemberView } from "../membership/index.ts";
-import type { Ports } from "./host/clock.ts";
+import {
+  explainInWords,
+  MAX_OWN_ACK_PAYLOAD_BYTES,
+  resolveMembershipConfig,
+} from "../membership/index.ts";
+import type { Explanation, MembershipCommand, MemberView } from "../membership/index.ts";
+import type { MessagingCommand } from "../messaging/index.ts";
 import type { Unsubscribe } from "./events/emitter.ts";
-import type { Lifecycle } from "./lifecycle/lifecycle.ts";
 import type { ReadyBy } from "./events/node-events.ts";
+import type { Ports } from "./host/clock.ts";
+import type { Lifecycle } from "./lifecycle/lifecycle.ts";
+import { describeFailure, resolveAll } from "./lifecycle/seeds.ts";
+import type { JoinResult } from "./lifecycle/seeds.ts";
+import { examine } from "./methods/examination.ts";
 import { NodeKeys } from "./methods/node-keys.ts";
-import { NodeMembers } from "./methods/node-members.ts";
-import type { PingResult } from "./methods/node-members.ts";
-import { NodeMessages } from "./methods/node-messages.ts";
-import type { SendOptions } from "./methods/node-messages.ts";
-import { NodeEmitter } from "./node-emitter.ts";
-import { checkCloseTimeout } from "./options/resolve-options.ts";
-import type { CheckedNodeOptions } from "./options/resolve-options.ts";
 import { statsOf } from "./methods/node-stats.ts";
 import type { HearsayStats } from "./methods/node-stats.ts";
-import type { JoinResult } from "./lifecycle/seeds.ts";
+import { checkPayload, copyOf } from "./methods/payload.ts";
+import { NodeEmitter } from "./node-emitter.ts";
+import { decodeMetadata, encodeMetadata, METADATA_TAG } from "./options/metadata.ts";
+import { NODE_OPTIONS } from "./options/node-options.ts";
+import { checkTags } from "./options/resolve-options.ts";
+import type { CheckedNodeOptions } from "./options/resolve-options.ts";
+
+/** The answer to a ping. */
+export interface PingResult {
+  /** From our ping to its ack. */
+  readonly rttMs: number;
+  /** What the member's application has put on its acks; `undefined` for nothing. */
+  readonly payload: Uint8Array | undefined;
+}
+
+/** Options of `send`. */
+export interface SendOptions extends AbortOptions {
+  /**
+   * Whether the message uses a stream. The promise then resolves when the receiver has it, or
+   * rejects.
+   */
+  readonly reliable?: boolean;
+}
 
 /** The part of `HearsayNode` that concerns members and messages. */
 export class ClusterMember<Metadata> extends NodeEmitter {
@@ -38,16 +57,15 @@ export class ClusterMember<Metadata> extends NodeEmitter {
   readonly #options: CheckedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
   readonly #life: Lifecycle;
-  readonly #members: NodeMembers<Metadata>;
-  readonly #messages: NodeMessages;
+  readonly #resolver: Ports["resolver"];
+  #examining: Promise<NodeReport> | undefined;
 
   constructor(options: CheckedNodeOptions<Metadata>, ports: Ports, life: Lifecycle) {
     super(life.emitter, options.eventBuffer);
     this.#options = options;
     this.#clock = ports.clock;
     this.#life = life;
-    this.#members = new NodeMembers(life, ports, options.metadataCodec);
-    this.#messages = new NodeMessages(life);
+    this.#resolver = ports.resolver;
     this.keys = new NodeKeys(life.wire.keyring);
   }
 
@@ -76,7 +94,7 @@ export class ClusterMember<Metadata> extends NodeEmitter {
 
   /** This node as the others see it. */
   get local(): MemberView {
-    return this.#members.local;
+    return this.#life.need().membership.local;
   }
 
   /**
@@ -97,7 +115,19 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
-    return abortable(() => this.#members.join(targets), options);
+    return abortable(async () => {
+      this.#life.need();
+      const texts = typeof targets === "string" ? [targets] : targets;
+      const { addresses, unresolved } = await resolveAll(texts, this.#resolver);
+      const result = await this.#life.joinAddresses(addresses);
+      const failed = [...unresolved, ...result.failed];
+      if (result.contacted.length > 0) return { contacted: result.contacted, failed };
+      const reasons = failed.map(describeFailure).join("; ");
+      throw new HearsayError("ERR_JOIN", `no member answered (${reasons || "no address given"})`, {
+        expected: "an address of a running member",
+        received: texts,
+      });
+    }, options);
   }
 
   /**
@@ -111,7 +141,7 @@ export class ClusterMember<Metadata> extends NodeEmitter {
       throw optionError("options", "an object", options);
     }
     const { timeoutMs = this.#options.closeTimeoutMs } = options;
-    checkCloseTimeout("timeoutMs", timeoutMs);
+    NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
     await abortable(() => this.#life.shutdown.close(timeoutMs), options);
   }
 
@@ -154,7 +184,14 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    */
   members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
     const now = this.#clock.now();
-    return this.#members.all(gone).filter((member) => this.#options.serf.isListed(member, now));
+    const membership = this.#life.running?.membership;
+    if (membership === undefined) return [];
+    const members = membership.members();
+    if (gone) {
+      members.push(...membership.gone(now));
+      members.sort((a, b) => (a.name < b.name ? -1 : 1));
+    }
+    return members.filter((member) => this.#options.serf.isListed(member, now));
   }
 
   /** The member with this name. */
@@ -170,7 +207,21 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#members.forceLeave(name), options);
+    return abortable(async () => {
+      const groups = this.#life.subsystems.need("groups");
+      try {
+        await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
+        void groups.dismiss(name);
+      } catch (error) {
+        // A ring can wait for a member that the failure detector has long forgotten.
+        const isUnknown = error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER";
+        if (isUnknown && (await groups.dismiss(name))) return;
+        throw error;
+      }
+      if (this.#life.need().serf === undefined) return;
+      const command = { type: "announceGone", name, prune: false } as const;
+      await this.#life.request("serf", (id) => ({ ...command, id }));
+    }, options);
   }
 
   /**
@@ -179,7 +230,7 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   explain(name: string): Explanation | undefined {
-    return this.#members.explain(name);
+    return this.#life.need().membership.explain(name, this.#clock.now());
   }
 
   /**
@@ -187,7 +238,14 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   explainInWords(name: string): string[] {
-    return this.#members.explainInWords(name);
+    const now = this.#clock.now();
+    const { membership, driver } = this.#life.need();
+    const explanation = membership.explain(name, now);
+    if (explanation === undefined) return [];
+    const last = explanation.member ?? explanation.history.at(-1);
+    const isLost = last?.state === "suspect" || last?.state === "dead";
+    const refused = isLost ? refusalSentence(driver.troubles.refusals(now), last.address) : [];
+    return [...explainInWords(explanation, now), ...refused];
   }
 
   /**
@@ -197,7 +255,9 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
-    return abortable(() => this.#members.ping(name), options);
+    return abortable(() => {
+      return this.#life.request<PingResult>("membership", (id) => ({ type: "ping", id, name }));
+    }, options);
   }
 
   /**
@@ -206,7 +266,17 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
-    return abortable(() => this.#members.seenBy(name, this.#options.membership), options);
+    return abortable(async () => {
+      const { membership, driver } = this.#life.need();
+      const member = membership.member(name);
+      if (member === undefined) {
+        throw new HearsayError("ERR_UNKNOWN_MEMBER", `no member is named ${JSON.stringify(name)}`);
+      }
+      if (name !== membership.local.name) {
+        return driver.memberLists.read(member, resolveMembershipConfig(this.#options.membership));
+      }
+      return membership.aliveNames();
+    }, options);
   }
 
   /**
@@ -218,7 +288,13 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   setAckPayload(payload: Uint8Array | undefined): void {
-    this.#members.setAckPayload(payload);
+    const { driver } = this.#life.need();
+    if (payload !== undefined) {
+      checkPayload(payload, MAX_OWN_ACK_PAYLOAD_BYTES, "it rides on every answer to a ping");
+    }
+    const copy = payload && copyOf(payload);
+    const command: MembershipCommand = { type: "setAckPayload", payload: copy };
+    driver.command("membership", command);
   }
 
   /**
@@ -227,7 +303,10 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setTags(tags: Readonly<Record<string, string>>, options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#members.setTags(tags), options);
+    return abortable(async () => {
+      const kept = this.local.tags.get(METADATA_TAG);
+      await this.#setAllTags({ ...tags, ...(kept !== undefined && { [METADATA_TAG]: kept }) });
+    }, options);
   }
 
   /**
@@ -236,12 +315,15 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setMetadata(value: Metadata, options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#members.setMetadata(value), options);
+    return abortable(async () => {
+      const text = encodeMetadata(this.#options.metadataCodec, value);
+      await this.#setAllTags({ ...Object.fromEntries(this.local.tags), [METADATA_TAG]: text });
+    }, options);
   }
 
   /** A member's metadata; `undefined` if it has none, or none that the codec understands. */
   metadataOf(member: Pick<MemberView, "tags">): Metadata | undefined {
-    return this.#members.metadataOf(member);
+    return decodeMetadata(this.#options.metadataCodec, member.tags);
   }
 
   /**
@@ -251,7 +333,16 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
    */
   send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
-    return abortable(() => this.#messages.send(to, payload, options), options);
+    return abortable(async () => {
+      const reliable = options.reliable ?? false;
+      const limit = this.#life.need().messaging.maxSendBytes(reliable);
+      const advice = reliable ? "split it" : "split it or send it with { reliable: true }";
+      checkPayload(payload, limit, advice);
+      const copy = copyOf(payload);
+      await this.#life.request("messaging", (id) => {
+        return { type: "send", id, to, payload: copy, reliable };
+      });
+    }, options);
   }
 
   /**
@@ -260,7 +351,11 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   broadcast(payload: Uint8Array): void {
-    this.#messages.broadcast(payload);
+    const { messaging, driver } = this.#life.need();
+    const advice = "split it, or send it reliably to each member";
+    checkPayload(payload, messaging.maxBroadcastBytes, advice);
+    const command: MessagingCommand = { type: "broadcast", payload: copyOf(payload) };
+    driver.command(messaging.name, command);
   }
 
   /**
@@ -279,7 +374,7 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   judgements(): Judgement[] {
-    return this.#members.detection().judgements(this.#clock.now());
+    return this.#detection().judgements(this.#clock.now());
   }
 
   /**
@@ -287,7 +382,7 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   judgement(name: string): Judgement | undefined {
-    return this.#members.detection().judgement(name, this.#clock.now());
+    return this.#detection().judgement(name, this.#clock.now());
   }
 
   /**
@@ -313,7 +408,13 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    * @advanced
    */
   examine(options: AbortOptions = {}): Promise<NodeReport> {
-    return abortable(() => this.#members.examine(this.#options.membership), options);
+    return abortable(() => {
+      // Callers share a running examination: many at once would take the streams that probes need.
+      this.#examining ??= examine(this.#life, this.#clock, this.#options.membership).finally(() => {
+        this.#examining = undefined;
+      });
+      return this.#examining;
+    }, options);
   }
 
   /**
@@ -332,5 +433,19 @@ export class ClusterMember<Metadata> extends NodeEmitter {
    */
   stats(): HearsayStats {
     return statsOf(this.#life, this.#clock.now(), this.#options.serf);
+  }
+
+  #detection(): HeartbeatDetection {
+    const { detection } = this.#life.need();
+    if (detection !== undefined) return detection;
+    throw new HearsayError(
+      "ERR_STATE",
+      "this node has no detector: give it the option `detection`",
+    );
+  }
+
+  async #setAllTags(tags: Readonly<Record<string, string>>): Promise<void> {
+    const checked = checkTags(tags);
+    await this.#life.request("membership", (id) => ({ type: "setTags", id, tags: checked }));
   }
 }

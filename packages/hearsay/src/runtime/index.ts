@@ -49,8 +49,7 @@ export type {
   TroubleEvent,
 } from "./events/node-events.ts";
 export type { NodeKeys } from "./methods/node-keys.ts";
-export type { PingResult } from "./methods/node-members.ts";
-export type { SendOptions } from "./methods/node-messages.ts";
+export type { PingResult, SendOptions } from "./cluster-member.ts";
 export * from "./options/discovery-options.ts";
 export * from "./options/node-options.ts";
 export * from "./options/secret.ts";

@@ -8,7 +8,7 @@ import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
 import { resultError, standbyError } from "../services/postgres-errors.ts";
-import { resolvePostgresOptions } from "../services/postgres-options.ts";
+import { POSTGRES_ARBITER_OPTIONS, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
 import { withArbiterErrors } from "./arbiter-error.ts";
 import { postgresStatements } from "./postgres-statements.ts";
@@ -36,7 +36,8 @@ function arbiterIn(
   database: PostgresQuery | { readonly query: PostgresQuery },
   options: PostgresArbiterOptions,
 ): Arbiter {
-  const { cluster, table } = resolvePostgresOptions(options);
+  const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);
+  const table = quotedTable(names);
   const { create, read, insert, update } = postgresStatements(table);
   const postgres = new PostgresDatabase(database, table, create);
   return {

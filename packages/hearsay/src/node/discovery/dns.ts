@@ -2,8 +2,8 @@
  * A provider that asks DNS: for A and AAAA records, or for SRV records.
  * @module
  */
-import { checkNames, optionError, splitHostPort } from "../../kernel/index.ts";
-import type { AbortSignalLike, Discovery } from "../../kernel/index.ts";
+import { option, optionError, optionTable, splitHostPort } from "../../kernel/index.ts";
+import type { AbortSignalLike, Discovery, OptionTable } from "../../kernel/index.ts";
 import { isHostPort } from "../../runtime/index.ts";
 import { dns, dnsFlags } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -17,6 +17,13 @@ export interface DnsDiscoveryOptions {
   readonly servers?: readonly string[] | undefined;
 }
 
+export const DNS_DISCOVERY_OPTIONS: OptionTable<DnsDiscoveryOptions> =
+  optionTable<DnsDiscoveryOptions>({
+    srv: option.parsed<boolean | undefined>("true or false", (_, value) => Boolean(value), false),
+    // The resolver checks the entries.
+    servers: option.rule("an array of ip[:port]", Array.isArray, undefined),
+  });
+
 type Resolver = InstanceType<ReturnType<typeof dns>["Resolver"]>;
 
 /** A name server gives these codes for a service that has no instances yet. */
@@ -28,8 +35,7 @@ const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
  * @throws HearsayError `ERR_OPTION`
  */
 export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}): Discovery {
-  checkNames(options, { srv: true, servers: true });
-  const { srv = false, servers } = options;
+  const { srv, servers } = DNS_DISCOVERY_OPTIONS.resolve(options);
   const split = isHostPort(target) ? splitHostPort(target) : undefined;
   if (split === undefined || (srv && split.port !== undefined)) {
     throw optionError("name", srv ? "a DNS name" : "name[:port], such as app.internal", target);

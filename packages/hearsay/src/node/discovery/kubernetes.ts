@@ -2,11 +2,14 @@
  * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
  * @module
  */
-import { checkInteger, checkNames, cutText, optionError } from "../../kernel/index.ts";
-import type { AbortOptions, Discovery } from "../../kernel/index.ts";
+import { cutText, option, optionTable } from "../../kernel/index.ts";
+import type { AbortOptions, Discovery, OptionTable } from "../../kernel/index.ts";
 import { os } from "../builtins.ts";
 import { KubernetesApi } from "../services/kubernetes-api.ts";
-import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
+import {
+  KUBERNETES_ARBITER_OPTIONS,
+  resolveKubernetesOptions,
+} from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { withPort } from "./dns.ts";
@@ -32,13 +35,18 @@ interface ApiObject {
   readonly message?: string;
 }
 
-const KNOWN: Record<keyof KubernetesDiscoveryOptions, true> = {
-  selector: true,
-  namespace: true,
-  port: true,
-  server: true,
-  serviceAccountDirectory: true,
-};
+export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOptions> =
+  optionTable<KubernetesDiscoveryOptions>({
+    selector: option.rule(
+      "a label selector, such as app=shop",
+      (value) => typeof value === "string" && value.trim() !== "",
+      undefined,
+    ),
+    namespace: KUBERNETES_ARBITER_OPTIONS.rows.namespace,
+    port: option.integer(1, 65_535, undefined),
+    server: KUBERNETES_ARBITER_OPTIONS.rows.server,
+    serviceAccountDirectory: KUBERNETES_ARBITER_OPTIONS.rows.serviceAccountDirectory,
+  });
 
 /**
  * Pods in one answer. Each has up to some ten kilobytes. A page stays well below
@@ -60,12 +68,7 @@ const UNSTABLE_LABELS =
  * @throws HearsayError `ERR_OPTION`
  */
 export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {
-  checkNames(options, KNOWN);
-  const { selector: given, port, ...target } = options;
-  if (given !== undefined && (typeof given !== "string" || given.trim() === "")) {
-    throw optionError("selector", "a label selector, such as app=shop", given);
-  }
-  if (port !== undefined) checkInteger("port", port, 1, 65_535);
+  const { selector: given, port, ...target } = KUBERNETES_DISCOVERY_OPTIONS.resolve(options);
   let pods: Pods | undefined;
   let selector = given;
   return {

@@ -7,6 +7,7 @@
  * @module
  */
 import { join } from "node:path";
+import { DAY_MS } from "../../kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../kernel/index.ts";
 import { crypto, fs, os } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -16,7 +17,7 @@ import { systemCode } from "../socket-error.ts";
  * Other programs' entries that expired so long ago are deleted. A day, so that no paused process
  * loses its entry.
  */
-const STALE_MS = 86_400_000;
+const STALE_MS = DAY_MS;
 
 /**
  * @param identities a node lists those that share one of these with it

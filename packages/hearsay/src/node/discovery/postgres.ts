@@ -2,12 +2,13 @@
  * A registry in a table of PostgreSQL: a row for each node, which expires by the server's clock.
  * @module
  */
-import { checkNames } from "../../kernel/index.ts";
-import type { Discovery, DiscoveryQuery } from "../../kernel/index.ts";
+import { optionTable } from "../../kernel/index.ts";
+import type { Discovery, DiscoveryQuery, OptionTable } from "../../kernel/index.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
-import { resolvePostgresOptions } from "../services/postgres-options.ts";
+import { identifier, quotedTable } from "../services/postgres-options.ts";
+import type { PostgresTable } from "../services/postgres-options.ts";
 
 /** Options of `postgresDiscovery`. They must be the same on every node. */
 export interface PostgresDiscoveryOptions {
@@ -16,6 +17,11 @@ export interface PostgresDiscoveryOptions {
   /** The schema of the table, which must exist. @default by the connection's `search_path` */
   readonly schema?: string | undefined;
 }
+
+export const POSTGRES_DISCOVERY_OPTIONS: OptionTable<PostgresTable> = optionTable<PostgresTable>({
+  table: identifier("hearsay_nodes"),
+  schema: identifier(undefined),
+});
 
 /**
  * Finds the instances in a table of your database, and creates the table if it is missing. Nodes with different `cluster` names can
@@ -32,8 +38,8 @@ export function postgresDiscovery(
   database: PostgresQuery | { readonly query: PostgresQuery },
   options: PostgresDiscoveryOptions = {},
 ): Discovery {
-  checkNames(options, { table: true, schema: true });
-  const { table } = resolvePostgresOptions({ ...options, table: options.table ?? "hearsay_nodes" });
+  const given = { ...options, table: options.table ?? undefined };
+  const table = quotedTable(POSTGRES_DISCOVERY_OPTIONS.resolve(given));
   const sql = statementsOf(table);
   const postgres = new PostgresDatabase(database, table, sql.create);
   const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>

@@ -2,9 +2,10 @@
  * The options of `kubernetesArbiter`, and their defaults, which a pod gets from Kubernetes.
  * @module
  */
-import { checkInteger, optionError } from "../../kernel/index.ts";
+import { HOUR_MS, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
 import { ServiceFailure } from "./service-failure.ts";
-import { checkServiceOptions } from "./service-options.ts";
+import { CLUSTER_OPTION } from "./service-options.ts";
 import { readAccountFile } from "./service-account.ts";
 
 /** Options of `kubernetesArbiter`. In a pod, all have a default. */
@@ -30,33 +31,33 @@ export interface KubernetesTarget {
   readonly timeoutMs: number;
 }
 
-const KNOWN: Record<keyof KubernetesArbiterOptions, true> = {
-  cluster: true,
-  namespace: true,
-  server: true,
-  serviceAccountDirectory: true,
-  timeoutMs: true,
-};
+type FromPod = "server" | "namespace";
+type Settings = Omit<KubernetesTarget, FromPod> & Record<FromPod, string | undefined>;
+
+export const KUBERNETES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
+  cluster: CLUSTER_OPTION,
+  // These two are checked below, because their defaults come from the pod.
+  namespace: option.rule("the name of a namespace", () => true, undefined),
+  server: option.rule("https://host:port", () => true, undefined),
+  serviceAccountDirectory: option.rule(
+    "a path",
+    (value) => typeof value === "string" && value !== "",
+    "/var/run/secrets/kubernetes.io/serviceaccount",
+  ),
+  // A last resort, since callers abort slow calls themselves.
+  timeoutMs: option.integer(1, HOUR_MS, 10_000),
+});
 
 /** @throws HearsayError `ERR_OPTION`; ServiceFailure if a default is needed outside of a pod */
-export function resolveKubernetesOptions(options: KubernetesArbiterOptions): KubernetesTarget {
-  checkServiceOptions(options, KNOWN);
-  const {
-    cluster = "",
-    serviceAccountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount",
-    // A last resort, since callers abort slow calls themselves.
-    timeoutMs = 10_000,
-  } = options;
-  checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
-  if (typeof serviceAccountDirectory !== "string" || serviceAccountDirectory === "") {
-    throw optionError("serviceAccountDirectory", "a path", serviceAccountDirectory);
-  }
+export function resolveKubernetesOptions(given: KubernetesArbiterOptions): KubernetesTarget {
+  const options = KUBERNETES_ARBITER_OPTIONS.resolve(given);
+  const { serviceAccountDirectory } = options;
   const server = originOf(options.server ?? serverOfPod());
   const namespace = options.namespace ?? readAccountFile(serviceAccountDirectory, "namespace");
   if (typeof namespace !== "string" || !/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/u.test(namespace)) {
     throw optionError("namespace", "up to 63 small letters, digits and inner hyphens", namespace);
   }
-  return { cluster, namespace, server, serviceAccountDirectory, timeoutMs };
+  return { ...options, namespace, server };
 }
 
 function serverOfPod(): string {

@@ -2,8 +2,9 @@
  * The options of `postgresArbiter`.
  * @module
  */
-import { optionError } from "../../kernel/index.ts";
-import { checkServiceOptions } from "./service-options.ts";
+import { option, optionTable } from "../../kernel/index.ts";
+import type { OptionRow, OptionTable } from "../../kernel/index.ts";
+import { CLUSTER_OPTION } from "./service-options.ts";
 
 /** Options of `postgresArbiter`. They must be the same on every node. */
 export interface PostgresArbiterOptions {
@@ -15,32 +16,33 @@ export interface PostgresArbiterOptions {
   readonly schema?: string | undefined;
 }
 
-export interface PostgresTarget {
-  readonly cluster: string;
-  /** Quoted, and with its schema if one was given. */
+export interface PostgresTable {
   readonly table: string;
+  readonly schema: string | undefined;
 }
+
+type Settings = PostgresTable & { readonly cluster: string };
 
 /** PostgreSQL cuts longer identifiers, so two names could mean one table. */
 const IDENTIFIER_BYTES = 63;
 
-/** @throws HearsayError `ERR_OPTION` */
-export function resolvePostgresOptions(options: PostgresArbiterOptions): PostgresTarget {
-  checkServiceOptions(options, { cluster: true, table: true, schema: true });
-  const { cluster = "", table = "hearsay_arbiter", schema } = options;
-  const prefix = schema === undefined ? "" : `${quoteIdentifier("schema", schema)}.`;
-  return { cluster, table: prefix + quoteIdentifier("table", table) };
-}
+export const POSTGRES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
+  cluster: CLUSTER_OPTION,
+  table: identifier("hearsay_arbiter"),
+  schema: identifier(undefined),
+});
 
-/** An identifier cannot be a parameter. Between double quotes, only the double quote has a meaning. */
-function quoteIdentifier(option: string, name: unknown): string {
-  const isValid =
+export function identifier<T extends string | undefined>(byDefault: T): OptionRow<T> {
+  const expected = `a name of 1..${IDENTIFIER_BYTES} bytes without control characters or lone surrogates`;
+  const accepts = (name: unknown): boolean =>
     typeof name === "string" &&
     /^[^\p{Control}\p{Surrogate}]+$/u.test(name) &&
     Buffer.byteLength(name) <= IDENTIFIER_BYTES;
-  if (!isValid) {
-    const rule = `a name of 1..${IDENTIFIER_BYTES} bytes without control characters or lone surrogates`;
-    throw optionError(option, rule, name);
-  }
-  return `"${name.replaceAll('"', '""')}"`;
+  return option.rule(expected, accepts, byDefault);
+}
+
+/** An identifier cannot be a parameter. Between double quotes, only the double quote has a meaning. */
+export function quotedTable({ schema, table }: PostgresTable): string {
+  const names = schema === undefined ? [table] : [schema, table];
+  return names.map((name) => `"${name.replaceAll('"', '""')}"`).join(".");
 }

@@ -5,7 +5,7 @@
  */
 import { Bootstrap } from "../../discovery/index.ts";
 import type { KnownMember, BootstrapEffects, BootstrapInput } from "../../discovery/index.ts";
-import { later, NEVER } from "../../kernel/index.ts";
+import { later, NEVER, waitFor } from "../../kernel/index.ts";
 import type { Address, Discovery, DiscoveryQuery, HearsayError } from "../../kernel/index.ts";
 import type { ReadyBy } from "../events/node-events.ts";
 import type { Ports } from "../host/clock.ts";
@@ -86,15 +86,18 @@ export class BootstrapRunner implements SeedSource {
     this.stop();
     if (provider.withdraw === undefined) return;
     const call = new AbortController();
-    const late = new Promise<void>((resolve) => {
-      this.#cancel = clock.wake(later(clock.now(), WITHDRAW_MS), resolve);
-    });
     // A running lookup may still register this node.
     const done = this.#lookupDone
       .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
       .catch((cause: unknown) => trouble("withdraw", providerFailed(provider, cause)));
-    await Promise.race([done, late]);
-    this.#cancel();
+    await waitFor<void>(
+      ({ resolve }) => {
+        // `stop` ends the wait, so that its timer does not outlive the node.
+        this.#cancel = resolve;
+        void done.then(() => resolve());
+      },
+      { deadline: { clock, at: later(clock.now(), WITHDRAW_MS), onTimeout: noop } },
+    );
     call.abort();
   }
 

@@ -2,7 +2,8 @@
  * Typed events: listeners by type, and async iterators with a bounded buffer.
  * @module
  */
-import { optionError } from "../../kernel/index.ts";
+import { option, optionError, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
 import { noop } from "../noop.ts";
 
 /** Takes the listener off again; harmless when called twice. */
@@ -22,6 +23,15 @@ export interface EventBuffer {
   /** Bytes of these events: payloads of messages, and 256 for each event. */
   readonly maxBytes: number;
 }
+
+export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventBuffer>(
+  {
+    // Room for the events of a thousand members that join at once.
+    maxEvents: option.integer(1, 1 << 20, 1024),
+    maxBytes: option.integer(1024, 1 << 30, 16 << 20),
+  },
+  { group: "eventBuffer", isQualified: true },
+);
 
 /** What an iterator yields in place of events that its reader was too slow for. */
 export interface MissedEvents {

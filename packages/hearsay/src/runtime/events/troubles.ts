@@ -8,15 +8,12 @@
  * Reports repeated troubles once a minute.
  * @module
  */
-import { describeThrown, HearsayError, Throttle } from "../../kernel/index.ts";
+import { describeThrown, HearsayError, REPORT_INTERVAL_MS, Throttle } from "../../kernel/index.ts";
 import type { Emitter } from "./emitter.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { HearsayEvent } from "./node-events.ts";
 
-// Our choice, like the next: a lasting fault stays visible, and does not flood the log.
-/** At most one report of the same in this time. */
-const REPEAT_MS = 60_000;
 /** Kinds of `trouble` reported in one minute. Others are not reported. */
 const MAX_KINDS = 64;
 
@@ -27,7 +24,7 @@ export class Troubles {
   readonly #logger: Logger;
   readonly #ports: TroublePorts;
   readonly #warnsOfAll: boolean;
-  readonly #throttle = new Throttle(REPEAT_MS, MAX_KINDS);
+  readonly #throttle = new Throttle(REPORT_INTERVAL_MS, MAX_KINDS);
 
   /** `warnsOfAll`: the host gets every trouble that has no listener and no logger. */
   constructor(

@@ -11,18 +11,25 @@
  * event loops run timers first, and a paused process would blame its peers for its own sleep.
  * @module
  */
-import type { Envelope, StreamEnvelope } from "../../codec/index.ts";
+import type { Envelope, StreamEnvelope, WrappedStream } from "../../codec/index.ts";
 import type { NodeInput, NodeMachine } from "../../composition/index.ts";
 import { RecentTroubles } from "../../diagnosis/index.ts";
 import type { TriedPort } from "../../diagnosis/index.ts";
-import { DecodeError, NEVER } from "../../kernel/index.ts";
-import type { Address, Command, Instant, NodeEvent, Rng, StreamId } from "../../kernel/index.ts";
+import { DecodeError, later, NEVER, RESPONSE_MS, waitFor } from "../../kernel/index.ts";
+import type {
+  Address,
+  Command,
+  DecodeReason,
+  Instant,
+  NodeEvent,
+  Rng,
+  StreamFailure,
+  StreamId,
+} from "../../kernel/index.ts";
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
-import { mayWait } from "./paced.ts";
-import { Pacer } from "./pacer.ts";
-import { StreamInputs } from "./stream-inputs.ts";
+import { mayWait, Pacer } from "./pacer.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 
@@ -37,6 +44,17 @@ const PAUSE_MS = 250;
 // Smaller parts cost more writes, larger ones leave the peer idle.
 /** A burst is sent in parts of so many commands, so that the peer can begin while this node makes the rest. */
 const BURST_COMMANDS = 32;
+
+/** Failures that two sides with the same keys and label do not have. */
+const SETTINGS_DIFFER: ReadonlySet<string> = new Set<DecodeReason>([
+  "wrongLabel",
+  "missingLabel",
+  "unexpectedLabel",
+  "encrypted",
+  "notEncrypted",
+  "undecryptable",
+  "badPadding",
+]);
 
 /** Takes the inputs: the machine, or a recorder in front of it. */
 export type InputHandler = Pick<NodeMachine, "handle">;
@@ -80,7 +98,6 @@ export interface DriverStats {
 export class Driver implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
-  readonly #streams: StreamInputs;
   readonly #pacer: Pacer;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
@@ -101,6 +118,12 @@ export class Driver implements TransportListener {
   #burst = 0;
   /** Calls that wait until all has been read that came while this process was paused; `undefined` if it was not. */
   #catchingUp: (() => void)[] | undefined;
+  /** Each ends the wait of a refused stream or of `knock`. */
+  readonly #timers = new Set<() => void>();
+  /** Whether the events of a chunk are being emitted. */
+  #isReading = false;
+  /** Calls that wait until the available data of their stream is read. */
+  #afterReading: (() => void)[] = [];
   #lateWakeUps = 0;
   #worstLatenessMs = 0;
 
@@ -108,12 +131,7 @@ export class Driver implements TransportListener {
     this.#options = options;
     this.#pacer = new Pacer(options.clock);
     this.memberLists = new MemberLists(options, this.#pacer);
-    this.#effects = new HostEffects(options, (stream, to) => this.#streams.listenerOf(stream, to));
-    this.#streams = new StreamInputs(options, this.#effects, this.#pacer, {
-      handle: (input) => this.#handle(input),
-      drop: (reason, from) => this.#drop(reason, from),
-      isCatchingUp: () => this.#catchingUp !== undefined,
-    });
+    this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
   }
 
   /** Opens the sockets. The machine is made after, when the address is known. */
@@ -151,7 +169,8 @@ export class Driver implements TransportListener {
   async stop(): Promise<void> {
     this.#machine = undefined;
     this.#disarm?.();
-    this.#streams.close();
+    for (const cancel of this.#timers) cancel();
+    this.#timers.clear();
     this.memberLists.close();
     this.#effects.abortAll();
     await this.#options.transport.close();
@@ -168,7 +187,8 @@ export class Driver implements TransportListener {
    * loop, unless this process was paused and more may wait on the same stream.
    */
   whenRead(callback: () => void): void {
-    this.#streams.whenRead(callback);
+    if (this.#isReading) this.#afterReading.push(callback);
+    else callback();
   }
 
   /** Counters since the start. */
@@ -205,7 +225,7 @@ export class Driver implements TransportListener {
     const id = -++this.#accepted as StreamId;
     this.#effects.adopt(id, stream, "acceptor");
     this.#handle({ type: "accepted", stream: id, from });
-    return this.#streams.listenerOf(id, from);
+    return this.#listenerOf(id, from);
   }
 
   trouble(error: Error): void {
@@ -214,7 +234,113 @@ export class Driver implements TransportListener {
 
   /** Whether a connection to the address opens. It sends nothing, and the machine does not learn of it. */
   knock(address: Address, timeoutMs: number): Promise<TriedPort | undefined> {
-    return this.#streams.tryConnect(address, timeoutMs);
+    const { transport, clock } = this.#options;
+    const at = later(clock.now(), timeoutMs);
+    return waitFor<TriedPort | undefined>(
+      ({ resolve }) => {
+        const giveUp = (): void => resolve(undefined);
+        const stream = transport.open(address, {
+          ...DEAF_LISTENER,
+          opened: () => resolve("open"),
+          failed: (reason) => resolve(reason === "refused" ? reason : undefined),
+        });
+        this.#timers.add(giveUp);
+        return () => {
+          this.#timers.delete(giveUp);
+          stream.abort();
+        };
+      },
+      { deadline: { clock, at, onTimeout: () => "silent" } },
+    );
+  }
+
+  /** Removes the envelopes of a stream, and turns its events into inputs of the machine. */
+  #listenerOf(stream: StreamId, other: Address): StreamListener {
+    const take = (piece: Uint8Array): void => {
+      this.#read(stream, piece);
+      if (this.#catchingUp === undefined) this.#endReading();
+    };
+    const readInPieces = this.#pacer.reader(stream, take);
+    return {
+      opened: () => this.#pace(stream, () => this.#handle({ type: "opened", stream })),
+      chunk: (bytes, isAll) => {
+        const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
+        if (plain !== undefined && plain.length > 0) {
+          const pacing = this.#effects.pacing(stream, plain);
+          if (pacing === "pieces") readInPieces(plain);
+          else if (pacing === "chunks") this.#pacer.whole(stream, plain, take);
+          else this.#read(stream, plain);
+        }
+        if (isAll === true || this.#catchingUp === undefined) this.#endReading();
+      },
+      writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),
+      ended: () =>
+        this.#pace(stream, () => {
+          this.#unwrap(stream, other, (wrapped) => wrapped.ended());
+          this.#effects.ended(stream);
+          this.#handle({ type: "ended", stream });
+        }),
+      failed: (reason) =>
+        this.#pace(stream, () => {
+          this.#effects.release(stream);
+          this.#handle({ type: "failed", stream, reason });
+        }),
+    };
+  }
+
+  /** Only state exchanges and comparisons wait. Links and messages never do. */
+  #pace(stream: StreamId, step: () => void): void {
+    if (this.#effects.pacing(stream) !== "none") this.#pacer.run(stream, step);
+    else step();
+  }
+
+  #read(stream: StreamId, bytes: Uint8Array): void {
+    this.#isReading = true;
+    try {
+      this.#handle({ type: "chunk", stream, bytes });
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  #endReading(): void {
+    const calls = this.#afterReading;
+    if (calls.length === 0) return;
+    this.#afterReading = [];
+    for (const call of calls) call();
+  }
+
+  /** Removes the envelope of a stream; a stream that cannot be read ends. */
+  #unwrap<T>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => T): T | undefined {
+    const wrapped = this.#effects.wrapped(stream);
+    if (wrapped === undefined) return undefined;
+    try {
+      return step(wrapped);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#drop(error.reason, other);
+      this.#refuse(stream, wrapped.refuse(error));
+      const reason: StreamFailure = SETTINGS_DIFFER.has(error.reason)
+        ? "undecryptable"
+        : "malformed";
+      this.#handle({ type: "failed", stream, reason });
+      return undefined;
+    }
+  }
+
+  /** Closes a stream. A node that gets a reason has time to read it. */
+  #refuse(stream: StreamId, refusal: Uint8Array): void {
+    if (refusal.length === 0) return this.#effects.abort(stream);
+    const transportStream = this.#effects.release(stream);
+    if (transportStream === undefined) return;
+    transportStream.write(refusal);
+    transportStream.finish();
+    const { clock } = this.#options;
+    const cancel = clock.wake(later(clock.now(), RESPONSE_MS), () => {
+      this.#timers.delete(cancel);
+      transportStream.abort();
+    });
+    this.#timers.add(cancel);
   }
 
   #allows(from: Address): boolean {
@@ -257,7 +383,7 @@ export class Driver implements TransportListener {
     const inputs = this.#effects.takeFollowUps();
     if (inputs.length === 0) return;
     this.#options.clock.afterIo(() => {
-      for (const input of inputs) this.#streams.pace(input.stream, () => this.#handle(input));
+      for (const input of inputs) this.#pace(input.stream, () => this.#handle(input));
     });
   }
 
@@ -304,7 +430,7 @@ export class Driver implements TransportListener {
         this.#catchingUp = undefined;
         this.#handle({ type: "timeout" });
         if (calls === undefined) return;
-        this.#streams.endReading();
+        this.#endReading();
         for (const call of calls) call();
         this.#options.onCaughtUp?.();
       },

@@ -7,9 +7,8 @@ import type { Envelope, StreamRole, WrappedStream } from "../../codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../composition/index.ts";
 import type { Address, NodeEvent, PeerId, StreamId } from "../../kernel/index.ts";
 import type { Clock } from "./clock.ts";
-import { pacingOf } from "./paced.ts";
-import type { Pacing } from "./paced.ts";
-import { Pacer } from "./pacer.ts";
+import { Pacer, pacingOf } from "./pacer.ts";
+import type { Pacing } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "./transport.ts";
 
 /** The next power of two above the default packet size. It grows on demand. */

@@ -9,7 +9,7 @@
  * @module
  */
 import { StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../codec/index.ts";
-import { addressParts, DecodeError, HearsayError, later } from "../../kernel/index.ts";
+import { addressParts, DecodeError, HearsayError, later, waitFor } from "../../kernel/index.ts";
 import type { Incarnation } from "../../kernel/index.ts";
 import { NODE_STATE, StateWriter, StreamMessageReader } from "../../membership/index.ts";
 import type { MembershipConfig, MemberView } from "../../membership/index.ts";
@@ -45,66 +45,71 @@ export class MemberLists {
     const { transport, clock, streams = new StreamEnvelope() } = this.#io;
     const wrapped = streams.begin("dialer");
     const reader = new StreamMessageReader(config);
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        if (!this.#open.delete(fail)) return;
-        cancel();
-        wrapped.close();
-        stream.finish();
-        stream.abort();
-      };
-      const fail = (reason: string): void => {
-        end();
-        reject(new HearsayError("ERR_JOIN", `${name} at ${address} sent no list: ${reason}`));
-      };
-      const take = (plain: Uint8Array): void => {
-        const message = reader.push(plain);
-        if (message === undefined) return;
-        if (message.type !== "state") return fail("error" in message ? message.error : "malformed");
-        if (!message.rows.some((row) => row.name === name)) return fail("another node is there");
-        end();
-        const alive = message.rows.filter(({ state }) => state === NODE_STATE.alive);
-        resolve(alive.map((row) => row.name).sort());
-      };
-      let inflater: StreamInflater | false | undefined;
-      const attempt = (step: () => void): void => {
-        try {
-          if (this.#open.has(fail)) step();
-        } catch (error) {
-          if (!(error instanceof DecodeError)) throw error;
-          fail(error.message);
-        }
-      };
-      const read = this.#pacer.reader(fail, (plain) =>
-        attempt(() => {
-          inflater ??= plain[0] === TYPE_BYTE.compress && new StreamInflater();
-          if (inflater) inflater.push(plain, take);
-          else take(plain);
-        }),
-      );
-      const stream = transport.open(address, {
-        opened: noop,
-        writable: noop,
-        ended: () => this.#pacer.run(fail, () => fail("closed")),
-        failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
-        chunk: (bytes) =>
+    const noList = (reason: string): HearsayError => {
+      return new HearsayError("ERR_JOIN", `${name} at ${address} sent no list: ${reason}`);
+    };
+    const onTimeout = (): never => {
+      throw noList("timedOut");
+    };
+    const deadline = { clock, at: later(clock.now(), config.streamTimeoutMs), onTimeout };
+    return waitFor<string[]>(
+      ({ resolve, reject }) => {
+        const fail = (reason: string): void => reject(noList(reason));
+        const take = (plain: Uint8Array): void => {
+          const message = reader.push(plain);
+          if (message === undefined) return;
+          if (message.type !== "state")
+            return fail("error" in message ? message.error : "malformed");
+          if (!message.rows.some((row) => row.name === name)) return fail("another node is there");
+          const alive = message.rows.filter(({ state }) => state === NODE_STATE.alive);
+          resolve(alive.map((row) => row.name).sort());
+        };
+        let inflater: StreamInflater | false | undefined;
+        const attempt = (step: () => void): void => {
+          try {
+            if (this.#open.has(fail)) step();
+          } catch (error) {
+            if (!(error instanceof DecodeError)) throw error;
+            fail(error.message);
+          }
+        };
+        const read = this.#pacer.reader(fail, (plain) =>
           attempt(() => {
-            const plain = wrapped.open(bytes);
-            if (plain.length > 0) read(plain);
+            inflater ??= plain[0] === TYPE_BYTE.compress && new StreamInflater();
+            if (inflater) inflater.push(plain, take);
+            else take(plain);
           }),
-      });
-      const cancel = clock.wake(later(clock.now(), config.streamTimeoutMs), () => fail("timedOut"));
-      this.#open.add(fail);
-      const { ip: addr, port } = addressParts(address);
-      const incarnation = 0 as Incarnation;
-      const aliveClaim = { incarnation, node: name, addr, port, meta, versions };
-      const row = {
-        aliveClaim: { type: "alive", ...aliveClaim },
-        incarnation,
-        state: "alive",
-      } as const;
-      stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
-    });
+        );
+        const stream = transport.open(address, {
+          opened: noop,
+          writable: noop,
+          ended: () => this.#pacer.run(fail, () => fail("closed")),
+          failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
+          chunk: (bytes) =>
+            attempt(() => {
+              const plain = wrapped.open(bytes);
+              if (plain.length > 0) read(plain);
+            }),
+        });
+        this.#open.add(fail);
+        const { ip: addr, port } = addressParts(address);
+        const incarnation = 0 as Incarnation;
+        const aliveClaim = { incarnation, node: name, addr, port, meta, versions };
+        const row = {
+          aliveClaim: { type: "alive", ...aliveClaim },
+          incarnation,
+          state: "alive",
+        } as const;
+        stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
+        return () => {
+          this.#open.delete(fail);
+          wrapped.close();
+          stream.finish();
+          stream.abort();
+        };
+      },
+      { deadline },
+    );
   }
 
   close(): void {

@@ -7,7 +7,9 @@
  * The list of a thousand members takes a tenth of a second to read. In virtual time, work takes no time, so nothing waits there.
  * @module
  */
+import { ANTI_ENTROPY_CHANNEL, isComparisonAt } from "../../anti-entropy/index.ts";
 import { TYPE_BYTE } from "../../codec/index.ts";
+import { EXCHANGE_OPENER } from "../../composition/index.ts";
 import type { Clock } from "./clock.ts";
 
 // A tenth of the 20 ms that a turn may take, since the last step runs over it.
@@ -103,4 +105,21 @@ export class Pacer {
     this.#spentMs = 0;
     this.#work();
   };
+}
+
+// Only long work waits for the pacer, and none that a probe, a write or a request depends on. The first bytes identify it.
+
+/** A state exchange is read in pieces, since each piece is work. A comparison is work when its message is whole. */
+export type Pacing = "pieces" | "chunks" | "none";
+
+/** By the first bytes from the dialer. */
+export function pacingOf([opener, channel]: Uint8Array): Pacing {
+  if (opener === TYPE_BYTE.pushPull || opener === TYPE_BYTE.compress) return "pieces";
+  const isComparison = opener === EXCHANGE_OPENER && channel === ANTI_ENTROPY_CHANNEL.charCodeAt(0);
+  return isComparison ? "chunks" : "none";
+}
+
+/** In a compound, the first message follows the count and the lengths. The others are news that fill the packet. */
+export function mayWait(packet: Uint8Array): boolean {
+  return isComparisonAt(packet, packet[0] === TYPE_BYTE.compound ? 2 + 2 * (packet[1] ?? 0) : 0);
 }

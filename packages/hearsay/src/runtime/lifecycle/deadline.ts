@@ -2,7 +2,7 @@
  * The deadline of a node that closes. It limits every wait of the shutdown, also those of a `leave` or `stop` that began earlier.
  * @module
  */
-import { later, NEVER } from "../../kernel/index.ts";
+import { later, NEVER, waitFor } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
@@ -50,29 +50,21 @@ export class Deadline {
 
   /** Resolves with `true` when the promise does, and with `false` at the limit. */
   wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
-    return new Promise((resolve, reject) => {
+    return waitFor<boolean>(({ resolve, reject }) => {
+      // `set` moves the deadline of a wait that has begun, so the wait has its own timer.
       let cancel = noop;
-      const end = (): void => {
+      const arm = (): void => {
+        cancel();
+        cancel = this.#clock.wake(this.#endOf(limit), () => resolve(false));
+      };
+      const wait = { arm, fail: reject };
+      this.#waits.add(wait);
+      arm();
+      promise.then(() => resolve(true), reject);
+      return () => {
         cancel();
         this.#waits.delete(wait);
       };
-      const settle = (isInTime: boolean): void => {
-        end();
-        resolve(isInTime);
-      };
-      const wait: Wait = {
-        arm: () => {
-          cancel();
-          cancel = this.#clock.wake(this.#endOf(limit), () => settle(false));
-        },
-        fail: (error) => {
-          end();
-          reject(error as Error);
-        },
-      };
-      this.#waits.add(wait);
-      wait.arm();
-      promise.then(() => settle(true), wait.fail);
     });
   }
 

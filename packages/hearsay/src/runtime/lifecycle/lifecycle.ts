@@ -24,18 +24,13 @@ import { OpenCommands } from "../events/open-commands.ts";
 import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
-import { describeNode } from "./description.ts";
 import type { Engine, ResolvedNodeOptions } from "./engine.ts";
-import type { NodeHost, RunningNode } from "./running-node.ts";
-import { knowsOthers, noSeedAnswered } from "./seeds.ts";
+import type { RunningNode } from "./running-node.ts";
+import { knowsOthers } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
 import type { ShutdownNode } from "./shutdown.ts";
-
-// Nodes that start together are up by then, and a person still watches.
-/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
-const QUIET_START_MS = 3000;
 
 type State = "new" | "starting" | "running" | "stopped";
 
@@ -152,7 +147,13 @@ export class Lifecycle implements ShutdownNode {
   }
 
   describe(): string {
-    return describeNode(this.#options, this.#running?.machine.address, this.#ports.choice?.reason);
+    const { name, seeds, discovery, wire } = this.#options;
+    const [address, reason] = [this.#running?.machine.address, this.#ports.choice?.reason];
+    const where = address === undefined ? "is not running" : `is at ${address}`;
+    const secrecy = wire.encryption?.verifyOutgoing === true ? "encrypts" : "does not encrypt";
+    let finding = seeds.length > 0 ? `joins the seeds ${seeds.join(", ")}` : "waits to be joined";
+    if (discovery !== undefined) finding = `finds others by ${discovery.name}`;
+    return `${name} ${where}, ${secrecy}, and ${finding}${reason === undefined ? "" : `, because ${reason}`}.`;
   }
 
   firstJoin(): Promise<void> | undefined {
@@ -180,7 +181,8 @@ export class Lifecycle implements ShutdownNode {
       const driver = this.#driver;
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
-      const host = this.#asHost();
+      const { readiness } = this.subsystems;
+      const host = { readiness, troubles: this.#troubles, exchange: this.#exchange.bind(this) };
       this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
       this.#begin(engine, this.#running, bound);
@@ -192,26 +194,6 @@ export class Lifecycle implements ShutdownNode {
       if (!wasStopped) this.finish();
       throw wasStopped ? stopped() : error;
     }
-  }
-
-  #asHost(): NodeHost {
-    const { readiness } = this.subsystems;
-    const { clock } = this.#ports;
-    const startedAt = clock.now();
-    return {
-      exchange: (addresses) => this.#exchange(addresses),
-      tried: () => readiness.tried(),
-      ready: (by) => readiness.become(by),
-      unanswered: (failed, retryMs) => {
-        const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
-        readiness.tried();
-        this.#troubles.reportThrottled("seeds", describe);
-        const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
-        if (isLost) this.#troubles.warnIfUnheard(describe, "seeds");
-      },
-      trouble: (key, error) => this.#troubles.reportThrottled(key, () => error),
-      threw: (what, error) => this.threw(what, error),
-    };
   }
 
   #begin(engine: Engine, running: RunningNode, bound: Address): void {

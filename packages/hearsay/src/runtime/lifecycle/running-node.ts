@@ -11,15 +11,15 @@ import type { NodeMachine } from "../../composition/index.ts";
 import type { HeartbeatDetection } from "../../detection/index.ts";
 import type { Directory } from "../../directory/index.ts";
 import { Sfc32 } from "../../kernel/index.ts";
-import type { Address, Rng } from "../../kernel/index.ts";
-import type { Membership } from "../../membership/index.ts";
+import type { Address, HearsayError, Rng } from "../../kernel/index.ts";
+import type { Membership, MembershipCommand } from "../../membership/index.ts";
 import type { Messaging } from "../../messaging/index.ts";
 import type { PubSub } from "../../pubsub/index.ts";
 import { Answers, Recorder } from "../../recording/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { SerfLayer } from "../../serf/index.ts";
-import type { ThreeWayExchange } from "../../state/index.ts";
+import type { StateCommand, ThreeWayExchange } from "../../state/index.ts";
 import { makeNode } from "./make-node.ts";
 import type { MadeNode } from "./make-node.ts";
 import { blueprintOf } from "./blueprint.ts";
@@ -30,9 +30,12 @@ import type { Driver, InputHandler } from "../host/driver.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { seedSourceOf } from "./seed-source.ts";
-import type { JoiningHost } from "./seed-source.ts";
-import type { SeedSource } from "./seeds.ts";
+import { BootstrapRunner } from "../discovery/bootstrap-runner.ts";
+import type { Troubles } from "../events/troubles.ts";
+import { DEFAULT_PORT } from "../options/node-options.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import { knowsOthers, noSeedAnswered, Seeds } from "./seeds.ts";
+import type { JoinResult, SeedSource } from "./seeds.ts";
 
 export interface RunningNode {
   /** Seconds since 1970 at boot. */
@@ -64,8 +67,11 @@ export interface RunningNode {
 }
 
 /** What a running node needs of its `Lifecycle`. */
-export interface NodeHost extends JoiningHost {
-  threw(what: string, error: unknown): void;
+export interface NodeHost {
+  readonly readiness: Readiness;
+  readonly troubles: Troubles;
+  /** Exchanges state with these addresses. */
+  readonly exchange: (addresses: readonly Address[]) => Promise<JoinResult>;
 }
 
 type Options = Omit<CheckedNodeOptions, "metadataCodec">;
@@ -90,7 +96,7 @@ function guarded<Args extends readonly unknown[]>(
     try {
       return hook(...args) ?? false;
     } catch (error) {
-      host.threw(`the hook ${name}`, error);
+      host.troubles.threw(`the hook ${name}`, error);
       return false;
     }
   };
@@ -119,7 +125,7 @@ export function compose(
       ? { made: makeNode(blueprint, hooks, tenants), handler: undefined }
       : recordedNode(blueprint, hooks, tenants, recording, ports.rng);
   const { machine, membership, messaging, ...others } = made;
-  const seeds = seedSourceOf(options, ports, { ...made, address, driver }, host);
+  const seeds = seedSourceOf(options, ports, made, driver, host);
   return {
     epoch,
     driver,
@@ -157,4 +163,74 @@ function recordedNode(
   const { machine, peers } = made;
   const handler = new Recorder({ machine, peers, rng, answers, config: blueprint }, recording);
   return { made, handler };
+}
+
+// Nodes that start together are up by then, and a person still watches.
+/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
+const QUIET_START_MS = 3000;
+
+/** Connects the node with its seeds, or with its `discovery`. */
+function seedSourceOf(
+  options: Options,
+  { clock, resolver, rng }: Ports,
+  { machine: { address }, membership, exchange }: MadeNode,
+  driver: Driver,
+  host: NodeHost,
+): SeedSource {
+  const { readiness, troubles } = host;
+  const commandMembership = (command: MembershipCommand): void => {
+    driver.command(membership.name, command);
+  };
+  // State is gossiped to seeds as well, at times.
+  const setStateSeeds = (addresses: readonly Address[]): void => {
+    const command: StateCommand = { type: "seeds", addresses };
+    if (exchange !== undefined) driver.command(exchange.name, command);
+  };
+  const ask = (addresses: readonly Address[]): void => {
+    setStateSeeds(addresses);
+    commandMembership({ type: "askSeeds", addresses });
+  };
+  const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
+  const shared = { clock, resolver, rng, ask };
+  if (discovery !== undefined) {
+    return new BootstrapRunner({
+      ...shared,
+      provider: discovery,
+      self: { name, cluster, address },
+      defaultPort: bind.port || DEFAULT_PORT,
+      aloneAfterMs,
+      members: () => membership.livingPeers(),
+      join: host.exchange,
+      tried: () => readiness.tried(),
+      ready: (by) => {
+        if (by !== "alone") commandMembership({ type: "formed" });
+        readiness.become(by);
+      },
+      trouble: (key, error) => troubles.reportThrottled(`discovery ${key}`, () => error),
+    });
+  }
+  const startedAt = clock.now();
+  const hasOthers = (): boolean => knowsOthers(membership);
+  return new Seeds({
+    ...shared,
+    seeds,
+    retryMs: seedRetryMs,
+    logger,
+    unanswered: (failed, retryMs) => {
+      const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
+      readiness.tried();
+      troubles.reportThrottled("seeds", describe);
+      const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
+      if (isLost) troubles.warnIfUnheard(describe, "seeds");
+    },
+    hasOthers,
+    isFirst: () => readiness.become("first"),
+    self: address,
+    join: async (addresses) => {
+      setStateSeeds(addresses);
+      const result = await host.exchange(addresses);
+      if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
+      return result;
+    },
+  });
 }

@@ -4,7 +4,7 @@
  * It detects work that awaits the run itself, and does not wait for that.
  * @module
  */
-import { HearsayError, later } from "../../kernel/index.ts";
+import { HearsayError, later, Waiters } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import { Work } from "./work.ts";
@@ -23,8 +23,7 @@ export class ShutdownRun {
   readonly #cut = new Set<string>();
   /** The work that it waits for, and what ends each wait. */
   readonly #awaited = new Map<Work, () => void>();
-  /** Wakes the callers. */
-  readonly #callers: (() => void)[] = [];
+  readonly #callers = new Waiters();
   #cancelPoll: (() => void) | undefined;
   #outcome: Promise<boolean> | undefined;
 
@@ -39,7 +38,7 @@ export class ShutdownRun {
     const end = (): void => {
       this.#outcome = steps;
       this.#cancelPoll?.();
-      this.#wakeCallers();
+      this.#callers.resolve();
     };
     steps.then(end, end);
   }
@@ -47,7 +46,7 @@ export class ShutdownRun {
   /** A promise for one caller. A stack trace from inside this function lists the functions that await it. */
   async follow(): Promise<boolean> {
     while (this.#outcome === undefined) {
-      await new Promise<void>((resolve) => this.#callers.push(resolve));
+      await this.#callers.wait();
       if (this.#awaited.size === 0) continue;
       for (const work of Work.awaitingCaller([...this.#awaited.keys()]))
         this.#awaited.get(work)?.();
@@ -109,12 +108,8 @@ export class ShutdownRun {
     this.#cancelPoll?.();
     this.#cancelPoll = this.#clock.wake(later(this.#clock.now(), ms), () => {
       if (this.#awaited.size === 0) return;
-      this.#wakeCallers();
+      this.#callers.resolve();
       this.#pollIn(POLL_MS);
     });
-  }
-
-  #wakeCallers(): void {
-    for (const wake of this.#callers.splice(0)) wake();
   }
 }

@@ -18,7 +18,7 @@
  * @see docs/guides/shutdown.md
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, RESPONSE_MS, ROUND_TRIP_MS } from "../../kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
@@ -62,19 +62,17 @@ const UNTIL_MS = {
   sockets: 8000,
 } as const;
 
-// Our choice, also for the next three: long enough for a healthy cluster, short enough that a stuck
-// step holds up no restart.
+// These limits are long enough for a healthy cluster, and short enough that a stuck step delays no restart.
 /** How long `stop` waits for the hooks of `onClose`. */
 const HOOKS_MS = { inOrder: 1500, all: 2000 } as const;
 /** How long `leave` lets handlers run after its announcement. */
 const LAST_HANDLERS_MS = 10_000;
 /** How long a node waits for members to confirm something, unless step 2 gives it more. */
-const CONFIRM_MS = 1000;
+const CONFIRM_MS = RESPONSE_MS;
 /** The same for the last writes. A node that stops without a leave often does so together with the others. */
-const LAST_WRITES_MS = 250;
-// A few round trips in one region.
+const LAST_WRITES_MS = ROUND_TRIP_MS;
 /** How long `close` waits for a join that is under way: a seed that has just learned of this node should learn of its leave. */
-const JOIN_MS = 250;
+const JOIN_MS = ROUND_TRIP_MS;
 
 export class Shutdown {
   readonly #node: ShutdownNode;

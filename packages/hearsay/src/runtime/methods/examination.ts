@@ -11,15 +11,16 @@
 import { reportOf, SAFE_PACKET_BYTES } from "../../diagnosis/index.ts";
 import type { NodeReport, TriedPort } from "../../diagnosis/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
-import { clusterIn, namesTwoClusters } from "../../membership/index.ts";
-import type { Membership, MemberView, PathTried } from "../../membership/index.ts";
+import { clusterIn, namesTwoClusters, resolveMembershipConfig } from "../../membership/index.ts";
+import type { MembershipOptions, MemberView, PathTried } from "../../membership/index.ts";
 import type { Clock } from "../host/clock.ts";
-import type { Driver } from "../host/driver.ts";
+import type { Lifecycle } from "../lifecycle/lifecycle.ts";
+import type { RunningNode } from "../lifecycle/running-node.ts";
 import { paced, nextTurn } from "./pacing.ts";
 
 // Enough to show a pattern, and done in seconds.
 /** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
-export const MAX_TRIED = 64;
+const MAX_TRIED = 64;
 // RFC 6298, section 2: a first timeout of 1 s, which doubles.
 /** TCP itself tries again after one second and after three. */
 const CONNECT_TIMEOUT_MS = 4000;
@@ -32,22 +33,45 @@ const CHECKSUM_BYTES = 5;
 /** After this time, no further size is tried. */
 const MEASURE_MS = 15_000;
 
-export interface Examined {
-  readonly membership: Membership;
-  readonly driver: Pick<Driver, "troubles" | "knock">;
-  readonly clock: Clock;
-  /** Of the largest datagram that the node sends. */
-  readonly packetBytes: number;
-  readList(member: MemberView, timeoutMs: number): Promise<unknown>;
-  /** Rejects with `ERR_UNKNOWN_MEMBER` for one that is forgotten meanwhile. */
-  tryPath(name: string, lessBytes: number): Promise<PathTried>;
+/** What the node knows now, and the results of trials with other members, which take some seconds. */
+export async function examine(
+  life: Lifecycle,
+  clock: Clock,
+  options: MembershipOptions,
+): Promise<NodeReport> {
+  const node = life.need();
+  const { membership, machine, seeds } = node;
+  const report = await examinePaths({ life, node, clock, options });
+  await nextTurn(clock);
+  const isLarge = membership.memberCount > MAX_TRIED;
+  const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
+    paced(names, clock, async (name) => {
+      // A request to a Serf agent fails at once, so all of them would share one turn.
+      if (isLarge) await nextTurn(clock);
+      await ask(name);
+    }),
+  );
+  const { maps } = life.subsystems;
+  return {
+    ...report,
+    snapshots: maps?.snapshots?.troubles ?? [],
+    brokenLinks: machine.brokenLinks(),
+    halts,
+    seeds: seeds.failed.slice(0, MAX_TRIED),
+    clockOffMs: maps?.clockOffMs ?? 0,
+  };
 }
 
-/**
- * What the node knows now, and the results of trials with other members, which take some seconds.
- */
-export async function examine(examined: Examined): Promise<NodeReport> {
-  const { membership, driver, clock } = examined;
+interface Examined {
+  readonly life: Lifecycle;
+  readonly node: RunningNode;
+  readonly clock: Clock;
+  readonly options: MembershipOptions;
+}
+
+async function examinePaths(examined: Examined): Promise<NodeReport> {
+  const { clock } = examined;
+  const { membership, driver } = examined.node;
   const began = clock.now();
   const own = membership.local.name;
   const members = [...membership.members(), ...membership.gone(began)];
@@ -93,9 +117,10 @@ export async function examine(examined: Examined): Promise<NodeReport> {
 }
 
 /** Pings carry no cluster name. A request for the member's list has the name that it last had. */
-async function isInOtherCluster({ readList }: Examined, member: MemberView): Promise<boolean> {
+async function isInOtherCluster({ node, options }: Examined, member: MemberView): Promise<boolean> {
   if (clusterIn(member.meta) === undefined) return false;
-  return readList(member, CONNECT_TIMEOUT_MS).then(
+  const config = { ...resolveMembershipConfig(options), streamTimeoutMs: CONNECT_TIMEOUT_MS };
+  return node.driver.memberLists.read(member, config).then(
     () => false,
     (error: Error) => namesTwoClusters(error.message),
   );
@@ -110,7 +135,8 @@ async function fittingSizes(
   examined: Examined,
   trials: readonly PathTried[],
 ): Promise<Map<string, number>> {
-  const { clock, packetBytes } = examined;
+  const { clock } = examined;
+  const { packetBytes } = examined.node;
   const end = clock.now() + MEASURE_MS;
   const sizes = PACKET_SIZES.filter((size) => size < packetBytes - CHECKSUM_BYTES);
   const fitting = new Map<string, number>();
@@ -129,12 +155,17 @@ async function fittingSizes(
 }
 
 async function tried(
-  { tryPath }: Examined,
+  { life }: Examined,
   name: string,
   lessBytes: number,
 ): Promise<PathTried | undefined> {
   try {
-    return await tryPath(name, lessBytes);
+    return await life.request<PathTried>("membership", (id) => ({
+      type: "tryPath",
+      id,
+      name,
+      lessBytes,
+    }));
   } catch (error) {
     if (error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER") return undefined;
     throw error;

@@ -8,16 +8,13 @@ import { later } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
-// Our choice, like the next: a faster pace shortens the examination, and delays acks.
+// A faster pace shortens the examination, and delays acks.
 /** Members that an examination asks at once. The others wait. */
 const MAX_AT_ONCE = 16;
 /** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
 const STAGGER_MS = 100;
 
-/**
- * Our choice, as for the merge of lists: a step that reads all members takes about 5 ms in a
- * thousand.
- */
+/** A step that reads all members takes about 5 ms for a thousand. */
 const MANY_MEMBERS = 128;
 
 /** Whether steps that read all members need a turn of the event loop each. */

@@ -6,13 +6,14 @@
 import { labelBytes, MAX_KEYS, NO_LABEL, parseKey } from "../../codec/index.ts";
 import type { KeyInput, LabelRule, PayloadVersion } from "../../codec/index.ts";
 import {
-  checkInteger,
   HearsayError,
   isWithin,
+  option,
   optionError,
+  optionTable,
   parseCidr,
 } from "../../kernel/index.ts";
-import type { Address, AddressRange } from "../../kernel/index.ts";
+import type { Address, OptionTable } from "../../kernel/index.ts";
 import { secretsIn } from "./secret.ts";
 
 export interface EncryptionOptions {
@@ -82,51 +83,79 @@ export interface ResolvedWireOptions {
   readonly allows: ((address: Address) => boolean) | undefined;
 }
 
+/** Options after their table has checked them. Those in `Defaulted` always have a value. */
+export type Filled<T, Defaulted extends keyof T> = {
+  readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
+};
+
+export type FilledWireOptions = Filled<WireOptions, "skipInboundLabelCheck" | "compression">;
+
+const KEYS = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
+
+export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = optionTable<
+  Required<EncryptionOptions>
+>(
+  {
+    // The option has no default, and its error must not show the value.
+    keys: option.rule(KEYS, () => true, undefined as never),
+    verifyIncoming: option.boolean(true),
+    verifyOutgoing: option.boolean(true),
+    // memberlist's default, `ProtocolVersion2Compatible`.
+    protocolVersion: option.integer(1, 5, 2),
+  },
+  {
+    group: "encryption",
+    isQualified: true,
+    check: ({ keys }) => {
+      if (Array.isArray(keys) && keys.length > 0 && keys.length <= MAX_KEYS) return;
+      throw keysError("encryption.keys", KEYS, keys);
+    },
+  },
+);
+
+export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWireOptions>({
+  // `resolveWireOptions` checks the first three while it converts them.
+  secret: option.rule("a string of at least 24 characters, or false", () => true, undefined),
+  encryption: option.rule("an object with keys", () => true, undefined),
+  label: option.rule("a string of 1 to 255 bytes", () => true, undefined),
+  skipInboundLabelCheck: option.boolean(false),
+  compression: option.boolean(false),
+  allow: option.rule(
+    "an array of ranges such as 10.0.0.0/8, one at least",
+    (value) => Array.isArray(value) && value.length > 0,
+    undefined,
+  ),
+});
+
 /** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
-export function resolveWireOptions(options: WireOptions): ResolvedWireOptions {
-  const { label, allow } = options;
-  const skipInboundCheck = checkBoolean(
-    "skipInboundLabelCheck",
-    options.skipInboundLabelCheck,
-    false,
-  );
+export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOptions {
+  const { label, allow, compression, skipInboundLabelCheck: skipInboundCheck } = options;
   if (skipInboundCheck && label === undefined) {
     throw optionError("skipInboundLabelCheck", "a label to go with it", label);
   }
   return {
     encryption: encryptionOf(options),
     label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
-    compression: checkBoolean("compression", options.compression, false),
-    allows: allow === undefined ? undefined : addressFilter(allow),
+    compression,
+    allows: allow && addressFilter(allow),
   };
 }
 
-function encryptionOf({ secret, encryption }: WireOptions): ResolvedWireOptions["encryption"] {
-  if (secret === undefined || secret === false) {
-    return encryption === undefined ? undefined : resolveEncryption(encryption);
+function encryptionOf(options: FilledWireOptions): ResolvedWireOptions["encryption"] {
+  const { secret, encryption } = options;
+  if (secret !== undefined && secret !== false) {
+    if (encryption !== undefined) throw keysError("encryption", "none beside a secret", encryption);
+    const secrets = secretsIn(secret);
+    return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
   }
-  if (encryption !== undefined) throw keysError("encryption", "none beside a secret", encryption);
-  const secrets = secretsIn(secret);
-  return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
-}
-
-function resolveEncryption(
-  options: EncryptionOptions,
-): NonNullable<ResolvedWireOptions["encryption"]> {
-  if (typeof options !== "object" || options === null) {
-    throw keysError("encryption", "an object with keys", options);
+  if (encryption === undefined) return undefined;
+  if (typeof encryption !== "object" || encryption === null) {
+    throw keysError("encryption", "an object with keys", encryption);
   }
-  // memberlist's default, `ProtocolVersion2Compatible`.
-  const { keys, protocolVersion = 2 } = options;
-  const expected = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
-  if (!Array.isArray(keys) || keys.length === 0 || keys.length > MAX_KEYS) {
-    throw keysError("encryption.keys", expected, keys);
-  }
-  checkInteger("encryption.protocolVersion", protocolVersion, 1, 5);
+  const { keys, protocolVersion, ...verify } = ENCRYPTION_OPTIONS.resolve(encryption);
   return {
     keys: keys.map((key, i) => parseKey(key, `encryption.keys[${i}]`)),
-    verifyIncoming: checkBoolean("encryption.verifyIncoming", options.verifyIncoming, true),
-    verifyOutgoing: checkBoolean("encryption.verifyOutgoing", options.verifyOutgoing, true),
+    ...verify,
     version: protocolVersion === 1 ? 0 : 1,
   };
 }
@@ -135,23 +164,14 @@ function resolveEncryption(
  * As `optionError`, but the received value is not shown, because it may be a key in the wrong
  * place.
  */
-function keysError(option: string, expected: string, value: unknown): HearsayError {
+function keysError(name: string, expected: string, value: unknown): HearsayError {
   const received = Array.isArray(value) ? `an array of ${value.length}` : typeof value;
-  const message = `${option}: expected ${expected}, got ${received}`;
-  return new HearsayError("ERR_OPTION", message, { option, expected, received });
-}
-
-function checkBoolean(option: string, value: boolean | undefined, fallback: boolean): boolean {
-  if (value === undefined) return fallback;
-  if (typeof value !== "boolean") throw optionError(option, "true or false", value);
-  return value;
+  const message = `${name}: expected ${expected}, got ${received}`;
+  return new HearsayError("ERR_OPTION", message, { option: name, expected, received });
 }
 
 function addressFilter(allow: readonly string[]): (address: Address) => boolean {
-  if (!Array.isArray(allow) || allow.length === 0) {
-    throw optionError("allow", "an array of ranges such as 10.0.0.0/8, one at least", allow);
-  }
-  const ranges = allow.map((text: unknown, i): AddressRange => {
+  const ranges = allow.map((text: unknown, i) => {
     const range = typeof text === "string" ? parseCidr(text) : undefined;
     if (range !== undefined) return range;
     throw optionError(`allow[${i}]`, "a range such as 10.0.0.0/8 or fd00::/8", text);

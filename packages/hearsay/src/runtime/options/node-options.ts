@@ -1,10 +1,20 @@
 /**
- * Options of a node. `resolve-options.ts` fills in the defaults and checks every rule.
+ * Options of a node, and their table. `resolve-options.ts` checks the rules that involve several options.
  * @module
  */
+import { utf8Size } from "../../codec/index.ts";
 import type { CompositionConfig } from "../../composition/index.ts";
 import type { DetectionOptions } from "../../detection/index.ts";
-import type { Tenant } from "../../kernel/index.ts";
+import {
+  DAY_MS,
+  HOUR_MS,
+  option,
+  optionError,
+  optionTable,
+  RESPONSE_MS,
+} from "../../kernel/index.ts";
+import type { OptionRow, OptionTable, Tenant } from "../../kernel/index.ts";
+import { MAX_CLUSTER_BYTES } from "../../membership/index.ts";
 import type {
   ApplicationVersions,
   MembershipConfig,
@@ -18,11 +28,14 @@ import type { AggregatesOptions } from "../aggregates/aggregates.ts";
 import type { Tracing } from "../requests/tracing.ts";
 import type { SerfOptions } from "../serf/serf-options.ts";
 import type { TopicsOptions } from "../topics/delivery-options.ts";
+import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { DiscoveryOption } from "./discovery-options.ts";
-import type { WireOptions } from "./encryption-options.ts";
+import { WIRE_OPTIONS } from "./encryption-options.ts";
+import type { Filled, WireOptions } from "./encryption-options.ts";
 import type { MapsOptions } from "../maps/map-options.ts";
+import { jsonCodec } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
@@ -179,4 +192,105 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * listens for the signal itself ends its process itself. @default false
    */
   readonly closeOnSignals?: boolean;
+}
+
+type Defaulted =
+  | "bind"
+  | "seeds"
+  | "metadataCodec"
+  | "tenants"
+  | "logger"
+  | "seedRetryMs"
+  | "aloneAfterMs"
+  | "closeTimeoutMs"
+  | "closeOnSignals"
+  | "skipInboundLabelCheck"
+  | "compression";
+
+const GROUP = "an object, or false for none";
+
+/** @internal */
+export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionTable<
+  Filled<NodeOptions, Defaulted>
+>({
+  name: checkedLater("a string of 1 to 128 bytes"),
+  bind: orNull(option.rule("ip:port", () => true, `0.0.0.0:${DEFAULT_PORT}`)),
+  advertise: checkedLater("ip:port"),
+  seeds: orNull(option.rule<readonly string[]>("an array of host[:port]", Array.isArray, [])),
+  discovery: checkedLater("a string, a list, a function, or a provider"),
+  cluster: option.rule(
+    `text of 1 to ${MAX_CLUSTER_BYTES} bytes`,
+    (value) => isName(value) && utf8Size(value) <= MAX_CLUSTER_BYTES,
+    undefined,
+  ),
+  tags: checkedLater("an object of strings"),
+  metadata: checkedLater("a value that its codec encodes"),
+  metadataCodec: orNull(withMethods(["encode", "decode"], jsonCodec())),
+  preset: checkedLater("lan, wan or local"),
+  membership: checkedLater("an object"),
+  messaging: checkedLater("an object"),
+  composition: checkedLater("an object"),
+  topics: checkedLater(GROUP),
+  aggregates: option.rule(GROUP, isGroup, undefined),
+  state: checkedLater(GROUP),
+  maps: checkedLater(GROUP),
+  requests: option.rule(GROUP, isGroup, undefined),
+  detection: option.rule(GROUP, isGroup, undefined),
+  applicationVersions: checkedLater("an object"),
+  serf: checkedLater("an object"),
+  tenants: option.function<NonNullable<NodeOptions["tenants"]>>(() => []),
+  tcpOnly: option.boolean(undefined),
+  transport: withMethods(["bind", "send", "open", "close"], undefined),
+  logger: orNull(withMethods(["debug", "info", "warn", "error"], SILENT)),
+  tracing: checkedLater("the module @opentelemetry/api"),
+  eventBuffer: checkedLater("an object"),
+  recording: checkedLater("an object"),
+  // Seeds that start at the same time answer within seconds.
+  seedRetryMs: orNull(option.integer<number>(10, HOUR_MS, RESPONSE_MS)),
+  zoneTag: option.rule(
+    "the name of a tag, or false for no zones",
+    (value) => value === false || isName(value),
+    undefined,
+  ),
+  // A shorter wait risks a split brain, and a longer one delays the first node.
+  aloneAfterMs: orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
+  closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
+  closeOnSignals: option.boolean(false),
+  ...WIRE_OPTIONS.rows,
+  admit: option.function(undefined),
+  admitMerge: option.function(undefined),
+});
+
+/** An option that has a table of its own, or that `checkNodeOptions` checks while it converts the value. */
+function checkedLater(expected: string): OptionRow<undefined> {
+  return option.rule(expected, () => true, undefined);
+}
+
+function withMethods<T>(names: readonly string[], byDefault: T): OptionRow<T> {
+  const parse = (name: string, value: unknown): T => {
+    const missing = names.find(
+      (method) => typeof Reflect.get(Object(value), method) !== "function",
+    );
+    if (missing !== undefined) throw optionError(name, `an object with a method ${missing}`, value);
+    return value as T;
+  };
+  return option.parsed<T>(`an object with the methods ${names.join(", ")}`, parse, byDefault);
+}
+
+/** Treats `null` as a missing value. */
+function orNull<T>(row: OptionRow<T>): OptionRow<T> {
+  return { ...row, parse: (name, value) => row.parse(name, value ?? row.default) };
+}
+
+function orInfinity(row: OptionRow<number>): OptionRow<number> {
+  const parse: typeof row.parse = (name, ms) => (ms === Infinity ? ms : row.parse(name, ms));
+  return { ...row, expected: `${row.expected}, or Infinity`, parse };
+}
+
+function isName(value: unknown): value is string {
+  return typeof value === "string" && value !== "";
+}
+
+function isGroup(value: unknown): boolean {
+  return value === false || typeof value === "object";
 }

@@ -22,7 +22,6 @@ import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
   encodeTags,
-  MAX_CLUSTER_BYTES,
   ownVersions,
   resolveMembershipConfig,
 } from "../../membership/index.ts";
@@ -39,17 +38,17 @@ import type { RecordingOptions } from "../../recording/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
 import { checkTopics } from "../topics/delivery-options.ts";
 import type { TopicsOptions } from "../topics/delivery-options.ts";
-import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
+import { EVENT_BUFFER_OPTIONS } from "../events/emitter.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import { providerOf } from "./discovery-options.ts";
 import { resolveWireOptions } from "./encryption-options.ts";
 import type { ResolvedWireOptions } from "./encryption-options.ts";
 import { resolveMaps } from "../maps/map-options.ts";
 import type { ResolvedMaps } from "../maps/map-options.ts";
-import { encodeMetadata, jsonCodec, METADATA_TAG } from "./metadata.ts";
+import { encodeMetadata, METADATA_TAG } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
-import { DEFAULT_CLOSE_TIMEOUT_MS, DEFAULT_PORT } from "./node-options.ts";
+import { DEFAULT_PORT, NODE_OPTIONS } from "./node-options.ts";
 import type { NodeOptions } from "./node-options.ts";
 import { checkOptionNames } from "./option-names.ts";
 import { checkStateOptions } from "../methods/node-state.ts";
@@ -103,9 +102,8 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly closeOnSignals: boolean;
 }
 
-// Room for the events of a thousand members that join at once.
 /** The default of the option `eventBuffer`. */
-export const DEFAULT_EVENT_BUFFER: EventBuffer = { maxEvents: 1024, maxBytes: 16 << 20 };
+export const DEFAULT_EVENT_BUFFER: EventBuffer = EVENT_BUFFER_OPTIONS.defaults;
 
 /**
  * Fills defaults and checks every rule, before anything is opened.
@@ -113,61 +111,56 @@ export const DEFAULT_EVENT_BUFFER: EventBuffer = { maxEvents: 1024, maxBytes: 16
  * @internal
  */
 export function checkNodeOptions<Metadata = unknown>(
-  options: NodeOptions<Metadata>,
+  given: NodeOptions<Metadata>,
 ): CheckedNodeOptions<Metadata> {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkOptionNames(options);
+  const options = NODE_OPTIONS.resolve(given ?? null);
+  checkOptionNames(given);
+  const { cluster, transport, discovery, detection, aggregates, requests } = options;
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
   const { maxNameBytes } = resolveMembershipConfig(membership);
   const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
-  if (typeof tcpOnly !== "boolean") throw optionError("tcpOnly", "true or false", tcpOnly);
-  const { closeTimeoutMs = DEFAULT_CLOSE_TIMEOUT_MS, closeOnSignals = false } = options;
-  checkCloseTimeout("closeTimeoutMs", closeTimeoutMs);
-  if (typeof closeOnSignals !== "boolean") {
-    throw optionError("closeOnSignals", "true or false", closeOnSignals);
+  const metadataCodec = options.metadataCodec as MetadataCodec<Metadata>;
+  if (detection) resolveDetectionConfig(detection);
+  if (aggregates) resolveAveragingConfig(aggregates);
+  ownVersions(options.applicationVersions);
+  if (discovery !== undefined && options.seeds.length > 0) {
+    throw optionError("seeds", "none beside `discovery`", options.seeds);
   }
-  const codec = checkCodec(options.metadataCodec ?? jsonCodec<Metadata>());
-  const metadata = metadataTag(options, codec);
-  const cluster = options.cluster === undefined ? undefined : checkCluster(options.cluster);
   return {
     name: checkName(options.name, maxNameBytes),
-    bind: checkBind(options.bind ?? `0.0.0.0:${DEFAULT_PORT}`, options.transport === undefined),
+    bind: checkBind(options.bind, transport === undefined),
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
-    seeds: checkSeeds(options.seeds ?? []),
-    discovery: checkDiscovery(options),
+    seeds: checkSeeds(options.seeds),
+    discovery: discovery === undefined ? undefined : providerOf(discovery),
     cluster,
-    tags: checkTags({ ...options.tags, ...metadata }, cluster),
-    metadataCodec: codec,
+    tags: checkTags({ ...options.tags, ...metadataTag(given, metadataCodec) }, cluster),
+    metadataCodec,
     wire: resolveWireOptions(options),
     membership,
     messaging: options.messaging ?? {},
     composition: { ...options.composition, ...(tcpOnly && { streamsOnly: true }) },
     topics: checkTopics(options.topics ?? {}),
-    detection: checkDetection(options.detection ?? false),
-    aggregates: checkAggregates(options.aggregates ?? {}),
+    detection: detection || undefined,
+    aggregates: aggregates === false ? undefined : (aggregates ?? {}),
     state: checkStateOptions(options.state ?? {}),
     maps: resolveMaps(options.maps ?? {}),
-    requests: checkRequests(options.requests ?? {}),
-    applicationVersions: checkVersions(options.applicationVersions),
+    requests: requests === false ? undefined : resolveRequestsConfig(requests ?? {}),
+    applicationVersions: options.applicationVersions,
     serf: resolveSerfOptions(options.serf ?? {}),
-    tenants: checkHook("tenants", options.tenants) ?? (() => []),
+    tenants: options.tenants,
     tcpOnly,
-    transport: checkTransport(options.transport),
-    logger: checkLogger(options.logger ?? SILENT),
+    transport,
+    logger: options.logger,
     tracing: checkTracing(options.tracing),
-    admit: checkHook("admit", options.admit),
-    admitMerge: checkHook("admitMerge", options.admitMerge),
-    eventBuffer: checkEventBuffer({ ...DEFAULT_EVENT_BUFFER, ...options.eventBuffer }),
+    admit: options.admit,
+    admitMerge: options.admitMerge,
+    eventBuffer: EVENT_BUFFER_OPTIONS.resolve({ ...options.eventBuffer }),
     recording: options.recording === undefined ? undefined : checkRecording(options.recording),
-    // Seeds that start at the same time answer within seconds.
-    seedRetryMs: checkSeedRetry(options.seedRetryMs ?? 1000),
-    zoneTag: checkZoneTag(options.zoneTag),
-    // A shorter wait risks a split brain, and a longer one delays the first node.
-    aloneAfterMs: checkAloneAfter(options.aloneAfterMs ?? 30_000),
-    closeTimeoutMs,
-    closeOnSignals,
+    seedRetryMs: options.seedRetryMs,
+    zoneTag: options.zoneTag,
+    aloneAfterMs: options.aloneAfterMs,
+    closeTimeoutMs: options.closeTimeoutMs,
+    closeOnSignals: options.closeOnSignals,
   };
 }
 
@@ -192,54 +185,8 @@ export function checkTags(
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function checkEventBuffer(buffer: EventBuffer): EventBuffer {
-  checkInteger("eventBuffer.maxEvents", buffer.maxEvents, 1, 1 << 20);
-  checkInteger("eventBuffer.maxBytes", buffer.maxBytes, 1024, 1 << 30);
-  return buffer;
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkCloseTimeout(option: string, ms: number): void {
-  checkInteger(option, ms, 0, 3_600_000);
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-function checkDetection(detection: DetectionOptions | false): DetectionOptions | undefined {
-  if (detection === false) return undefined;
-  if (typeof detection !== "object" || detection === null) {
-    throw optionError("detection", "an object, or false for none", detection);
-  }
-  resolveDetectionConfig(detection);
-  return detection;
-}
-
-function checkAggregates(aggregates: AggregatesOptions | false): AggregatesOptions | undefined {
-  if (aggregates === false) return undefined;
-  if (typeof aggregates !== "object" || aggregates === null) {
-    throw optionError("aggregates", "an object, or false for none", aggregates);
-  }
-  resolveAveragingConfig(aggregates);
-  return aggregates;
-}
-
-function checkRequests(requests: Partial<RequestsConfig> | false): RequestsConfig | undefined {
-  if (requests === false) return undefined;
-  if (typeof requests !== "object" || requests === null) {
-    throw optionError("requests", "an object, or false for none", requests);
-  }
-  return resolveRequestsConfig(requests);
-}
-
-function checkVersions(versions: ApplicationVersions | undefined): ApplicationVersions | undefined {
-  ownVersions(versions);
-  return versions;
-}
-
-function checkCodec<Metadata>(codec: MetadataCodec<Metadata>): MetadataCodec<Metadata> {
-  if (typeof codec?.encode !== "function" || typeof codec.decode !== "function") {
-    throw optionError("metadataCodec", "an object with functions encode and decode", codec);
-  }
-  return codec;
+export function checkEventBuffer({ maxEvents, maxBytes }: EventBuffer): EventBuffer {
+  return EVENT_BUFFER_OPTIONS.resolve({ maxEvents, maxBytes });
 }
 
 function metadataTag<Metadata>(
@@ -259,12 +206,6 @@ function checkName(name: unknown, maxBytes: number): string {
   if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
   if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
   return name;
-}
-
-function checkCluster(cluster: unknown): string {
-  const isText = typeof cluster === "string" && cluster !== "";
-  if (isText && utf8Size(cluster) <= MAX_CLUSTER_BYTES) return cluster;
-  throw optionError("cluster", `text of 1 to ${MAX_CLUSTER_BYTES} bytes`, cluster);
 }
 
 /** A transport of the application's own may have hosts of other kinds. */
@@ -294,7 +235,6 @@ function isOneHost(ip: Uint8Array): boolean {
 }
 
 function checkSeeds(seeds: readonly string[]): readonly string[] {
-  if (!Array.isArray(seeds)) throw optionError("seeds", "an array of host[:port]", seeds);
   for (const [i, seed] of seeds.entries()) {
     if (typeof seed !== "string" || splitHostPort(seed) === undefined) {
       throw optionError(`seeds[${i}]`, "host[:port], such as node1.example:7946", seed);
@@ -305,35 +245,6 @@ function checkSeeds(seeds: readonly string[]): readonly string[] {
   return [...seeds];
 }
 
-function checkDiscovery({ discovery, seeds = [] }: NodeOptions): Discovery | undefined {
-  if (discovery === undefined) return undefined;
-  if (seeds.length > 0) throw optionError("seeds", "none beside `discovery`", seeds);
-  return providerOf(discovery);
-}
-
-function checkHook<T>(option: string, hook: T): T {
-  if (hook === undefined || typeof hook === "function") return hook;
-  throw optionError(option, "a function", hook);
-}
-
-function checkTransport(transport: Transport | undefined): Transport | undefined {
-  if (transport === undefined) return undefined;
-  for (const method of ["bind", "send", "open", "close"] as const) {
-    if (typeof transport?.[method] === "function") continue;
-    throw optionError("transport", `an object with a method ${method}`, transport);
-  }
-  return transport;
-}
-
-function checkLogger(logger: Logger): Logger {
-  for (const level of ["debug", "info", "warn", "error"] as const) {
-    if (typeof logger?.[level] !== "function") {
-      throw optionError("logger", `an object with a method ${level}`, logger);
-    }
-  }
-  return logger;
-}
-
 function checkRecording(recording: RecordingOptions): RecordingOptions {
   const { sink, maxBytes = DEFAULT_RECORDING_BYTES } = recording;
   if (typeof sink?.begin !== "function" || typeof sink.write !== "function") {
@@ -341,18 +252,6 @@ function checkRecording(recording: RecordingOptions): RecordingOptions {
   }
   checkInteger("recording.maxBytes", maxBytes, 0x1_0000, 0x4000_0000);
   return recording;
-}
-
-function checkSeedRetry(ms: number): number {
-  if (!Number.isInteger(ms) || ms < 10 || ms > 3_600_000) {
-    throw optionError("seedRetryMs", "a whole number in 10..3600000", ms);
-  }
-  return ms;
-}
-
-function checkAloneAfter(ms: number): number {
-  if (ms !== Infinity) checkInteger("aloneAfterMs", ms, 0, 86_400_000);
-  return ms;
 }
 
 /**
@@ -366,9 +265,4 @@ export function advertisedAddress(
   if (advertise === undefined) return advertisable(bound);
   if (addressPort(advertise) !== 0) return advertise;
   return `${advertise.slice(0, advertise.lastIndexOf(":"))}:${addressPort(bound)}` as Address;
-}
-
-function checkZoneTag(tag: unknown): string | false | undefined {
-  if (tag === undefined || tag === false || (typeof tag === "string" && tag !== "")) return tag;
-  throw optionError("zoneTag", "the name of a tag, or false for no zones", tag);
 }

@@ -1,0 +1,14 @@
+/**
+ * Deadlines for `within`, on the timers of the process.
+ * @module
+ */
+import type { Instant, WaitDeadline } from "hearsay/kernel";
+
+/** A deadline `ms` from now. Its timer does not keep the process alive: the client's connection does. */
+export function deadlineIn<T>(ms: number, onTimeout: () => T): WaitDeadline<T> {
+  const wake = (_: Instant, callback: () => void): (() => void) => {
+    const timer = setTimeout(callback, ms).unref();
+    return () => clearTimeout(timer);
+  };
+  return { clock: { wake }, at: (performance.now() + ms) as Instant, onTimeout };
+}
