@@ -42,6 +42,8 @@ describe.skipIf(lacksSerf).each(["randomLinks", "hyparview"] as const)(
           heard.set(node.name, (heard.get(node.name) as number) + value.length);
         });
       }
+      // Only floods start the overlay.
+      (ours[0] as HearsayNode).topic("floods", { delivery: "flood" });
       for (const node of ours) {
         await until(`${node.name} has a link`, 15_000, () => {
           return (node.overlay()?.neighbours.length ?? 0) > 0;

@@ -57,7 +57,7 @@ describe("publish and subscribe", () => {
   it("carry a text from one agent to the other, and to whoever listens at the first", async () => {
     const far = subscribe(1, "news", 2);
     const near = subscribe(0, "news", 2);
-    await until(() => expect(nodes[1]!.overlay()?.neighbours).toHaveLength(1));
+    await until(() => expect(nodes[1]!.topics()[0]?.subscribers).toBe(1));
     await until(() => expect(nodes[0]!.topics()[0]?.subscribers).toBe(1));
     expect(await run(0, ["publish", "news", "it rains"])).toEqual({
       status: 0,
@@ -141,7 +141,7 @@ describe("topics and overlay", () => {
   });
 
   it("show the links, as a table, as JSON and for Graphviz", async () => {
-    nodes[0]!.topic("any");
+    nodes[0]!.topic("any", { delivery: "flood" });
     await until(() => expect(nodes[0]!.overlay()?.neighbours).toHaveLength(1));
     const { address } = nodes[1]!;
     const table = await run(0, ["overlay"]);

@@ -16,7 +16,7 @@ function make(name: string, options: Partial<NodeOptions> = {}): HearsayNode {
   return node;
 }
 
-/** Nodes `n0`, `n1`, … that know each other and have opened `topic`, with links between them. */
+/** Nodes `n0`, `n1`, … that know each other and have opened `topic`. */
 async function cluster(
   count: number,
   topic: string,
@@ -29,13 +29,10 @@ async function cluster(
     if (i > 0) await node.join((made[0] as HearsayNode).address);
     made.push(node);
   }
-  for (const node of made) node.topic(topic);
   await vi.waitFor(() => {
-    for (const node of made) {
-      expect(node.members()).toHaveLength(count);
-      expect(node.overlay()?.neighbours.length).toBeGreaterThan(0);
-    }
+    for (const node of made) expect(node.members()).toHaveLength(count);
   });
+  await Promise.all(made.map((node) => node.topic(topic).ready()));
   return made;
 }
 
@@ -187,6 +184,7 @@ describe("a delivery", () => {
       }
       // Five nodes with two links each are connected, which a flood needs.
       await vi.waitFor(() => {
+        if (delivery !== "flood") return;
         for (const node of made) expect(node.overlay()!.neighbours.length).toBeGreaterThan(1);
       });
       await made[2]!.topic<string>("t").publish("x");
@@ -269,7 +267,7 @@ describe("a node", () => {
     a.on("neighbourDown", ({ name }) => told.push(`down ${name}`));
     await Promise.all([a.start(), b.start()]);
     await b.join(a.address);
-    b.topic("t");
+    b.topic("t", { delivery: "flood" });
     await vi.waitFor(() => expect(told).toEqual(["up b randomLinks"]));
     expect(a.overlay()?.neighbours).toEqual([
       { name: "b", address: b.address, push: "eager", backlogBytes: 0 },

@@ -187,7 +187,7 @@ export class HearsayNode<Metadata = unknown> extends ClusterMember<Metadata> {
   }
 
   /**
-   * The links of the overlay, for floods and for nodes of 9fb040c, and whether they carry payloads or announcements.
+   * The links of the overlay, which carry floods.
    * @advanced
    */
   overlay(): OverlayView | undefined {

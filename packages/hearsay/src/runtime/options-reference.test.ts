@@ -211,7 +211,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "PeerSampling",
-    from: [["overlay/research/sampling/config.ts", "PeerSamplingConfig"]],
+    from: [["overlay/sampling/config.ts", "PeerSamplingConfig"]],
     defaults: resolvePeerSamplingConfig(),
   },
   {

@@ -48,10 +48,6 @@ export interface MadeNode {
   readonly warnings: readonly HearsayError[];
 }
 
-// A round number above the usual sum of those.
-/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
-const PUBLICATION_MARGIN_BYTES = 512;
-
 export function makeNode(
   blueprint: Blueprint,
   { allows, admit, admitMerge, matchPattern }: NodeHooks,
@@ -113,9 +109,9 @@ export function makeNode(
   };
   const zoneOf = zonesOf(membership, blueprint.zoneTag);
   const directory = new Directory({ name, epoch, peers, zoneOf });
-  const linked = config.maxFrameBytes - PUBLICATION_MARGIN_BYTES;
-  const bytes = { datagram: datagramBytes, linked };
-  const broadcast = configs.topics && new BroadcastTenants(configs.topics, context, bytes);
+  const broadcast =
+    configs.topics &&
+    new BroadcastTenants(configs.topics, context, directory, config.maxFrameBytes);
   const pubSub =
     configs.topics && new PubSub({ name, peers, directory, config: configs.topics.pubSub });
   const averaging =

@@ -2,17 +2,13 @@
  * Makes the subsystems of a node, each with what it asks of the node.
  * @module
  */
-import { HearsayError, later } from "../../kernel/index.ts";
+import { HearsayError } from "../../kernel/index.ts";
 import { areSerfs } from "../../membership/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
 import type { Requests } from "../../requests/index.ts";
 import type { ThreeWayExchange } from "../../state/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import { Aggregates } from "../aggregates/aggregates.ts";
-import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
-import type { Delivery } from "../topics/delivery-options.ts";
-import type { TopicCarrier } from "../topics/publish-queue.ts";
-import type { RunningNode } from "../lifecycle/running-node.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
 import type { SubsystemHost } from "./subsystem-host.ts";
@@ -33,8 +29,6 @@ import { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
-import { pubSubPortsOf } from "../topics/pub-sub-ports.ts";
-import type { PubSubPorts } from "../topics/pub-sub-ports.ts";
 import { Topics } from "../topics/topics.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
@@ -113,7 +107,7 @@ export function makeSubsystems(
     halts,
     locks: new Locks(work),
     readiness,
-    topics: topics && makeTopics(options, ports, host, undecodable, channels),
+    topics: topics && new Topics(options, ports, host, undecodable, channels),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,
@@ -130,75 +124,6 @@ export function makeSubsystems(
 function noRequests(): never {
   const message = "jobs on one member need requests: remove the option `requests: false`";
   throw new HearsayError("ERR_STATE", message);
-}
-
-function makeTopics(
-  { name: self, eventBuffer, topics }: SubsystemOptions,
-  { clock, rng }: Ports,
-  host: SubsystemHost,
-  undecodable: Undecodable,
-  channels: NodeChannels,
-): Topics {
-  const carriers = new Map<Delivery, TopicCarrier>();
-  let streams: PubSubPorts | undefined;
-  return new Topics({
-    self,
-    streams: () => host.running && (streams ??= pubSubPortsOf(host.running)),
-    soon: (callback) => {
-      if (clock.soon === undefined) clock.wake(clock.now(), callback);
-      else clock.soon(callback);
-    },
-    trouble: (error) => host.trouble(error),
-    skipped: (event) => host.emit(event),
-    carrier: (delivery) => {
-      const node = host.need();
-      const known = carriers.get(delivery);
-      if (known !== undefined) return known;
-      const made = carrierOf(node, delivery, { clock, rng });
-      carriers.set(delivery, made);
-      return made;
-    },
-    wake: () => {
-      const sleeper = host.running?.broadcast?.sleeper;
-      if (sleeper !== undefined) host.running?.driver.command(sleeper, { type: "wake" });
-    },
-    firstJoin: () => host.firstJoin(),
-    hasLink: () => host.running?.broadcast?.hasLink === true,
-    order: (command) => {
-      const { driver, broadcast } = host.running ?? {};
-      if (broadcast !== undefined) driver?.command(broadcast.carrier("tree").name, command);
-    },
-    now: () => clock.now(),
-    defaultOrder: topics?.order ?? "none",
-    after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
-    whenCaughtUp: (callback) => {
-      if (host.running === undefined) callback();
-      else host.running.driver.whenCaughtUp(callback);
-    },
-    neighbours: () => {
-      return host.running?.broadcast?.view(() => 0).neighbours.map(({ name }) => name) ?? [];
-    },
-    flush: (member) => channels.flush(member),
-    undecodable: (topic, origin, err) => {
-      undecodable({ topic, origin, err }, "a message on a topic does not decode");
-    },
-    onError: (error) => host.threw("a subscriber of a topic", error),
-    buffer: eventBuffer,
-  });
-}
-
-function carrierOf(
-  { machine, driver, broadcast }: RunningNode,
-  delivery: Delivery,
-  { clock, rng }: Pick<Ports, "clock" | "rng">,
-): TopicCarrier {
-  const carrier = (broadcast as BroadcastTenants).carrier(delivery);
-  return {
-    isCongested: () => machine.isCongested && machine.isWaitedFor(clock.now()),
-    maxPayloadBytes: carrier.maxPayloadBytes,
-    isReady: () => carrier.isReady(rng),
-    publish: (command) => driver.command(carrier.name, command),
-  };
 }
 
 function makeAggregates(

@@ -1,14 +1,13 @@
 /**
- * The protocols that carry messages to all nodes (`tree` only beside nodes of 9fb040c): an overlay with a tree on its links, and others that need no
- * links.
+ * The protocols that carry a topic's messages to all nodes. The default delivery, `tree`, uses none
+ * of them: see `pubsub/`.
  *
- *     tree     Ordered( Repaired( Plumtree ))    links of the overlay      all nodes, eventually
- *     flood    Flood                             links of the overlay      all nodes that are connected now
- *     rumor    RumorMongering                    datagrams                 nearly all nodes
- *     mail     DirectMail                        datagrams from the origin all members that they reach
+ *     flood    Flood             links of the overlay        all nodes that are connected now
+ *     rumor    RumorMongering    datagrams                   nearly all nodes
+ *     mail     DirectMail        datagrams from the origin   all members that they reach
  *
  *     overlay  randomLinks   chosen from the whole membership (some hundred nodes)
- *              hyparview     partial views that keep themselves (thousands)
+ *              hyparview     partial views that maintain themselves (thousands)
  *
  * Messages go only to peers that understand them.
  * @module
@@ -17,15 +16,20 @@ import {
   DirectMail,
   Flood,
   MAIL_CHANNEL,
-  Ordered,
-  Plumtree,
-  Repaired,
+  PlumtreeRelay,
   RUMOR_CHANNEL,
   RumorMongering,
 } from "../../broadcast/index.ts";
 import { NO_PEER, registeredChannel } from "../../kernel/index.ts";
-import type { PeerId, PeerSampler, Rng, Tenant } from "../../kernel/index.ts";
-import { HYPARVIEW, HyParView, RandomLinks, Speakers } from "../../overlay/index.ts";
+import type { Channel, DirectoryView, PeerId, Peers, Rng, Tenant } from "../../kernel/index.ts";
+import {
+  entryOf,
+  HYPARVIEW,
+  HyParView,
+  OnDemandOverlay,
+  RandomLinks,
+  Speakers,
+} from "../../overlay/index.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
 
@@ -33,7 +37,7 @@ import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
 export interface NeighbourView {
   readonly name: string;
   readonly address: string;
-  /** Whether payloads travel to it, or announcements. */
+  /** Always `eager`: floods send payloads on every link. */
   readonly push: "eager" | "lazy";
   /**
    * Bytes that were sent to it and are still in this process: many if the neighbour is paused or
@@ -42,7 +46,7 @@ export interface NeighbourView {
   readonly backlogBytes: number;
 }
 
-/** The links of a node that carry topics. */
+/** The links of a node that carry floods. */
 export interface OverlayView {
   readonly overlay: string;
   readonly neighbours: readonly NeighbourView[];
@@ -56,132 +60,79 @@ export interface OverlayView {
  */
 const PACKET_MARGIN_BYTES = 320;
 
-export interface CarrierBytes {
-  /** Of a message in a packet. */
-  readonly datagram: number;
-  /** Of a payload on a link. */
-  readonly linked: number;
-}
+/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
+const FRAME_MARGIN_BYTES = 512;
 
-/** What carries the publications of one delivery. */
-export interface DeliveryCarrier {
-  /** Name of the tenant. */
-  readonly name: string;
-  readonly maxPayloadBytes: number;
-  /** Whether a publication has a link to go by, or needs none. `rng` chooses among members where there is no link. */
-  readonly isReady: (rng: Rng) => boolean;
-}
-
-/** The tenants that carry topics. */
 export class BroadcastTenants {
-  readonly plumtree: Plumtree;
-  readonly #overlay: RandomLinks | HyParView;
-  readonly #carriers: Readonly<Record<Delivery, Tenant>>;
-  readonly #bytes: CarrierBytes;
-  readonly #peers: TenantContext["peers"];
-  readonly #neighbours: PeerSampler;
-  readonly #repaired: { readonly isGreeted: boolean };
-  /** Live members that carry topics. */
-  readonly #capableMembers: Speakers;
+  readonly overlay: OnDemandOverlay;
+  readonly all: readonly Tenant[];
+  readonly #links: RandomLinks | HyParView;
+  readonly #peers: Peers;
+  readonly #overlayMembers: Speakers;
+  readonly #frameBytes: number;
+  readonly #datagramBytes: number;
 
-  constructor(configs: DeliveryConfigs, context: TenantContext, bytes: CarrierBytes) {
-    const { overlay } = configs;
-    const { name, address, epoch, peers, sampler } = context;
-    const self = { name, address };
-    const links =
+  constructor(
+    configs: DeliveryConfigs,
+    { name, address, epoch, peers, sampler, datagramBytes }: TenantContext,
+    directory: DirectoryView,
+    frameBytes: number,
+  ) {
+    const { overlay, hyparview, randomLinks, rumor, mail } = configs;
+    const readers = (channel: Channel): Speakers => new Speakers(channel, peers, sampler);
+    this.#links =
       overlay === HYPARVIEW
-        ? new HyParView({ self, peers, sampler, config: configs.hyparview })
-        : new RandomLinks({ peers, sampler, config: configs.randomLinks });
-    const neighbours = links instanceof HyParView ? links.active : links.neighbours;
+        ? new HyParView({
+            self: { name, address },
+            peers,
+            sampler,
+            config: hyparview,
+            awake: false,
+          })
+        : new RandomLinks({ peers, sampler, config: randomLinks });
     this.#peers = peers;
-    this.#overlay = links;
-    this.#neighbours = neighbours;
-    this.#capableMembers = new Speakers(registeredChannel(overlay), peers, sampler);
-    this.#bytes = bytes;
-    this.plumtree = new Plumtree({
-      name,
-      epoch,
-      overlay,
-      config: configs.plumtree,
-      peers,
-      kept: (id) => repaired.log.get(id),
-    });
-    const repair = { ...configs.repair, sampler: neighbours, overlay };
-    const repaired = new Repaired(this.plumtree, repair);
-    this.#repaired = repaired;
-    this.#carriers = {
-      tree: new Ordered(repaired, { ...configs.ordered, topics: "named" }),
-      flood: new Flood({ name, epoch, overlay }),
-      rumor: new RumorMongering({
-        name,
-        epoch,
-        sampler: new Speakers(RUMOR_CHANNEL, peers, sampler),
-        config: configs.rumor,
-      }),
-      mail: new DirectMail({
-        name,
-        epoch,
-        sampler: new Speakers(MAIL_CHANNEL, peers, sampler),
-        config: configs.mail,
-      }),
-    };
+    this.#overlayMembers = readers(registeredChannel(overlay));
+    this.#frameBytes = frameBytes;
+    this.#datagramBytes = datagramBytes;
+    this.overlay = new OnDemandOverlay(this.#links, peers, directory);
+    this.all = [
+      this.overlay,
+      new PlumtreeRelay(overlay, peers, directory),
+      new Flood({ name, epoch, overlay }),
+      new RumorMongering({ name, epoch, sampler: readers(RUMOR_CHANNEL), config: rumor }),
+      new DirectMail({ name, epoch, sampler: readers(MAIL_CHANNEL), config: mail }),
+    ];
   }
 
-  get all(): readonly Tenant[] {
-    return [this.#overlay as Tenant, ...Object.values(this.#carriers)];
+  /** Whether this node has a link, and the other members have had time to open theirs. */
+  get canFlood(): boolean {
+    return this.overlay.hasStarted && this.#neighbours.length > 0;
   }
 
-  /** Name of the tenant that wants a command `wake`, if one does. */
-  get sleeper(): string | undefined {
-    return this.#overlay instanceof RandomLinks ? this.#overlay.name : undefined;
+  /** Whether any other living member runs the overlay. */
+  hasOverlayMember(rng: Rng): boolean {
+    return this.#overlayMembers.sample(1, NO_PEER, rng).length > 0;
   }
 
-  /** The tenant for a kind of delivery. */
-  carrier(delivery: Delivery): DeliveryCarrier {
-    const isLinked = delivery === "tree" || delivery === "flood";
-    const packet = this.#bytes.datagram - PACKET_MARGIN_BYTES;
-    return {
-      name: this.#carriers[delivery].name,
-      maxPayloadBytes: isLinked ? this.#bytes.linked : packet,
-      isReady: (rng) => !isLinked || this.hasLink || !this.#hasCapableMember(rng),
-    };
-  }
-
-  /** Whether there is a link to another node, and that node has sent what it has. */
-  get hasLink(): boolean {
-    return this.#neighbours.size > 0 && this.#repaired.isGreeted;
-  }
-
-  /** Whether any other live member could be linked to. */
-  #hasCapableMember(rng: Rng): boolean {
-    return this.#capableMembers.sample(1, NO_PEER, rng).length > 0;
+  maxPayloadBytes(delivery: Delivery): number {
+    return delivery === "tree" || delivery === "flood"
+      ? this.#frameBytes - FRAME_MARGIN_BYTES
+      : this.#datagramBytes - PACKET_MARGIN_BYTES;
   }
 
   /** @param backlogOf returns how many bytes wait on the link to a peer */
   view(backlogOf: (peer: PeerId) => number): OverlayView {
-    const overlay = this.#overlay;
-    const lazy = new Set(this.plumtree.lazy);
-    const [links, spares] =
-      overlay instanceof RandomLinks
-        ? [overlay.neighbours.members, []]
-        : [overlay.active.members, overlay.passive.members];
-    const neighbours = links.map((peer) => {
-      const { name, address } = this.#named(peer);
-      return {
-        name,
-        address,
-        push: lazy.has(peer) ? "lazy" : "eager",
-        backlogBytes: backlogOf(peer),
-      } as const;
+    const links = this.#links;
+    const neighbours = this.#neighbours.map((peer): NeighbourView => {
+      const { name, address } = entryOf(peer, this.#peers);
+      return { name, address, push: "eager", backlogBytes: backlogOf(peer) };
     });
-    return {
-      overlay: overlay.name,
-      neighbours,
-      passive: spares.map((peer) => this.#named(peer)),
-    };
+    const spares = links instanceof HyParView ? links.passive.members : [];
+    const passive = spares.map((peer) => entryOf(peer, this.#peers));
+    return { overlay: links.name, neighbours, passive };
   }
 
-  #named(peer: PeerId): { name: string; address: string } {
-    return { name: this.#peers.nameOf(peer), address: this.#peers.addressOf(peer) };
+  get #neighbours(): readonly PeerId[] {
+    return (this.#links instanceof HyParView ? this.#links.active : this.#links.neighbours).members;
   }
 }

@@ -16,7 +16,8 @@ import type {
   RepairOptions,
   RumorConfig,
 } from "../../broadcast/index.ts";
-import { optionError } from "../../kernel/index.ts";
+import { MINUTE_MS, option, optionError, optionTable, ROUND_TRIP_MS } from "../../kernel/index.ts";
+import type { OptionRow, OptionTable } from "../../kernel/index.ts";
 import {
   HYPARVIEW,
   RANDOM_LINKS,
@@ -32,28 +33,27 @@ export type Delivery = "tree" | "flood" | "rumor" | "mail";
 /** Options of all topics of a node. */
 export interface TopicsOptions {
   /**
-   * Which links carry floods, and all messages beside nodes of 9fb040c; the same on every node. `randomLinks`: a few links to random members,
-   * none while no node uses a topic. `hyparview`: partial views, for thousands of nodes. @default
-   * "randomLinks"
+   * Which links carry floods; the same on every node. `randomLinks`: a few links to random members.
+   * `hyparview`: partial views, for thousands of nodes. No link opens until a node opens a topic
+   * with the delivery `flood`. @default "randomLinks"
    */
   readonly overlay?: "randomLinks" | "hyparview";
   /** Options of the overlay `randomLinks`. */
   readonly randomLinks?: Partial<RandomLinksConfig>;
   /** Options of the overlay `hyparview`. */
   readonly hyparview?: Partial<HyParViewConfig>;
-  /** Options of the delivery `tree`. Without nodes of 9fb040c, only `announceEveryMs` and `graftAfterMs` count. */
+  /** Options of the delivery `tree`. Only `announceEveryMs` and `graftAfterMs` have an effect. */
   readonly plumtree?: Partial<PlumtreeConfig>;
   /**
-   * Default of the option `order` of topics, which matters beside nodes of 9fb040c. With `sender`, messages of one node arrive in the
-   * order in which it published them. A missing message delays later ones for at most ten seconds;
-   * then the event `skipped` reports it. @default "none"
+   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
+   * arrive in order. @default "none"
    */
   readonly order?: "none" | "sender";
-  /** Options of `order: "sender"`. */
+  /** @deprecated Has no effect, like `order`. */
   readonly ordered?: Omit<OrderOptions, "topics">;
   /**
-   * How messages that the tree has missed are found and repaired. Without nodes of 9fb040c, only `maxCount` and `maxBytes` count,
-   * and the default of `maxCount` is 16,384.
+   * Limits of the log from which missed messages are repaired. Only `maxCount` and `maxBytes` have
+   * an effect, and the default of `maxCount` is 16,384.
    */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
   /** Options of the delivery `rumor`. */
@@ -62,34 +62,46 @@ export interface TopicsOptions {
   readonly mail?: Partial<MailConfig>;
 }
 
-/**
- * A node's overrides of Plumtree's defaults. Our choices, for links with a delay of milliseconds:
- * announcements are batched, and a graft follows quickly.
- */
+/** The protocol's own table checks the contents, when the size of a packet is known. */
+function nested(): OptionRow<undefined> {
+  return option.rule("an object", (value) => typeof value === "object", undefined);
+}
+
+export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOptions>(
+  {
+    overlay: option.oneOf([RANDOM_LINKS, HYPARVIEW], RANDOM_LINKS),
+    randomLinks: nested(),
+    hyparview: nested(),
+    plumtree: nested(),
+    order: option.oneOf(["none", "sender"], "none"),
+    ordered: nested(),
+    repair: nested(),
+    rumor: nested(),
+    mail: nested(),
+  },
+  { group: "topics", isQualified: true },
+);
+
+/** For links with a delay of milliseconds: announcements are batched, and a graft follows quickly. */
 export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
-  trees: "each",
   announceEveryMs: 50,
-  graftAfterMs: 250,
-  graftAgainMs: 200,
-  replaceParent: true,
-  maxKept: 4096,
+  graftAfterMs: ROUND_TRIP_MS,
 };
 
 /**
  * Without swaps, a cluster can stay split into two overlays with full views. Once a minute costs
  * little.
  */
-export const SWAPPING: Partial<HyParViewConfig> = { swapMs: 60_000 };
+export const SWAPPING: Partial<HyParViewConfig> = { swapMs: MINUTE_MS };
 
 /** The checked options of each protocol. */
-export type DeliveryConfigs = Required<Omit<TopicsOptions, "order">> & {
+export type DeliveryConfigs = Required<
+  Omit<TopicsOptions, "order" | "ordered" | "plumtree" | "repair">
+> & {
   readonly pubSub: PubSubConfig;
 };
 
-/**
- * Messages in the log of streams. Four seconds at 4,000 a second. Beside nodes of 9fb040c it has
- * the 4,096 of their logs.
- */
+/** Messages in the log of streams: four seconds at 4,000 a second. */
 const LOGGED_MESSAGES = 16_384;
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -98,6 +110,7 @@ export function deliveryConfigs(options: TopicsOptions, packetBytes: number): De
   const isHyParView = overlay === HYPARVIEW;
   const plumtree = resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, ...options.plumtree });
   const repair = resolveRepairConfig({ packetBytes, ...options.repair });
+  resolveOrderOptions({ ...options.ordered });
   const { announceEveryMs, graftAfterMs } = plumtree;
   const maxCount = options.repair?.maxCount ?? LOGGED_MESSAGES;
   return {
@@ -105,15 +118,10 @@ export function deliveryConfigs(options: TopicsOptions, packetBytes: number): De
     overlay,
     hyparview: isHyParView ? resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }) : {},
     randomLinks: isHyParView ? {} : resolveRandomLinksConfig(options.randomLinks ?? {}),
-    plumtree,
-    repair,
-    ordered: resolveOrderOptions({ ...options.ordered }),
     rumor: resolveRumorConfig({ packetBytes, ...options.rumor }),
     mail: resolveMailConfig({ packetBytes, ...options.mail }),
   };
 }
-
-const OVERLAYS: ReadonlySet<unknown> = new Set([undefined, RANDOM_LINKS, HYPARVIEW]);
 
 /**
  * Checks what can be checked before a node is made.
@@ -124,19 +132,6 @@ export function checkTopics(topics: TopicsOptions | false): TopicsOptions | unde
   if (typeof topics !== "object" || topics === null) {
     throw optionError("topics", "an object, or false for none", topics);
   }
-  if (!OVERLAYS.has(topics.overlay)) {
-    throw optionError("topics.overlay", `${RANDOM_LINKS} or ${HYPARVIEW}`, topics.overlay);
-  }
-  if (topics.order !== undefined && topics.order !== "none" && topics.order !== "sender") {
-    throw optionError("topics.order", "none or sender", topics.order);
-  }
+  TOPICS_OPTIONS.resolve(topics);
   return topics;
-}
-
-const DELIVERIES: ReadonlySet<unknown> = new Set<Delivery>(["tree", "flood", "rumor", "mail"]);
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkDelivery(delivery: unknown): Delivery {
-  if (DELIVERIES.has(delivery)) return delivery as Delivery;
-  throw optionError("delivery", "tree, flood, rumor or mail", delivery);
 }

@@ -4,8 +4,8 @@
  */
 import { MAX_TOPIC_BYTES } from "../../broadcast/index.ts";
 import { utf8Size } from "../../codec/index.ts";
-import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
-import { checkDelivery } from "./delivery-options.ts";
+import { checkNames, HearsayError, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
 import type { Delivery } from "./delivery-options.ts";
 import { jsonEncoding } from "./topic-encoding.ts";
 import type { TopicEncoding } from "./topic-encoding.ts";
@@ -20,8 +20,8 @@ export interface TopicOptions<T> {
   /** Two functions between a value and its bytes; the same on every node. @default JSON */
   readonly encoding?: TopicEncoding<T>;
   /**
-   * `sender`: messages that a node published by the tree arrive here in the order in which it
-   * published them, also beside nodes of 9fb040c. Without those they always do. @default the node's option `topics.order`, which is "none"
+   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
+   * arrive in order. @default the node's option `topics.order`, which is "none"
    */
   readonly order?: "none" | "sender";
   /**
@@ -32,7 +32,7 @@ export interface TopicOptions<T> {
   readonly history?: boolean;
   /**
    * Ms for which other nodes wait for an announced message of this node before they request it.
-   * With less, lost messages arrive earlier, and more messages are sent twice. Range 1..600,000.
+   * With less, lost messages arrive earlier, and more messages are sent twice.
    * @default the node's option `topics.plumtree.graftAfterMs`, which is 250
    */
   readonly askAfterMs?: number;
@@ -46,29 +46,31 @@ export interface ResolvedTopicOptions<T> {
   readonly askAfterMs: number | undefined;
 }
 
-const NAMES: Readonly<Record<keyof TopicOptions<unknown>, true>> = {
-  delivery: true,
-  encoding: true,
-  order: true,
-  history: true,
-  askAfterMs: true,
-};
+function isEncoding(value: unknown): boolean {
+  const { encode, decode } = (value ?? {}) as Partial<TopicEncoding<unknown>>;
+  return typeof encode === "function" && typeof decode === "function";
+}
+
+export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = optionTable<
+  ResolvedTopicOptions<unknown>
+>(
+  {
+    delivery: option.oneOf(["tree", "flood", "rumor", "mail"], "tree"),
+    encoding: option.rule("an object with functions encode and decode", isEncoding, jsonEncoding()),
+    order: option.oneOf(["none", "sender"], "none"),
+    history: option.boolean(true),
+    askAfterMs: option.integer(1, 600_000, undefined),
+  },
+  { group: "topic" },
+);
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveTopicOptions<T>(
   options: TopicOptions<T>,
   nodeOrder: "none" | "sender",
 ): ResolvedTopicOptions<T> {
-  checkNames(options, NAMES, "topic");
-  const { delivery = "tree", encoding = jsonEncoding<T>(), order = nodeOrder } = options;
-  const { history = true, askAfterMs } = options;
-  if (typeof encoding?.encode !== "function" || typeof encoding.decode !== "function") {
-    throw optionError("encoding", "an object with functions encode and decode", encoding);
-  }
-  if (order !== "none" && order !== "sender") throw optionError("order", "none or sender", order);
-  if (typeof history !== "boolean") throw optionError("history", "true or false", history);
-  if (askAfterMs !== undefined) checkInteger("askAfterMs", askAfterMs, 1, 600_000);
-  return { delivery: checkDelivery(delivery), encoding, order, history, askAfterMs };
+  const { order = nodeOrder } = options;
+  return TOPIC_OPTIONS.resolve({ ...options, order }) as ResolvedTopicOptions<T>;
 }
 
 /**
@@ -80,17 +82,17 @@ export function checkSameOptions<T>(
   open: ResolvedTopicOptions<T>,
   asked: TopicOptions<T>,
 ): void {
-  checkNames(asked, NAMES, "topic");
-  for (const option of Object.keys(NAMES) as (keyof TopicOptions<T>)[]) {
-    if (asked[option] === undefined || asked[option] === open[option]) continue;
+  checkNames(asked, TOPIC_OPTIONS.rows, "topic");
+  for (const name of Object.keys(TOPIC_OPTIONS.rows) as (keyof TopicOptions<T>)[]) {
+    if (asked[name] === undefined || asked[name] === open[name]) continue;
     const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
     const message =
-      `topic ${topic} is open already with another ${option}: ` +
+      `topic ${topic} is open already with another ${name}: ` +
       `use the same, or a topic with another name`;
     throw new HearsayError("ERR_OPTION", message, {
-      option,
-      expected: shown(open[option]),
-      received: shown(asked[option]),
+      option: name,
+      expected: shown(open[name]),
+      received: shown(asked[name]),
     });
   }
 }

@@ -7,15 +7,8 @@
  * @module
  */
 import type { Delivered } from "../../broadcast/index.ts";
-import {
-  abortable,
-  checkNames,
-  HearsayError,
-  NEVER,
-  optionError,
-  untilAborted,
-} from "../../kernel/index.ts";
-import type { AbortOptions, Instant } from "../../kernel/index.ts";
+import { abortable, HearsayError, NEVER, option, optionTable } from "../../kernel/index.ts";
+import type { AbortOptions, Instant, OptionTable } from "../../kernel/index.ts";
 import { unpackPayloads } from "../../pubsub/index.ts";
 import type { RunReceived } from "../../pubsub/index.ts";
 import { Emitter } from "../events/emitter.ts";
@@ -49,26 +42,32 @@ export interface SubscribeOptions {
   readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
 }
 
-/** What a topic needs of its node. */
-export interface TopicPorts {
-  /** Sends bytes at once, or resolves when the links have taken them. */
-  publish(
-    topic: string,
-    payload: Uint8Array,
-    options: ResolvedTopicOptions<unknown>,
-  ): Promise<void> | undefined;
-  /** Resolves when the other members know whether this node wants the topic's messages. */
-  ready(topic: string): Promise<void>;
-  /** Asks for a call of `decide`, when the code that runs now has ended. */
-  reconsider(topic: string): void;
-  /** The topic is closed here: its place is free. Resolves when others have its publications. */
-  close(topic: string): Promise<void>;
-  now(): Instant;
-  /** Something was published that the encoding does not read. */
-  undecodable(topic: string, origin: string, error: unknown): void;
-  onError(error: unknown): void;
-  trouble(error: Error): void;
+export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<SubscribeOptions>(
+  { onMissed: option.function(undefined) },
+  { group: "subscribe" },
+);
+
+/** The node that has opened a topic. */
+export interface TopicOwner {
+  readonly publications: {
+    /** Sends bytes at once, or resolves when the links have taken them. */
+    publish(
+      topic: string,
+      payload: Uint8Array,
+      options: ResolvedTopicOptions<unknown>,
+    ): Promise<void> | undefined;
+  };
+  readonly clock: { now(): Instant };
+  readonly host: { trouble(error: Error): void; threw(what: string, error: unknown): void };
   readonly buffer: EventBuffer;
+  /** Reports a message that the encoding does not read. */
+  readonly undecodable: (facts: Readonly<Record<string, unknown>>, message: string) => void;
+  /** Resolves when the other members know whether this node wants the topic's messages. */
+  ready(topic: string, options: AbortOptions): Promise<void>;
+  /** Schedules a call of `decide` for the end of the current tick. */
+  reconsider(topic: string): void;
+  /** Frees the topic's name. Resolves when the receivers have its publications. */
+  closeTopic(topic: string): Promise<void>;
 }
 
 /** A topic that a node has opened or knows of, with its counters. */
@@ -94,7 +93,7 @@ export class Topic<T = unknown> {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedTopicOptions<T>;
-  readonly #ports: TopicPorts;
+  readonly #owner: TopicOwner;
   readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
   /** Encoded size of the message that is being delivered. */
   #bytes = 0;
@@ -115,11 +114,14 @@ export class Topic<T = unknown> {
   #withoutOnMissed = 0;
   #lost = 0;
 
-  constructor(name: string, options: ResolvedTopicOptions<T>, ports: TopicPorts) {
+  constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
     this.name = name;
     this.options = options;
-    this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError, () => this.#bytes);
+    this.#owner = owner;
+    this.#emitter = new Emitter(
+      (error) => owner.host.threw("a subscriber of a topic", error),
+      () => this.#bytes,
+    );
   }
 
   /**
@@ -137,10 +139,11 @@ export class Topic<T = unknown> {
   /**
    * Resolves when this node has found others, and all members know that it has the topic open. From
    * then on its subscribers get everything that is published, or a report of what they have missed.
+   * With the delivery `flood`, it also waits for a link of the overlay.
    * @throws HearsayError `ERR_STATE` when the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return untilAborted(this.#ports.ready(this.name), options);
+    return this.#owner.ready(this.name, options);
   }
 
   /**
@@ -152,7 +155,7 @@ export class Topic<T = unknown> {
   close(): Promise<void> {
     if (this.#ended === undefined) {
       this.end(`topic ${this.name} was closed: open it again first`);
-      this.#closed = this.#ports.close(this.name);
+      this.#closed = this.#owner.closeTopic(this.name);
     }
     return this.#closed ?? Promise.resolve();
   }
@@ -162,7 +165,10 @@ export class Topic<T = unknown> {
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
-    const onMissed = onMissedOf(options);
+    // A method that is passed as a callback gets further arguments, such as an index.
+    const { onMissed } = SUBSCRIBE_OPTIONS.resolve(
+      typeof options === "object" ? options : undefined,
+    );
     const withoutOnMissed = onMissed === undefined ? 1 : 0;
     const off = this.#emitter.on("message", handler);
     const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
@@ -187,7 +193,7 @@ export class Topic<T = unknown> {
     buffer: Partial<EventBuffer> = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
     this.#count(1);
-    return this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => this.#count(-1));
+    return this.#emitter.events({ ...this.#owner.buffer, ...buffer }, () => this.#count(-1));
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
@@ -237,12 +243,12 @@ export class Topic<T = unknown> {
       `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
       "it was further behind than topics.repair keeps, or their delivery repairs nothing. " +
       "Pass onMissed to subscribe() to make up for such losses";
-    this.#ports.trouble(new HearsayError("ERR_MISSED", message));
+    this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
   /** @internal From now on messages can come. */
   begin(): void {
-    this.#since = this.options.history ? -Infinity : this.#ports.now();
+    this.#since = this.options.history ? -Infinity : this.#owner.clock.now();
   }
 
   /** @internal Returns whether others are to send the topic's messages to this node. */
@@ -258,7 +264,7 @@ export class Topic<T = unknown> {
   }
 
   #isTooOld(ageMs: number): boolean {
-    return ageMs > 0 && this.#ports.now() - ageMs < this.#since;
+    return ageMs > 0 && this.#owner.clock.now() - ageMs < this.#since;
   }
 
   #emit(payload: Uint8Array, origin: string, number: number, hops: number): void {
@@ -269,7 +275,10 @@ export class Topic<T = unknown> {
     try {
       value = decodeWith(this.options.encoding, payload);
     } catch (error) {
-      return this.#ports.undecodable(topic, origin, error);
+      return this.#owner.undecodable(
+        { topic, origin, err: error },
+        "a message on a topic does not decode",
+      );
     }
     this.#bytes = payload.length;
     this.#emitter.emit({ type: "message", topic, value, origin, number, hops });
@@ -280,8 +289,8 @@ export class Topic<T = unknown> {
     this.#isUsed = true;
     if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
     // What was published while this node had no subscriber is not for a later subscriber.
-    if (!this.#wantsMessages) this.#since = this.#ports.now();
-    this.#ports.reconsider(this.name);
+    if (!this.#wantsMessages) this.#since = this.#owner.clock.now();
+    this.#owner.reconsider(this.name);
   }
 
   /** No async function: most publications wait for nothing, and need no promise of their own. */
@@ -289,7 +298,7 @@ export class Topic<T = unknown> {
     let sent: Promise<void> | undefined;
     try {
       if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
-      sent = this.#ports.publish(this.name, this.#encode(value), this.options);
+      sent = this.#owner.publications.publish(this.name, this.#encode(value), this.options);
     } catch (error) {
       return Promise.reject(error as Error);
     }
@@ -322,14 +331,4 @@ export class Topic<T = unknown> {
     const message = `the encoding of topic ${this.name} gives ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-function onMissedOf(options: SubscribeOptions | undefined): SubscribeOptions["onMissed"] {
-  // A method that is passed as a callback gets further arguments, such as an index.
-  if (typeof options !== "object") return undefined;
-  checkNames(options, { onMissed: true }, "subscribe");
-  const { onMissed } = options;
-  if (onMissed === undefined || typeof onMissed === "function") return onMissed;
-  throw optionError("onMissed", "a function", onMissed);
 }

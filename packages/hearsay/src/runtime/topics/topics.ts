@@ -2,35 +2,22 @@
  * The topics of a node: those that its application has opened, and known ones of others.
  * @module
  */
-import type { Delivered, OrderCommand, Skipped } from "../../broadcast/index.ts";
-import { HearsayError, optionError } from "../../kernel/index.ts";
-import type { Instant, NodeEvent } from "../../kernel/index.ts";
+import type { Delivered } from "../../broadcast/index.ts";
+import { HearsayError, optionError, Waiters } from "../../kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../kernel/index.ts";
 import type { MessagesLost, RunReceived, StreamsHandedOver } from "../../pubsub/index.ts";
+import type { NodeChannels } from "../channels/node-channels.ts";
 import type { EventBuffer } from "../events/emitter.ts";
+import type { Clock, Ports } from "../host/clock.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import { Publications } from "./publications.ts";
-import type { PublicationsPorts } from "./publications.ts";
+import { Publications, soon } from "./publications.ts";
+import type { TopicNode } from "./publications.ts";
 import { Topic } from "./topic.ts";
-import type { TopicPorts, TopicView } from "./topic.ts";
+import type { TopicOwner, TopicView } from "./topic.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
 import type { TopicOptions } from "./topic-options.ts";
-
-export interface TopicsPorts extends PublicationsPorts {
-  /** A topic has been opened: links of the overlay are needed. */
-  wake(): void;
-  /** Whether this node has a link of the overlay. */
-  hasLink(): boolean;
-  /** Says whether messages on a topic that come on the overlay are delivered in order. */
-  order(command: OrderCommand): void;
-  now(): Instant;
-  /** The order of topics that are opened without the option. */
-  readonly defaultOrder: "none" | "sender";
-  undecodable(topic: string, origin: string, error: unknown): void;
-  onError(error: unknown): void;
-  trouble(error: Error): void;
-  skipped(event: Skipped): void;
-  readonly buffer: EventBuffer;
-}
 
 /**
  * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Room for a topic for each user of
@@ -43,44 +30,41 @@ const MAX_TOPICS = 131_072;
  */
 const MAX_LISTED_TOPICS = 1024;
 
-/** Waits in `ready`. */
-interface ReadyWaiter {
-  readonly topic: string;
-  readonly resolve: () => void;
-  readonly reject: (error: Error) => void;
-}
-
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
-export class Topics implements Subsystem {
-  readonly #ports: TopicsPorts;
+export class Topics implements Subsystem, TopicOwner {
+  readonly publications: Publications;
+  readonly clock: Clock;
+  readonly host: SubsystemHost;
+  readonly buffer: EventBuffer;
+  readonly undecodable: TopicOwner["undecodable"];
+  readonly #defaultOrder: "none" | "sender";
   readonly #open = new Map<string, OpenTopic>();
   /** Counts of received messages on topics that are not open here. */
   readonly #unopenedCounts = new Map<string, number>();
-  readonly #publications: Publications;
-  readonly #portsOfTopics: TopicPorts;
-  readonly #readyWaiters = new Set<ReadyWaiter>();
+  /** The callers of `ready`, by topic. */
+  readonly #unready = new Map<string, Waiters>();
   /** Topics that may have begun or ceased to want messages in the code that runs now. */
   readonly #undeclared = new Set<string>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
 
-  constructor(ports: TopicsPorts) {
-    const publications = new Publications(ports, (own) => this.#open.get(own.topic)?.deliver(own));
-    this.#ports = ports;
-    this.#publications = publications;
-    this.#portsOfTopics = {
-      publish: (topic, payload, options) => publications.publish(topic, payload, options),
-      ready: (topic) => this.#ready(topic),
-      close: (topic) => this.#close(topic),
-      reconsider: (topic) => this.#reconsider(topic),
-      now: () => ports.now(),
-      undecodable: (...facts) => ports.undecodable(...facts),
-      onError: (error) => ports.onError(error),
-      trouble: (error) => ports.trouble(error),
-      buffer: ports.buffer,
-    };
+  constructor(
+    { name, eventBuffer, topics }: Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics">,
+    ports: Ports,
+    host: SubsystemHost,
+    undecodable: TopicOwner["undecodable"],
+    channels: NodeChannels,
+  ) {
+    this.publications = new Publications(name, ports, host, channels, (own) => {
+      this.#open.get(own.topic)?.deliver(own);
+    });
+    this.clock = ports.clock;
+    this.host = host;
+    this.buffer = eventBuffer;
+    this.undecodable = undecodable;
+    this.#defaultOrder = topics?.order ?? "none";
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -94,27 +78,23 @@ export class Topics implements Subsystem {
       checkSameOptions(name, known.options, options);
       return known;
     }
-    const resolved = resolveTopicOptions(options, this.#ports.defaultOrder);
+    const resolved = resolveTopicOptions(options, this.#defaultOrder);
     if (this.#open.size >= MAX_TOPICS) {
       const message = `${MAX_TOPICS} topics are open already: close those that are no longer used`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const topic = new Topic<T>(name, resolved, this.#portsOfTopics);
+    const topic = new Topic<T>(name, resolved, this);
     this.#open.set(name, topic);
     this.#unopenedCounts.delete(name);
-    if (this.#ended !== undefined) {
-      topic.end(this.#ended.message);
-      return topic;
-    }
-    this.#begin(topic);
-    if (this.#open.size === 1) this.#ports.wake();
+    if (this.#ended === undefined) this.#begin(topic);
+    else topic.end(this.#ended.message);
     return topic;
   }
 
   /** Open topics, and known ones of others. */
   views(): TopicView[] {
     const others = new Map(this.#unopenedCounts);
-    for (const name of this.#ports.streams()?.names() ?? []) {
+    for (const name of this.host.running?.directory.names("topic") ?? []) {
       if (others.size >= MAX_LISTED_TOPICS) break;
       if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
     }
@@ -126,7 +106,6 @@ export class Topics implements Subsystem {
 
   start(): void {
     for (const topic of this.#open.values()) this.#begin(topic);
-    if (this.#open.size > 0) this.#ports.wake();
   }
 
   deliver(event: NodeEvent): boolean {
@@ -141,29 +120,29 @@ export class Topics implements Subsystem {
         this.#onLost(event as MessagesLost);
         return true;
       case "streamsHandedOver":
-        this.#publications.onHandedOver((event as StreamsHandedOver).ticket);
+        this.publications.onHandedOver((event as StreamsHandedOver).ticket);
         return true;
       case "linksDrained":
       case "subscribersFree":
-        this.#publications.release();
+        this.publications.release();
         return true;
       case "subscriptionsSettled":
-        this.#publications.onSettled();
+        this.publications.onSettled();
         this.#resolveReady();
         return true;
-      case "greeted":
+      case "overlayStarted":
       case "neighbourUp":
-        this.#publications.release();
+        this.publications.release();
         this.#resolveReady();
-        return event.type === "greeted";
+        return event.type === "overlayStarted";
       default:
         return false;
     }
   }
 
-  /** Resolves when others have what this node has published, or are gone. It has no limit of time. */
+  /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
   handOn(): Promise<void> {
-    return this.#publications.handOn(undefined);
+    return this.publications.handOn(undefined);
   }
 
   /** Describes what `handOn` still waits for. */
@@ -171,16 +150,39 @@ export class Topics implements Subsystem {
     const waiting = this.views().filter((view) => view.waiting > 0);
     const descriptions = [
       ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
-      ...this.#publications.awaited.map((member) => `messages to ${member}`),
+      ...this.publications.awaited.map((member) => `messages to ${member}`),
     ];
     return descriptions.length > 0 ? descriptions : ["the latest publications"];
   }
 
   close(error: Error): void {
     this.#ended = error;
-    this.#publications.close(error);
-    for (const { reject } of this.#readyWaiters) reject(error);
+    this.publications.close(error);
+    for (const waiters of this.#unready.values()) waiters.reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
+  }
+
+  ready(name: string, { signal }: AbortOptions): Promise<void> {
+    if (this.#ended !== undefined) return Promise.reject(this.#ended);
+    const waiters = this.#unready.get(name) ?? new Waiters();
+    const ready = waiters.wait({ signal });
+    if (this.#isReady(name)) waiters.resolve();
+    else this.#unready.set(name, waiters);
+    return ready;
+  }
+
+  reconsider(name: string): void {
+    if (this.host.running === undefined) return;
+    if (this.#undeclared.size === 0) soon(this.clock, () => this.#declare());
+    this.#undeclared.add(name);
+  }
+
+  closeTopic(name: string): Promise<void> {
+    const { published, waiting } = (this.#open.get(name) as OpenTopic).view();
+    this.#open.delete(name);
+    // At once: if the topic is opened again, that is a new subscription.
+    this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
+    return published + waiting === 0 ? Promise.resolve() : this.publications.handOn(name);
   }
 
   /** A message that goes to all nodes. */
@@ -192,75 +194,49 @@ export class Topics implements Subsystem {
       if (count === undefined && this.#unopenedCounts.size >= MAX_LISTED_TOPICS) return;
       return void this.#unopenedCounts.set(name, (count ?? 0) + 1);
     }
-    if (hops === 0 && topic.options.delivery !== "tree") this.#publications.name(event);
+    if (hops === 0 && topic.options.delivery !== "tree") this.publications.name(event);
     topic.deliver(event);
     if (hops === 0) return;
-    this.#ports.streams()?.command({ type: "arrived", topic: name, origin, epoch, number });
+    this.publications.command({ type: "arrived", topic: name, origin, epoch, number });
   }
 
   #onLost(event: MessagesLost): void {
     const { topic, origin, epoch, from, to, count } = event;
     this.#open.get(topic)?.miss(origin, count);
-    this.#ports.skipped({ type: "skipped", origin, epoch, from, to, topic, count });
+    this.host.emit({ type: "skipped", origin, epoch, from, to, topic, count });
   }
 
-  /** From here on the topic's messages come. */
   #begin(topic: OpenTopic): void {
     topic.begin();
-    this.#order(topic, true);
-    this.#reconsider(topic.name);
+    this.reconsider(topic.name);
+    const node = this.host.running as TopicNode | undefined;
+    if (topic.options.delivery !== "flood") return;
+    node?.driver.command(node.broadcast.overlay.name, { type: "flood" });
   }
 
-  #order({ name, options: { order, history } }: OpenTopic, isOrdered: boolean): void {
-    if (order === "sender") this.#ports.order({ type: "order", topic: name, isOrdered, history });
-  }
-
-  #reconsider(name: string): void {
-    if (this.#ports.streams() === undefined) return;
-    if (this.#undeclared.size === 0) this.#ports.soon(() => this.#declare());
-    this.#undeclared.add(name);
-  }
-
-  /** Not earlier, so that a node which opens a topic and publishes at once never subscribes. */
+  /** Deferred, so that a node which opens a topic and publishes at once never subscribes. */
   #declare(): void {
     const names = [...this.#undeclared];
-    const streams = this.#ports.streams();
     this.#undeclared.clear();
-    streams?.command({ type: "wake" });
+    this.publications.command({ type: "wake" });
     for (const topic of names) {
       const isSubscribed = this.#open.get(topic)?.decide() ?? false;
-      streams?.command({ type: "subscribe", topic, isSubscribed });
+      this.publications.command({ type: "subscribe", topic, isSubscribed });
     }
     this.#resolveReady();
   }
 
-  #close(name: string): Promise<void> {
-    const topic = this.#open.get(name) as OpenTopic;
-    this.#open.delete(name);
-    this.#order(topic, false);
-    // At once: if it is opened again, that is a new subscription.
-    this.#ports.streams()?.command({ type: "subscribe", topic: name, isSubscribed: false });
-    const { published, waiting } = topic.view();
-    return published + waiting === 0 ? Promise.resolve() : this.#publications.handOn(name);
-  }
-
-  #isReady(topic: string): boolean {
-    const isSettled = this.#ports.streams()?.isSettled(topic) ?? true;
-    return isSettled && !this.#undeclared.has(topic);
-  }
-
-  #ready(topic: string): Promise<void> {
-    if (this.#ended !== undefined) return Promise.reject(this.#ended);
-    if (this.#ports.hasLink() && this.#isReady(topic)) return Promise.resolve();
-    return new Promise((resolve, reject) => this.#readyWaiters.add({ topic, resolve, reject }));
+  #isReady(name: string): boolean {
+    const node = this.host.running as TopicNode | undefined;
+    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
+    return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
 
   #resolveReady(): void {
-    if (!this.#ports.hasLink()) return;
-    for (const one of this.#readyWaiters) {
-      if (!this.#isReady(one.topic)) continue;
-      this.#readyWaiters.delete(one);
-      one.resolve();
+    for (const [name, waiters] of this.#unready) {
+      if (this.#isReady(name)) waiters.resolve();
+      if (waiters.size === 0) this.#unready.delete(name);
     }
   }
 }

@@ -73,7 +73,7 @@ test.each([3, 5, 20])(
         if (round === 6) {
           const node = await cluster.restart("n1");
           listen(cluster, [node], "t", heard);
-          await cluster.until(() => (node.overlay()?.neighbours.length ?? 0) > 1);
+          await node.topic("t").ready();
         }
         const began = cluster.now();
         const publishers = cluster.nodes.slice(0, 5);
