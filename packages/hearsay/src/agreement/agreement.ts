@@ -8,17 +8,15 @@
  * @see docs/protocols/agreement.md
  * @module
  */
-import { Deadlines, earlier, NEVER, NO_PEER } from "../kernel/index.ts";
+import { Deadlines, earlier, HAS_DIRECTORY, NEVER, NO_PEER } from "../kernel/index.ts";
+import { restoreState, saveState, wiring } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { TenantWire } from "../kernel/index.ts";
 import { askAgain, reconsider } from "./candidate.ts";
-import { ForceLeaves } from "./force-leaves.ts";
-import type { SavedForceLeaves } from "./force-leaves.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
 import { viewsOf } from "./ledger.ts";
-import { deepCopy } from "./deep-copy.ts";
 import {
   advance,
   deadlineOf,
@@ -31,11 +29,9 @@ import {
 import { newRingState } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import { ClusterState } from "./cluster-state.ts";
-import type { SavedCluster } from "./cluster-state.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
 import { Notices } from "./notices.ts";
-import type { SavedNotices } from "./notices.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
@@ -55,64 +51,60 @@ interface Context {
   readonly effects: SessionEffects<AgreementMessage>;
 }
 
-interface SavedAgreement {
-  readonly rings: ReadonlyMap<string, RingState>;
-  readonly deadlines: readonly (readonly [string, Instant])[];
-  readonly cluster: SavedCluster;
-  readonly forceLeaves: SavedForceLeaves;
-  readonly notices: SavedNotices;
-}
-
 /**
  * Bytes for one member that are not acknowledged, before the session counts as full. Four times
  * `MAX_RECORD_BYTES`, so that a snapshot fits.
  */
 const FULL_BYTES: number = 64 << 20;
 
+const WIRE: TenantWire<AgreementMessage> = wiring({
+  messages: AGREEMENT_MESSAGES,
+  // Members without this capability count as nodes of 0.1 or 0.2, and take no part.
+  capabilities: [HAS_DIRECTORY],
+  sessions: { fullBytes: FULL_BYTES, isReadByOldPeers: false },
+});
+
 export class AgreementProtocol implements Tenant<AgreementMessage, AgreementCommand> {
   readonly name = "hearsay.agreement";
-  readonly wire: TenantWire<AgreementMessage> = {
-    messages: AGREEMENT_MESSAGES,
-    sessions: { fullBytes: FULL_BYTES, isReadByOldPeers: false },
-  };
+  readonly wire: TenantWire<AgreementMessage> = WIRE;
   readonly cluster: ClusterState;
   readonly #self: string;
   readonly #peers: Peers;
   readonly #timing: AgreementTiming;
-  readonly #rings = new Map<string, RingState>();
-  readonly #deadlines = new Deadlines<string>();
-  readonly #forceLeaves: ForceLeaves;
-  readonly #notices: Notices;
+  private readonly rings = new Map<string, RingState>();
+  private readonly deadlines = new Deadlines<string>();
+  /** For each `forceLeave`, the members that have not answered. */
+  private readonly forceLeaves = new Map<number, Set<string>>();
+  private readonly notices: Notices;
 
   constructor({ name, peers, probeIntervalMs }: AgreementParts) {
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
     this.cluster = new ClusterState(peers);
-    this.#forceLeaves = new ForceLeaves(this.cluster);
-    this.#notices = new Notices({
+    this.notices = new Notices({
       self: name,
       peers,
       cluster: this.cluster,
       noticeOf: (ring, serial) => {
-        const state = this.#rings.get(ring);
+        const state = this.rings.get(ring);
         return state && noticeOf(state, name, serial);
       },
     });
   }
 
   get deadline(): Instant {
-    return earlier(this.#deadlines.next, this.#notices.deadline);
+    return earlier(this.deadlines.next, this.notices.deadline);
   }
 
   /** The state of a ring. Do not change it. */
   ring(name: string): Readonly<RingState> | undefined {
-    return this.#rings.get(name);
+    return this.rings.get(name);
   }
 
   /** Whether this node may act in a ring now. */
   mayAct(name: string, now: Instant): boolean {
-    const ring = this.#rings.get(name);
+    const ring = this.rings.get(name);
     return ring !== undefined && mayAct(ring, now);
   }
 
@@ -146,14 +138,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Context["effects"]): void {
-    this.#notices.onSession(input, { now, effects });
+    this.notices.onSession(input, { now, effects });
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     const name = this.#nameOf(peer);
     if (name === undefined) return;
     if (reason === "refused") this.cluster.refused(name);
-    if (reason === "incapable") this.cluster.of9fb040c.add([name]);
-    this.#forceLeaves.lose(name, effects);
+    this.#endForceLeaves(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
       const wasAsked = step.ring.election?.pending.has(name) === true;
       onMemberLost(step, name);
@@ -164,23 +155,12 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     });
   }
 
-  save(): SavedAgreement {
-    return {
-      rings: deepCopy(this.#rings),
-      deadlines: this.#deadlines.entries(),
-      cluster: this.cluster.save(),
-      forceLeaves: this.#forceLeaves.save(),
-      notices: this.#notices.save(),
-    };
+  save(): Saved {
+    return saveState(this);
   }
 
-  restore(given: Saved): void {
-    const saved = given as SavedAgreement;
-    for (const [name, ring] of deepCopy(saved.rings)) this.#rings.set(name, ring);
-    for (const [name, at] of saved.deadlines) this.#deadlines.set(name, at);
-    this.cluster.restore(saved.cluster);
-    this.#forceLeaves.restore(saved.forceLeaves);
-    this.#notices.restore(saved.notices);
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 
   #onMessage(peer: PeerId, message: AgreementMessage, context: Context): void {
@@ -189,15 +169,15 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (from === this.#self) return effects.drop("stranger");
     this.cluster.onMessageFrom(from, peer);
     if (message.type === "dismissed")
-      return this.#forceLeaves.onAnswer(from, message.id, message.isKnown, effects);
+      return this.#onDismissed(from, message.id, message.isKnown, effects);
     if (message.type === "dismiss") {
       const isKnown = this.#dismiss(message.name, context);
       return effects.post(peer, { type: "dismissed", id: message.id, isKnown });
     }
-    if (message.type === "noticed") return this.#notices.onEcho(peer, message, context);
+    if (message.type === "noticed") return this.notices.onEcho(peer, message, context);
     if (message.type === "notice") return this.#onNotice(peer, message, context);
     if (message.type === "announce") this.cluster.onAnnouncement(from, message);
-    const ring = this.#rings.get(message.ring);
+    const ring = this.rings.get(message.ring);
     if (ring !== undefined && !ring.hasLeft)
       return this.#step(ring, context, (step) => onRingMessage(step, from, message));
     if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
@@ -211,19 +191,16 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   #onNotice(peer: PeerId, wave: NoticeWave, context: Context): void {
     const { notice } = wave;
     const { ring, rule } = notice;
-    this.#notices.passOn(peer, wave, context);
+    this.notices.passOn(peer, wave, context);
     const isLatest = this.cluster.takeNotice(notice);
-    const state = this.#rings.get(ring);
+    const state = this.rings.get(ring);
     if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
     else if (isLatest) context.effects.notify<AgreementEvent>({ type: "ringAsked", ring, rule });
   }
 
   #onCommand(command: AgreementCommand, context: Context): void {
-    if (command.type === "dismiss") {
-      const { id, name } = command;
-      return this.#forceLeaves.spread(id, name, this.#dismiss(name, context), context.effects);
-    }
-    const known = this.#rings.get(command.ring);
+    if (command.type === "dismiss") return this.#forceLeave(command.id, command.name, context);
+    const known = this.rings.get(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
       return this.#open(command, context);
     }
@@ -232,7 +209,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   #open(command: OpenRingCommand, context: Context): void {
     const ring = newRingState(command, context.now, context.rng);
-    this.#rings.set(ring.name, ring);
+    this.rings.set(ring.name, ring);
     this.#step(ring, context, (step) => {
       if (command.saved !== undefined) restoreVoter(step, command.saved);
       const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
@@ -244,14 +221,14 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (signal.type !== "peerUp" && signal.type !== "peerDown" && signal.type !== "channelsLearnt")
       return;
     const name = this.#nameOf(signal.peer);
-    if (
-      name === undefined ||
-      name === this.#self ||
-      !this.cluster.handle(signal, name, context.now)
-    )
-      return;
-    this.#notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
-    if (signal.type === "peerDown") this.#forceLeaves.lose(name, context.effects);
+    if (name === undefined || name === this.#self) return;
+    const { oldMembers } = this.cluster;
+    if (!this.cluster.handle(signal, name, context.now)) return;
+    if (oldMembers !== this.cluster.oldMembers) {
+      context.effects.notify<AgreementEvent>({ type: "oldMembersChanged" });
+    }
+    this.notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
+    if (signal.type === "peerDown") this.#endForceLeaves(name, context.effects);
     this.#eachRing(context, (step) => {
       if (signal.type !== "peerDown") return onMemberUp(step, name);
       onMemberLost(step, name);
@@ -260,16 +237,41 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   #onTimeout(context: Context): void {
-    this.#notices.timeout(context);
+    this.notices.timeout(context);
     const due: string[] = [];
-    for (let name; (name = this.#deadlines.takeDue(context.now)) !== undefined;) due.push(name);
-    for (const name of due) this.#step(this.#rings.get(name) as RingState, context, () => {});
+    for (let name; (name = this.deadlines.takeDue(context.now)) !== undefined;) due.push(name);
+    for (const name of due) this.#step(this.rings.get(name) as RingState, context, () => {});
+  }
+
+  /** Goes to all members, because any of them may have a view with this name. */
+  #forceLeave(id: number, name: string, context: Context): void {
+    const { effects } = context;
+    const isKnown = this.#dismiss(name, context);
+    const others = this.cluster.participants.filter((other) => other !== name);
+    for (const other of others)
+      effects.post(this.cluster.peerOf(other), { type: "dismiss", id, name });
+    this.forceLeaves.set(id, new Set(others));
+    this.#onDismissed(this.#self, id, isKnown, effects);
+  }
+
+  /** A `forceLeave` completes when all members have answered, or when one knows the name. */
+  #onDismissed(from: string, id: number, isKnown: boolean, effects: Context["effects"]): void {
+    const pending = this.forceLeaves.get(id);
+    pending?.delete(from);
+    if (pending === undefined || (pending.size > 0 && !isKnown)) return;
+    this.forceLeaves.delete(id);
+    effects.notify<AgreementEvent>({ type: "memberDismissed", id, isKnown });
+  }
+
+  /** Stops waiting for the answers of a member. */
+  #endForceLeaves(name: string, effects: Context["effects"]): void {
+    for (const id of this.forceLeaves.keys()) this.#onDismissed(name, id, false, effects);
   }
 
   /** Returns whether a view that this node knows has the name. */
   #dismiss(name: string, context: Context): boolean {
     if (name === this.#self) return false;
-    const isInView = [...this.#rings.values()].some(({ ledger, awaited }) => {
+    const isInView = [...this.rings.values()].some(({ ledger, awaited }) => {
       const members = ledger === undefined ? [] : viewsOf(ledger).flat();
       return members.some((member) => member.name === name) || awaited?.includes(name) === true;
     });
@@ -287,7 +289,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   #eachRing(context: Context, act: (step: RingStep) => void): void {
-    for (const ring of this.#rings.values()) this.#step(ring, context, act);
+    for (const ring of this.rings.values()) this.#step(ring, context, act);
   }
 
   /** Applies an input to a ring, and then the messages that the ring sends to itself. */
@@ -316,13 +318,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     while (this.#flush(step, effects));
     saveVoter(step);
     if (ring.hasLeft && ring.disk.saved === ring.disk.count) {
-      this.#rings.delete(ring.name);
+      this.rings.delete(ring.name);
       report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
     } else if (isChanged) report({ type: "ringChanged", ring: ring.name });
     const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);
-    if (deadline === NEVER) this.#deadlines.delete(ring.name);
-    else this.#deadlines.set(ring.name, deadline);
-    if (hasNotice) this.#notices.spread(ring.name, { now, effects });
+    if (deadline === NEVER) this.deadlines.delete(ring.name);
+    else this.deadlines.set(ring.name, deadline);
+    if (hasNotice) this.notices.spread(ring.name, { now, effects });
     for (const name of relinked) this.#relink(name, effects);
   }
 
@@ -349,7 +351,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   #relink(name: string, effects: Context["effects"]): void {
     const peer = this.cluster.peerOf(name);
     if (peer === NO_PEER) return;
-    const rings = [...this.#rings.values()];
+    const rings = [...this.rings.values()];
     const isNeeded = rings.some(
       ({ coordinator, lead }) => coordinator === name || lead?.followers.has(name),
     );

@@ -10,7 +10,7 @@
  */
 import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { consultArbiter } from "./arbiter-calls.ts";
+import { consultArbiter } from "./arbitration.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
@@ -153,7 +153,7 @@ function ask(step: RingStep, election: Election, name: string): void {
   if (name !== step.self && !cluster.participates(name)) return;
   // A member that refused the connection may be back, so it is asked. Only the pre-vote waits for
   // it.
-  const isAwaited = election.term === 0 || !(cluster.isGone(name) || cluster.of9fb040c.has(name));
+  const isAwaited = election.term === 0 || !cluster.isGone(name);
   if (isAwaited) election.pending.add(name);
   const question = {
     attempt: ring.attempts,
@@ -177,7 +177,7 @@ function informants({ ring, cluster, rng }: RingStep, asked: readonly string[] =
   const hinted = cluster.hintOf(ring.name)?.coordinator;
   if (hinted !== undefined && cluster.participates(hinted) && !asked.includes(hinted))
     return [hinted];
-  const others = cluster.participants.filter((name) => !cluster.of9fb040c.has(name));
+  const others = cluster.participants;
   const draw = (): string[] => others.splice(rng.below(others.length), 1);
   return Array.from({ length: Math.min(FIRST_CONTACTS, others.length) }, draw).flat();
 }

@@ -5,10 +5,9 @@
  * None of this removes a voter from a quorum, except an operator's `forceLeave`.
  * @module
  */
-import { HAS_DIRECTORY, NO_PEER } from "../kernel/index.ts";
+import { CONVERGENCE_MS, HAS_DIRECTORY, NO_PEER } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { MAX_DIRECT } from "../multicast/index.ts";
-import { NonVotersOf9fb040c } from "./members-of-9fb040c.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { Notice, RingAnnouncement } from "./wire.ts";
 
@@ -28,97 +27,64 @@ interface Departure {
   readonly at: Instant;
 }
 
-export interface SavedCluster {
-  readonly living: ReadonlyMap<string, PeerId>;
-  readonly senders: ReadonlyMap<string, PeerId>;
-  readonly departed: ReadonlyMap<string, Departure>;
-  readonly dismissedAlive: ReadonlyMap<string, Instant>;
-  readonly hints: ReadonlyMap<string, RingHint>;
-  readonly orders: ReadonlyMap<string, HintOrder>;
-  readonly refusing: readonly string[];
-  readonly of9fb040c: readonly string[];
-  readonly startedAt: Instant;
-  readonly grownAt: Instant;
-}
-
 /**
  * Members that have gone, and rings of others, that agreement remembers. Beyond it, the oldest is
  * forgotten.
  */
 const MAX_REMEMBERED = 4096;
-/**
- * A member that still lives so long after its `forceLeave` has refuted it. Gossip needs only
- * seconds.
- */
-const REFUTATION_MS = 30_000;
+/** A member that is still alive this long after its `forceLeave` has refuted it. */
+const REFUTATION_MS = 6 * CONVERGENCE_MS;
 
 export class ClusterState {
-  readonly of9fb040c: NonVotersOf9fb040c = new NonVotersOf9fb040c((name) => this.isLiving(name));
+  /**
+   * The living members that run hearsay 0.1 or 0.2, sorted. The array is replaced, never changed.
+   * @see docs/upgrading.md
+   */
+  oldMembers: readonly string[] = [];
   startedAt: Instant = 0 as Instant;
   /** When a member last joined. */
   grownAt: Instant = -Infinity as Instant;
   readonly #peers: Peers;
-  readonly #living = new Map<string, PeerId>();
+  /** All other members that the failure detector counts as alive. */
+  readonly living: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
-  readonly #senders = new Map<string, PeerId>();
-  readonly #departed = new Map<string, Departure>();
+  private readonly senders = new Map<string, PeerId>();
+  private readonly departed = new Map<string, Departure>();
   /** Members that were dismissed while they still counted as living, and when. */
-  readonly #dismissedAlive = new Map<string, Instant>();
-  readonly #hints = new Map<string, RingHint>();
-  readonly #orders = new Map<string, HintOrder>();
+  private readonly dismissedAlive = new Map<string, Instant>();
+  private readonly hints = new Map<string, RingHint>();
+  private readonly orders = new Map<string, HintOrder>();
   /** Living members whose address refuses connections. */
-  readonly #refusing = new Set<string>();
+  private readonly refusing = new Set<string>();
 
   constructor(peers: Peers) {
     this.#peers = peers;
   }
 
-  /** All other members that the failure detector counts as alive. */
-  get living(): string[] {
-    return [...this.#living.keys()];
-  }
-
-  /** Those of them that may read messages of agreement. */
+  /** The living members that take part in agreement. */
   get participants(): string[] {
-    const names: string[] = [];
-    this.#living.forEach((peer, name) => {
-      if (this.#peers.understands(peer, AGREEMENT_CHANNEL)) names.push(name);
-    });
-    return names;
-  }
-
-  /** Those that pass notices on: all but the nodes of 9fb040c. */
-  get relays(): string[] {
-    return this.participants.filter((name) => this.isRelay(name));
+    return [...this.living.keys()].filter((name) => this.participates(name));
   }
 
   /** Whether it costs too much to send each member a message. */
   get isLarge(): boolean {
-    return this.#living.size > MAX_DIRECT;
+    return this.living.size > MAX_DIRECT;
   }
 
-  isRelay(name: string): boolean {
-    const peer = this.#living.get(name);
+  /** Whether a member is alive, and runs hearsay 0.3 or later. */
+  participates(name: string): boolean {
+    const peer = this.living.get(name);
     return peer !== undefined && this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
-  participates(name: string): boolean {
-    const peer = this.#living.get(name);
-    return peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
-  }
-
   peerOf(name: string): PeerId {
-    const peer = this.#living.get(name) ?? this.#senders.get(name) ?? NO_PEER;
+    const peer = this.living.get(name) ?? this.senders.get(name) ?? NO_PEER;
     return peer !== NO_PEER && this.#peers.has(peer) ? peer : NO_PEER;
   }
 
   /** For a peer whose row is freed already. */
   nameOf(peer: PeerId): string | undefined {
-    return [...this.#living, ...this.#senders].find(([, one]) => one === peer)?.[0];
-  }
-
-  isLiving(name: string): boolean {
-    return this.#living.has(name);
+    return [...this.living, ...this.senders].find(([, one]) => one === peer)?.[0];
   }
 
   /**
@@ -126,88 +92,90 @@ export class ClusterState {
    * departed.
    */
   hasDeparted(name: string): boolean {
-    return this.#departed.has(name);
+    return this.departed.has(name);
   }
 
   /** Departed, or its process has ended. */
   isGone(name: string): boolean {
-    return this.#departed.has(name) || this.#refusing.has(name);
+    return this.departed.has(name) || this.refusing.has(name);
   }
 
   /** Whether it is known to act no more, on any side. */
   hasEnded(name: string): boolean {
-    return (this.#departed.get(name)?.how ?? "failed") !== "failed";
+    return (this.departed.get(name)?.how ?? "failed") !== "failed";
   }
 
   isDismissed(name: string): boolean {
-    return this.#departed.get(name)?.how === "dismissed";
+    return this.departed.get(name)?.how === "dismissed";
   }
 
   /** Members that have failed since then, and may only be partitioned. */
   failedSince(since: number): string[] {
-    const failed = [...this.#departed].filter(([, { how, at }]) => how === "failed" && at >= since);
+    const failed = [...this.departed].filter(([, { how, at }]) => how === "failed" && at >= since);
     return failed.map(([name]) => name);
   }
 
   hintOf(ring: string): RingHint | undefined {
-    return this.#hints.get(ring);
+    return this.hints.get(ring);
   }
 
   /** A coordinator's own announcements come in order. */
   onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
     const { ring, lineage, term, rule, witnesses, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
-    else remember(this.#hints, ring, { coordinator, rule, witnesses });
+    else remember(this.hints, ring, { coordinator, rule, witnesses });
     const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
-    const isKnown = this.#orders.get(ring)?.term === term && this.#isLate(ring, order);
-    if (this.isLarge && !isKnown) remember(this.#orders, ring, order);
+    const isKnown = this.orders.get(ring)?.term === term && this.#isLate(ring, order);
+    if (this.isLarge && !isKnown) remember(this.orders, ring, order);
   }
 
   /** Returns false if a later one has overtaken it. */
   takeNotice({ ring, rule, witnesses, ...order }: Notice): boolean {
     if (this.#isLate(ring, order)) return false;
-    remember(this.#hints, ring, { coordinator: order.coordinator, rule, witnesses });
-    remember(this.#orders, ring, order);
+    remember(this.hints, ring, { coordinator: order.coordinator, rule, witnesses });
+    remember(this.orders, ring, order);
     return true;
   }
 
   forgetHint(ring: string): void {
-    this.#hints.delete(ring);
+    this.hints.delete(ring);
   }
 
   isWitness(name: string): boolean {
-    return [...this.#hints.values()].some(({ witnesses }) => witnesses.includes(name));
+    return [...this.hints.values()].some(({ witnesses }) => witnesses.includes(name));
   }
 
   /** Returns whether a member has come or gone. */
   handle(signal: NodeSignal, name: string, now: Instant): boolean {
-    const isOfLiving = this.#living.get(name) === signal.peer;
-    if (signal.type === "channelsLearnt") return isOfLiving;
+    const isOfLiving = this.living.get(name) === signal.peer;
+    if (signal.type === "channelsLearnt") {
+      if (isOfLiving) this.#checkVersion(name);
+      return isOfLiving;
+    }
     if (signal.type === "peerUp") {
-      this.#living.set(name, signal.peer);
-      this.#departed.delete(name);
+      this.living.set(name, signal.peer);
+      this.departed.delete(name);
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
-      const isDismissed = now - (this.#dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
+      const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
       const how = signal.reason === "left" ? "left" : "failed";
-      this.#living.delete(name);
-      remember(this.#departed, name, { how: isDismissed ? "dismissed" : how, at: now });
+      this.living.delete(name);
+      remember(this.departed, name, { how: isDismissed ? "dismissed" : how, at: now });
     } else return false;
-    this.#dismissedAlive.delete(name);
-    this.#refusing.delete(name);
-    this.of9fb040c.delete(name);
+    this.dismissedAlive.delete(name);
+    this.refusing.delete(name);
+    this.#checkVersion(name);
     return true;
   }
 
   /** A message of agreement has come. */
   onMessageFrom(name: string, peer: PeerId): void {
-    if (!this.#living.has(name)) remember(this.#senders, name, peer);
-    this.#refusing.delete(name);
-    this.of9fb040c.delete(name);
+    if (!this.living.has(name)) remember(this.senders, name, peer);
+    this.refusing.delete(name);
   }
 
   refused(name: string): void {
-    if (this.#living.has(name)) this.#refusing.add(name);
+    if (this.living.has(name)) this.refusing.add(name);
   }
 
   /**
@@ -215,41 +183,26 @@ export class ClusterState {
    * takes effect at its death.
    */
   dismiss(name: string, now: Instant): void {
-    if (this.#living.has(name)) remember(this.#dismissedAlive, name, now);
-    else remember(this.#departed, name, { how: "dismissed", at: now });
+    if (this.living.has(name)) remember(this.dismissedAlive, name, now);
+    else remember(this.departed, name, { how: "dismissed", at: now });
   }
 
-  save(): SavedCluster {
-    return {
-      living: new Map(this.#living),
-      senders: new Map(this.#senders),
-      departed: new Map(this.#departed),
-      dismissedAlive: new Map(this.#dismissedAlive),
-      hints: new Map(this.#hints),
-      orders: new Map(this.#orders),
-      refusing: [...this.#refusing],
-      of9fb040c: this.of9fb040c.names,
-      startedAt: this.startedAt,
-      grownAt: this.grownAt,
-    };
-  }
-
-  restore(saved: SavedCluster): void {
-    for (const [name, peer] of saved.living) this.#living.set(name, peer);
-    for (const [name, peer] of saved.senders) this.#senders.set(name, peer);
-    for (const [name, departure] of saved.departed) this.#departed.set(name, departure);
-    for (const [name, at] of saved.dismissedAlive) this.#dismissedAlive.set(name, at);
-    for (const [ring, hint] of saved.hints) this.#hints.set(ring, hint);
-    for (const [ring, order] of saved.orders) this.#orders.set(ring, order);
-    for (const name of saved.refusing) this.#refusing.add(name);
-    this.of9fb040c.add(saved.of9fb040c);
-    this.startedAt = saved.startedAt;
-    this.grownAt = saved.grownAt;
+  /**
+   * Nodes of all versions advertise messaging, and those of 0.3 and later also the directory. No
+   * option turns off either one. Members of plain memberlist and Serf advertise nothing.
+   */
+  #checkVersion(name: string): void {
+    const peer = this.living.get(name);
+    const isHearsay = peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
+    const isOld = isHearsay && !this.participates(name);
+    if (isOld === this.oldMembers.includes(name)) return;
+    const others = this.oldMembers.filter((other) => other !== name);
+    this.oldMembers = isOld ? [...others, name].toSorted() : others;
   }
 
   /** Without a policy, two sides can have coordinators in the same term. */
   #isLate(ring: string, { lineage, term, coordinator, serial }: HintOrder): boolean {
-    const known = this.#orders.get(ring);
+    const known = this.orders.get(ring);
     if (known?.lineage !== lineage || term > known.term) return false;
     return term < known.term || (coordinator === known.coordinator && serial < known.serial);
   }

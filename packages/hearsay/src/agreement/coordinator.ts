@@ -7,7 +7,6 @@ import { assertNever, earlier, later, NEVER } from "../kernel/index.ts";
 import { keepLeaderRecord, listedSeats } from "./arbitration.ts";
 import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
-import { awaitsSuccessor, announceRingEnd } from "./ring-end.ts";
 import { takeCommit } from "./follower.ts";
 import {
   beat,
@@ -25,7 +24,7 @@ import { publish, witnessesOf } from "./leadership.ts";
 import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
-import { becomeLeaderless } from "./roles.ts";
+import { becomeLeaderless, endLedger } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
@@ -227,12 +226,12 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const members = view.filter((member) => !before.has(member));
   for (const { run } of view) runs.delete(run);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
-  const elders = cluster.of9fb040c.names;
+  const elders = cluster.oldMembers;
   const writes = lead.writes.splice(0);
   const written = writes.flatMap((write) => write.records);
   const records = nextRecords(step, lead, ledger, view, written);
   const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
-  if (isSame && cluster.of9fb040c.areListedIn(ledger)) return;
+  if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
   for (const run of runs) lead.reweighedIn.delete(run);
   const grants = [...changes.values()].filter((grant) => grant !== undefined);
   const released = [...changes.keys()].filter((key) => changes.get(key) === undefined);
@@ -279,16 +278,11 @@ function handOver(step: RingStep, lead: CoordinatorState, ledger: Ledger): boole
   return true;
 }
 
-/**
- * Asks members that have not enrolled whether they still have the ring open, and those of 9fb040c
- * whether they were upgraded.
- */
+/** Asks members that have not enrolled whether they still have the ring open. */
 function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger): void {
   const { ring, cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
-  const names = [...absent.map(({ name }) => name), ...cluster.of9fb040c.names].filter((name) =>
-    cluster.participates(name),
-  );
+  const names = absent.map(({ name }) => name).filter((name) => cluster.participates(name));
   const isFirst = lead.reviewAt === lead.electedAt;
   lead.isDue = true;
   lead.reviewAt =
@@ -302,4 +296,40 @@ function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger
     if (members.every((one) => one.name !== name)) lead.closed.delete(name);
   if (isFirst) return;
   askStatus(step, names);
+}
+
+/**
+ * Whether the last member must wait for a successor. The ring's ticks and records would end with
+ * the ring, so the coordinator asks all members of the cluster whether one has just opened it. It
+ * waits one beat at most: a voter that exits without being removed would halt the ring.
+ */
+function awaitsSuccessor(
+  step: RingStep,
+  lead: CoordinatorState,
+  { grants, records }: Ledger,
+): boolean {
+  const { cluster, now, timing } = step;
+  if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
+  if (lead.finalPoll === undefined) {
+    const asked = cluster.participants.filter((name) => !lead.followers.has(name));
+    askStatus(step, asked);
+    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
+  }
+  const { pending, endsAt } = lead.finalPoll;
+  const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
+  const hasCandidate = [...lead.followers.values()].some(({ wish }) => wish.isEligible);
+  if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
+  lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  return true;
+}
+
+/** The view without members is committed. The next node that opens the ring founds it again. */
+function announceRingEnd(step: RingStep, lead: CoordinatorState): void {
+  const { ring, cluster } = step;
+  if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;
+  const others = new Set([...cluster.participants, ...lead.followers.keys()]);
+  others.delete(step.self);
+  announceTo(step, others, true);
+  cluster.forgetHint(ring.name);
+  endLedger(step);
 }

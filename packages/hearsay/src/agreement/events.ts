@@ -81,6 +81,8 @@ export type ClaimEnd =
   /** This node lacks the tags, or closes the ring. */
   | "ineligible"
   | "leaseEnded"
+  /** A member that runs hearsay 0.1 or 0.2 is alive, and may do the same work. */
+  | "olderMember"
   /** Another member has the grant, or shall get it. */
   | "moved";
 
@@ -122,4 +124,6 @@ export type RingEvent =
 
 export type AgreementEvent =
   | (RingEvent & { readonly ring: string })
+  /** A member that runs hearsay 0.1 or 0.2 has joined, has gone, or was upgraded. */
+  | { readonly type: "oldMembersChanged" }
   | { readonly type: "memberDismissed"; readonly id: number; readonly isKnown: boolean };

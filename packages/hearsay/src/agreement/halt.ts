@@ -37,6 +37,13 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
 }
 
+/** Nodes of 0.1 and 0.2 take no part in agreement, and may act by rules of their own. */
+export function oldMembersHalt(names: readonly string[]): Halt {
+  const words = `${listed(names)} must be upgraded from hearsay 0.1 or 0.2`;
+  const cure = "Upgrade them to 0.3 first: see docs/upgrading.md";
+  return { why: "olderMember", words, cure, missing: [] };
+}
+
 /** For a node that may not act, or that has no coordinator. */
 export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: string): Halt {
   const { rule, ledger, awaited } = ring;
@@ -44,7 +51,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, seat }: ViewMember): boolean => {
     if (name === self) return seat === ring.seat;
-    return cluster.isLiving(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
+    return cluster.living.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
   // Members that restarted without their state cannot vote while others are missing. So elections
@@ -107,7 +114,8 @@ function whyOf(rule: QuorumRule): SideRefusal {
   return rule === "none" ? "memberMissing" : "minority";
 }
 
-function listed(names: readonly string[]): string {
+/** Some names, for a message. */
+export function listed(names: readonly string[]): string {
   const shown = names.slice(0, MAX_LISTED).join(", ");
   return names.length > MAX_LISTED ? `${shown} and ${names.length - MAX_LISTED} more` : shown;
 }

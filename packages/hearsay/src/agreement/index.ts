@@ -26,6 +26,7 @@ export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
+export { listed, oldMembersHalt } from "./halt.ts";
 export type { Halt } from "./halt.ts";
 export { timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";

@@ -89,8 +89,7 @@ export function becomeCoordinator(step: RingStep, start: TermStart): void {
   ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
   for (const tick of ticks) if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
-  cluster.of9fb040c.add(ledger.elders);
-  const elders = cluster.of9fb040c.names;
+  const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };

@@ -88,7 +88,7 @@ export function hasQuorum(
     const follower = lead.followers.get(name);
     if (follower !== undefined) return follower.seat === seat;
     if (cluster.isGone(name) || lead.closed.has(name)) return false;
-    return cluster.isLiving(name) || now < unlistedUntil(lead, timing);
+    return cluster.living.has(name) || now < unlistedUntil(lead, timing);
   };
   return views.every((view) => {
     const side = isLeased(rule) ? view : view.filter(isHere);

@@ -78,7 +78,7 @@ export interface Ledger {
   readonly grants: Map<string, Grant>;
   readonly records: Map<string, Uint8Array>;
   lastToken: number;
-  /** Living members of 9fb040c or earlier, which take no part. */
+  /** Living members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
   elders: readonly string[];
 }
 

@@ -70,7 +70,7 @@ function mayEvict(step: RingStep, lead: CoordinatorState, member: ViewMember): b
   } else {
     if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
     if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;
-    if (cluster.isLiving(name)) return false;
+    if (cluster.living.has(name)) return false;
     endsAt = unlistedUntil(lead, timing);
   }
   if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);

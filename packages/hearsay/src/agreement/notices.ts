@@ -10,7 +10,6 @@ import { Deadlines, earlier, later, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, SessionEffects, SessionInput } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree } from "../multicast/index.ts";
 import { ringPlaceOf, Waves, WHOLE_RING } from "../multicast/index.ts";
-import type { SavedWaves } from "../multicast/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementMessage, Notice, NoticeEcho, NoticeWave } from "./wire.ts";
 
@@ -33,13 +32,6 @@ interface OwnWave {
   readonly waitMs: number;
 }
 
-export interface SavedNotices {
-  readonly waves: SavedWaves<Notice, number>;
-  readonly own: ReadonlyMap<string, OwnWave>;
-  readonly repeatAt: readonly (readonly [string, Instant])[];
-  readonly serial: number;
-}
-
 /**
  * The wait before a notice is sent again doubles from the first to the second. Gossip needs a
  * second or two.
@@ -49,16 +41,16 @@ const LAST_REPEAT_MS = 32_000;
 
 export class Notices {
   readonly #parts: NoticesParts;
-  readonly #waves: Waves<Notice, number, Context>;
-  readonly #own = new Map<string, OwnWave>();
-  readonly #repeatAt = new Deadlines<string>();
-  #serial = 0;
+  private readonly waves: Waves<Notice, number, Context>;
+  private readonly own = new Map<string, OwnWave>();
+  private readonly repeatAt = new Deadlines<string>();
+  private serial = 0;
   #tree: MulticastTree | undefined;
 
   constructor(parts: NoticesParts) {
     const { peers } = parts;
     this.#parts = parts;
-    this.#waves = new Waves(peers, {
+    this.waves = new Waves(peers, {
       treeOf: () => (this.#tree ??= this.#newTree()),
       send: (peer, id, reach, notice, { effects }) => {
         effects.post(peer, { type: "notice", id, reach, notice });
@@ -73,68 +65,56 @@ export class Notices {
   }
 
   get deadline(): Instant {
-    return earlier(this.#waves.deadline, this.#repeatAt.next);
+    return earlier(this.waves.deadline, this.repeatAt.next);
   }
 
   /** Tells all members of the ring's coordinator, if that is this node. */
   spread(ring: string, context: Context, waitMs: number = FIRST_REPEAT_MS): void {
-    const notice = this.#parts.noticeOf(ring, ++this.#serial);
+    const notice = this.#parts.noticeOf(ring, ++this.serial);
     if (notice === undefined) return this.#end(ring);
-    this.#own.set(ring, { serial: notice.serial, waitMs });
-    this.#repeatAt.set(ring, later(context.now, waitMs));
+    this.own.set(ring, { serial: notice.serial, waitMs });
+    this.repeatAt.set(ring, later(context.now, waitMs));
     const source = { peer: NO_PEER, id: notice.serial, reach: EVERY_ZONE };
-    this.#waves.finish(this.#waves.begin(source, notice, context), [], context);
+    this.waves.finish(this.waves.begin(source, notice, context), [], context);
   }
 
   /** A node that does not know the coordinator cannot ask it, so it does not count itself. */
   passOn(peer: PeerId, { id, reach, notice }: NoticeWave, context: Context): void {
     const { self, cluster } = this.#parts;
-    const own = cluster.isLiving(notice.coordinator) ? [ringPlaceOf(self)] : [];
-    this.#waves.finish(this.#waves.begin({ peer, id, reach }, notice, context), own, context);
+    const own = cluster.living.has(notice.coordinator) ? [ringPlaceOf(self)] : [];
+    this.waves.finish(this.waves.begin({ peer, id, reach }, notice, context), own, context);
   }
 
   onEcho(peer: PeerId, { id, sum }: NoticeEcho, context: Context): void {
-    this.#waves.onEcho(peer, id, [sum], context);
+    this.waves.onEcho(peer, id, [sum], context);
   }
 
   onSession(input: SessionInput, context: Context): void {
-    this.#waves.onSession(input, context);
+    this.waves.onSession(input, context);
   }
 
   onMemberChanged(peer: PeerId, isGone: boolean, context: Context): void {
     this.#tree = undefined;
-    if (isGone) this.#waves.onGone(peer, context);
+    if (isGone) this.waves.onGone(peer, context);
   }
 
   timeout(context: Context): void {
-    this.#waves.timeout(context);
-    for (let ring; (ring = this.#repeatAt.takeDue(context.now)) !== undefined;) {
-      const { waitMs } = this.#own.get(ring) as OwnWave;
+    this.waves.timeout(context);
+    for (let ring; (ring = this.repeatAt.takeDue(context.now)) !== undefined;) {
+      const { waitMs } = this.own.get(ring) as OwnWave;
       this.spread(ring, context, Math.min(2 * waitMs, LAST_REPEAT_MS));
     }
   }
 
-  save(): SavedNotices {
-    const [own, repeatAt] = [new Map(this.#own), this.#repeatAt.entries()];
-    return { waves: this.#waves.save(), own, repeatAt, serial: this.#serial };
-  }
-
-  restore({ waves, own, repeatAt, serial }: SavedNotices): void {
-    this.#waves.restore(waves);
-    for (const [ring, wave] of own) this.#own.set(ring, wave);
-    for (const [ring, at] of repeatAt) this.#repeatAt.set(ring, at);
-    this.#serial = serial;
-  }
-
   #onOwnEcho(serial: number, sum: number): void {
-    const [ring] = [...this.#own].find(([, wave]) => wave.serial === serial) ?? [];
+    const [ring] = [...this.own].find(([, wave]) => wave.serial === serial) ?? [];
     if (ring === undefined) return;
-    if (sum === sumOf(this.#parts.cluster.relays.map(ringPlaceOf))) this.#end(ring);
+    if (sum === sumOf(this.#parts.cluster.participants.map(ringPlaceOf))) this.#end(ring);
   }
 
   #end(ring: string): void {
-    this.#own.delete(ring);
-    this.#repeatAt.delete(ring);
+    this.own.delete(ring);
+    this.repeatAt.delete(ring);
   }
 
   /** It ignores zones: only a directory that is awake keeps track of them. */
@@ -142,7 +122,7 @@ export class Notices {
     const { self, peers, cluster } = this.#parts;
     const place = ringPlaceOf(self);
     return new MulticastTree(
-      cluster.relays.map((name) => cluster.peerOf(name)),
+      cluster.participants.map((name) => cluster.peerOf(name)),
       {
         zone: "",
         zoneOf: () => "",

@@ -97,7 +97,7 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
 export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
   const { ring, cluster } = step;
   const names = cluster.participants.filter((name) => ring.lead?.followers.has(name) !== true);
-  const direct = names.filter((name) => near.has(name) || !cluster.isRelay(name));
+  const direct = names.filter((name) => near.has(name));
   const areMany = names.length - direct.length > MAX_DIRECT;
   announceTo(step, areMany ? direct : names);
   if (areMany) step.spreadNotice();

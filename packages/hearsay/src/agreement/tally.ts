@@ -9,6 +9,7 @@
  * of the cluster.
  * @module
  */
+import { OUTAGE_MS } from "../kernel/index.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
@@ -29,7 +30,7 @@ export type ElectionResult =
  * Members that failed longer than this before a ring was opened do not count at its founding. A
  * longer time guards against longer partitions, but blocks a founding after a scale-down.
  */
-const FAILED_COUNT_MS = 60_000;
+const FAILED_COUNT_MS = OUTAGE_MS;
 
 /** The members whose answers support the candidate. */
 export function supportersOf(step: RingStep, election: Election): Map<string, RingStatus> {
@@ -194,12 +195,11 @@ function awaitedAtFounding({ ring, cluster, self }: RingStep, { answers }: Elect
   if (missing.length > 0 || typeof ring.rule === "number") return missing;
   const failed = cluster.failedSince(ring.leaderlessSince - FAILED_COUNT_MS);
   // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
-  const cannotAnswer = (name: string): boolean => {
-    return !cluster.isGone(name) && (!cluster.participates(name) || cluster.of9fb040c.has(name));
-  };
+  const cannotAnswer = (name: string): boolean =>
+    !cluster.isGone(name) && !cluster.participates(name);
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
-  const all = [self].concat(cluster.living, failed);
+  const all = [self, ...cluster.living.keys(), ...failed];
   if (all.every(isPresent)) return [];
   const known = [...new Set(all)].toSorted();
   const present = known.map(isPresent);

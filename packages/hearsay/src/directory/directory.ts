@@ -202,6 +202,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     const context = { now, rng, effects };
     if (input.type === "signal") this.#onSignal(input.signal, context);
     else if (input.type === "timeout") this.#onTimeout(context);
+    // Sent when discovery has found the cluster. An earlier survey may have asked only other newcomers.
+    else if (input.type === "command") this.own.restartSurvey();
     else if (input.type !== "message") return;
     else if (input.isPosted === true) this.#onMessage(input.message, input.peer, context);
     else effects.drop("notLinked");

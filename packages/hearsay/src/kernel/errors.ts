@@ -84,6 +84,8 @@ export type ErrorCode =
    * the reason and the fix.
    */
   | "ERR_HALTED"
+  /** Members run hearsay 0.1 or 0.2; `received` has their names. Upgrade them to 0.3 first: see docs/upgrading.md. */
+  | "ERR_OLD_VERSION"
   /** A lock or a job was taken from this node while its function ran. Another member may have it: stop at once. */
   | "ERR_LEASE_LOST"
   /**

@@ -19,7 +19,7 @@ export type SideRefusal =
   | "memberMissing"
   /** No coordinator has renewed its lease. */
   | "noLease"
-  /** A member of 9fb040c may own keys by rules of its own. */
+  /** A member that runs hearsay 0.1 or 0.2 is alive, and may own keys by rules of its own. */
   | "olderMember";
 
 export interface Refused<Why> {
@@ -48,6 +48,13 @@ export interface OwnerView {
   readonly refusal: Refused<NoOwnerReason> | undefined;
 }
 
+/** The owners that a node uses at one moment. This object never changes. */
+export interface CurrentOwners {
+  readonly view: OwnerView;
+  /** Views that other nodes may still have. */
+  readonly earlier: readonly OwnerView[];
+}
+
 /** The rules for which members can own keys. */
 export interface OwnerRules {
   /** Tags that a member must have, with these values. */
@@ -70,6 +77,10 @@ const NOT_READY: Refused<NoOwnerReason> = {
 const NO_MEMBERS: Refused<NoOwnerReason> = {
   why: "noMembers",
   words: "no living member has the tags of the ring",
+};
+const HANDOVER: Refused<NoOwnerReason> = {
+  why: "handover",
+  words: "this node has just become the owner, and the earlier one may not know yet",
 };
 /** The view before the node has joined. */
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };
@@ -95,6 +106,20 @@ export function ownersAmong(members: readonly WeightedMember[]): OwnerView {
   return { owners: new Rendezvous(candidates), refusal };
 }
 
+/** The owner of a key, or why the node `self` names none: it acts only for keys that it owns in all views. */
+export function ownerIn(
+  { view, earlier }: CurrentOwners,
+  self: string,
+  key: string,
+): string | Refused<NoOwnerReason> {
+  if (view.refusal !== undefined) return view.refusal;
+  const owner = view.owners.owner(key) as string;
+  if (owner !== self) return owner;
+  const isOwned = ({ owners, refusal }: OwnerView): boolean =>
+    !refusal && owners.owner(key) === self;
+  return earlier.every(isOwned) ? owner : HANDOVER;
+}
+
 /** Whether two views name the same owners for all keys. */
 export function sameView(a: OwnerView, b: OwnerView): boolean {
   const [some, others] = [a.owners.candidates, b.owners.candidates];
@@ -105,7 +130,7 @@ export function sameView(a: OwnerView, b: OwnerView): boolean {
   });
 }
 
-function isLiving({ state }: OwningMember): boolean {
+export function isLiving({ state }: OwningMember): boolean {
   return state === "alive" || state === "suspect";
 }
 

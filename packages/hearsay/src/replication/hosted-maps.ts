@@ -20,6 +20,8 @@ import type { MapHost } from "./map-host.ts";
 export interface HostedMapsOptions extends HostedMapOptions {
   /** Ms between two snapshots of a map that changes. */
   readonly everyMs: number;
+  /** With discovery, only the node knows when it has found its cluster. Call `joined` then. */
+  readonly isNodeReady?: () => boolean;
 }
 
 /**
@@ -90,6 +92,7 @@ export class HostedMaps {
 
   /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
   get knowsMembers(): boolean {
+    if (this.#options.isNodeReady !== undefined) return this.#options.isNodeReady();
     const host = this.#host;
     this.#hasWaited ||= host.now() >= this.#aloneAt && !this.#lag.isBusy;
     if (this.#hasWaited || host.isAlone) return true;
@@ -98,7 +101,8 @@ export class HostedMaps {
 
   /** A member has joined. */
   joined(): void {
-    if (!this.#hasWaited && (this.#host.now() < this.#aloneAt || this.#lag.isBusy))
+    const isEarly = !this.#hasWaited && (this.#host.now() < this.#aloneAt || this.#lag.isBusy);
+    if (isEarly || this.#options.isNodeReady !== undefined)
       for (const map of this.#maps.values()) map.hurry();
   }
 

@@ -7,29 +7,15 @@
  */
 import type { AgreementEvent, ClaimEnd, Halt, LedgerRecord } from "../../agreement/index.ts";
 import type { CommittedRecords, RingCommand, RingState } from "../../agreement/index.ts";
-import { MAX_CLAIMS } from "../../agreement/index.ts";
+import { MAX_CLAIMS, oldMembersHalt } from "../../agreement/index.ts";
 import { HearsayError, NO_PEER } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
-import type { Clock } from "../host/clock.ts";
-import type { Readiness } from "../ownership/readiness.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { noop } from "../noop.ts";
+import type { Groups } from "./groups.ts";
 import type { VoterFile } from "./voter-file.ts";
-
-export interface GroupPorts {
-  readonly host: SubsystemHost;
-  readonly clock: Clock;
-  readonly readiness: Pick<Readiness, "by">;
-  /** `undefined` if its votes are kept in memory only. */
-  readonly file: VoterFile | undefined;
-  /** An id for a claim or a record, unique in this node. */
-  nextId(): number;
-  /** Whether the node has given up its keys. */
-  isLeaving(): boolean;
-}
 
 export interface ClaimOptions {
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */
@@ -49,6 +35,12 @@ export interface ClaimHandle {
   release(): void;
 }
 
+interface Claim extends ClaimOptions {
+  id: number;
+  phase: "unsent" | "sent" | "granted";
+  release(): void;
+}
+
 type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
 
 /** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
@@ -64,8 +56,10 @@ const NOT_READY: Halt = {
 export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
-  readonly #ports: GroupPorts;
-  readonly #claims = new Map<number, ClaimOptions & { isGranted: boolean }>();
+  readonly #groups: Groups;
+  /** `undefined` if its votes are kept in memory only. */
+  readonly #file: VoterFile | undefined;
+  readonly #claims = new Map<number, Claim>();
   readonly #records = new Map<number, (isCommitted: boolean) => void>();
   readonly #watchers = new Set<() => void>();
   readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
@@ -74,38 +68,51 @@ export class Group {
   /** Without a policy, agreement starts only with the first claim. */
   #isDormant: boolean;
 
-  constructor(name: string, options: ResolvedRingOptions, isDormant: boolean, ports: GroupPorts) {
+  constructor(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean,
+    groups: Groups,
+    file: VoterFile | undefined,
+  ) {
     this.name = name;
     this.options = options;
     this.#isDormant = isDormant;
-    this.#ports = ports;
+    this.#groups = groups;
+    this.#file = file;
   }
 
   /** What the machine knows of the ring, while that is open there. */
   get state(): Readonly<RingState> | undefined {
-    return this.#phase === "open" ? this.#ports.host.running?.agreement.ring(this.name) : undefined;
+    return this.#phase === "open"
+      ? this.#groups.host.running?.agreement.ring(this.name)
+      : undefined;
   }
 
   get isClosed(): boolean {
     return this.#phase === "closed";
   }
 
+  /** Whether a member of hearsay 0.1 or 0.2 is alive. This node then acts in no group. */
+  get isBlocked(): boolean {
+    return this.#groups.oldMembers.length > 0;
+  }
+
   /** Whether this node has a view, and with a policy a lease that lasts. */
   get mayAct(): boolean {
-    const { host, clock } = this.#ports;
-    return (
-      this.#phase === "open" && host.running?.agreement.mayAct(this.name, clock.now()) === true
-    );
+    const { host, clock } = this.#groups;
+    if (this.#phase !== "open" || this.isBlocked) return false;
+    return host.running?.agreement.mayAct(this.name, clock.now()) === true;
   }
 
   /** For how many ms it may act at least, by its own clock. */
   get leaseMs(): number {
-    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#ports.clock.now() : 0;
+    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#groups.clock.now() : 0;
   }
 
   /** Whether it has the tags of the ring. */
   get isEligible(): boolean {
-    const local = this.#ports.host.running?.membership.local;
+    const local = this.#groups.host.running?.membership.local;
     return local !== undefined && !this.isClosed && hasTags(local, this.options);
   }
 
@@ -113,38 +120,34 @@ export class Group {
   get isMember(): boolean {
     const { state } = this;
     return (
-      state !== undefined && state.wanted.isEligible && !state.isRetired && !this.#ports.isLeaving()
+      state !== undefined && state.wanted.isEligible && !state.isRetired && !this.#groups.isLeaving
     );
   }
 
   get isHalted(): boolean {
     const { state } = this;
     if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
-    if (this.options.rule !== "all") return !this.mayAct;
+    if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
     return state?.coordinator === undefined && this.isEligible;
   }
 
   /** Why it may not act, or has no coordinator. */
   get halt(): Halt {
+    if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
     const { state } = this;
-    return (state && this.#ports.host.running?.agreement.haltOf(state)) ?? NOT_READY;
+    return (state && this.#groups.host.running?.agreement.haltOf(state)) ?? NOT_READY;
   }
 
   /** The coordinator that this node follows; after `close`, the last one that was announced. */
   get coordinator(): string | undefined {
     if (!this.isClosed) return this.state?.coordinator;
-    return this.#ports.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
+    return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
   }
 
   /** `undefined` also if it is this node. */
   get coordinatorPeer(): PeerId | undefined {
-    const peer = this.#ports.host.running?.agreement.cluster.peerOf(this.coordinator ?? "");
+    const peer = this.#groups.host.running?.agreement.cluster.peerOf(this.coordinator ?? "");
     return peer === NO_PEER ? undefined : peer;
-  }
-
-  /** Living members of 9fb040c and earlier. */
-  get elders(): readonly string[] {
-    return this.state?.ledger?.elders ?? [];
   }
 
   /** The member that has the grant of a key, as far as this node knows. */
@@ -201,21 +204,21 @@ export class Group {
       const message = `${MAX_CLAIMS} calls wait in ring ${this.name} already: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const id = this.#ports.nextId();
-    this.#claims.set(id, { ...options, isGranted: false });
-    const isOpen = this.#phase === "open";
+    const release = (): void => this.#release(claim);
+    const claim: Claim = { ...options, id: this.#groups.nextId(), phase: "unsent", release };
+    this.#claims.set(claim.id, claim);
     void Promise.resolve().then(() => {
-      if (this.isClosed) this.#endClaim(id, "ineligible");
-      else if (isOpen) this.#sendClaim(id);
+      if (this.isClosed) this.#endClaim(claim.id, "ineligible");
+      else this.#send(claim);
       this.wake();
     });
-    return { id, release: () => this.#release(id) };
+    return claim;
   }
 
   /** At the coordinator: resolves with whether the records are committed. If not, they may still be. */
   record(records: readonly LedgerRecord[]): Promise<boolean> {
     if (this.state === undefined) return Promise.resolve(false);
-    const id = this.#ports.nextId();
+    const id = this.#groups.nextId();
     return new Promise((resolve) => {
       this.#records.set(id, resolve);
       this.#command({ type: "record", id, records });
@@ -231,7 +234,8 @@ export class Group {
 
   /** The node has become ready, or its tags have changed. */
   refresh(): void {
-    const { host, readiness, file } = this.#ports;
+    const { host, readiness } = this.#groups;
+    const file = this.#file;
     if (host.running === undefined || this.isClosed) return;
     if (!this.isEligible) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
@@ -270,6 +274,8 @@ export class Group {
       case "ringChanged":
         for (const watcher of this.#watchers) watcher();
         return;
+      case "oldMembersChanged":
+        return this.#onOldMembers();
       case "claimGranted":
         return this.#grant(event.id, event.token);
       case "claimEnded":
@@ -286,16 +292,16 @@ export class Group {
   }
 
   get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
-    const weight = weightOf(this.#ports.host.need().membership.local, this.options);
+    const weight = weightOf(this.#groups.host.need().membership.local, this.options);
     return { isEligible: this.isEligible, weight };
   }
 
   #open(saved: Uint8Array | undefined): void {
-    const { host, clock, file } = this.#ports;
+    const { host, clock } = this.#groups;
     if (host.running === undefined) return;
-    const waiting = this.#phase === "open" ? [] : [...this.#claims.keys()];
+    const waiting = this.#phase === "open" ? [] : [...this.#claims.values()];
     const wallMs = clock.wallMs?.() ?? 1000 * clock.epochSeconds();
-    const memory = { wallMs, hasDisk: file !== undefined, saved };
+    const memory = { wallMs, hasDisk: this.#file !== undefined, saved };
     this.#phase = "open";
     this.#command({
       type: "open",
@@ -304,14 +310,38 @@ export class Group {
       isDormant: this.#isDormant,
       ...memory,
     });
-    for (const id of waiting) this.#sendClaim(id);
+    for (const claim of waiting) this.#send(claim);
     this.deliver({ type: "ringChanged", ring: this.name });
   }
 
-  #sendClaim(id: number): void {
-    const claim = this.#claims.get(id);
-    if (claim === undefined) return;
-    const { key, ttlMs = 0, rebalances = false } = claim;
+  /**
+   * While an old member is alive, the machine has no claims of this node. So work resumes with a
+   * new fencing token, which is greater than those that the old member has drawn meanwhile.
+   */
+  #onOldMembers(): void {
+    for (const claim of Array.from(this.#claims.values())) {
+      if (!this.isBlocked) this.#send(claim);
+      else if (claim.phase === "granted") claim.ended("olderMember");
+      else if (claim.phase === "sent") this.#withdraw(claim);
+    }
+    this.deliver({ type: "ringChanged", ring: this.name });
+  }
+
+  /** The claim gets a new id, because a grant for the released one may be in flight. */
+  #withdraw(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
+    claim.phase = "unsent";
+    claim.id = this.#groups.nextId();
+    this.#claims.set(claim.id, claim);
+    this.#command({ type: "release", id });
+  }
+
+  #send(claim: Claim): void {
+    const { id, key, ttlMs = 0, rebalances = false } = claim;
+    if (this.#phase !== "open" || this.isBlocked) return;
+    if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
+    claim.phase = "sent";
     const replaces = claim.replaces?.id ?? 0;
     this.#claims.delete(replaces);
     this.#command({ type: "claim", claim: { id, key, ttlMs, replaces, rebalances } });
@@ -321,29 +351,26 @@ export class Group {
   #grant(id: number, token: number): void {
     const claim = this.#claims.get(id);
     if (claim === undefined) return;
-    claim.isGranted = true;
+    claim.phase = "granted";
     if (claim.ttlMs !== undefined) this.#claims.delete(id);
     claim.granted(token);
   }
 
   #endClaim(id: number, why: ClaimEnd): void {
     const claim = this.#claims.get(id);
-    if (claim?.isGranted === false) this.#claims.delete(id);
+    if (claim?.phase !== "granted") this.#claims.delete(id);
     claim?.ended(why);
   }
 
-  #release(id: number): void {
-    const claim = this.#claims.get(id);
-    if (claim === undefined) return;
-    this.#claims.delete(id);
+  #release(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
     this.#command({ type: "release", id });
     // The machine may not have got the claim that was to replace it.
     claim.replaces?.release();
   }
 
   #command(body: RingCommandBody<RingCommand>): void {
-    const { driver, agreement } = this.#ports.host.running ?? {};
-    if (agreement !== undefined)
-      driver?.command(agreement.name, { ...body, ring: this.name } as RingCommand);
+    this.#groups.command({ ...body, ring: this.name } as RingCommand);
   }
 }

@@ -3,7 +3,8 @@
  * @module
  */
 import type { AgreementCommand, AgreementEvent } from "../../agreement/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { listed } from "../../agreement/index.ts";
+import { HearsayError, Waiters } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent } from "../../membership/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
@@ -16,14 +17,6 @@ import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { Group } from "./group.ts";
 import { VoterFile } from "./voter-file.ts";
-
-export interface GroupsPorts {
-  readonly host: SubsystemHost;
-  readonly clock: Clock;
-  readonly readiness: Pick<Readiness, "by">;
-  readonly store: SnapshotStore | undefined;
-  readonly leaseMs: number;
-}
 
 /** Kept until the machine has left the ring. */
 interface Entry {
@@ -47,22 +40,54 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringSave",
   "arbiterCall",
   "memberDismissed",
+  "oldMembersChanged",
 ]);
 
 export class Groups implements Subsystem {
-  readonly #ports: GroupsPorts;
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
+  isLeaving = false;
+  readonly #store: SnapshotStore | undefined;
+  readonly #leaseMs: number;
   readonly #entries = new Map<string, Entry>();
   readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
-  readonly #onLeft: (() => void)[] = [];
+  readonly #left = new Waiters();
   #onAsked: (ring: string, rule: string) => void = noop;
   #count = 0;
   /** Whether it has left a ring, whose last messages may still be in flight. */
   #hasLeftAny = false;
-  #isLeaving = false;
+  #hasReportedOldMembers = false;
   #isOver = false;
 
-  constructor(ports: GroupsPorts) {
-    this.#ports = ports;
+  constructor(
+    host: SubsystemHost,
+    clock: Clock,
+    readiness: Readiness,
+    store: SnapshotStore | undefined,
+    leaseMs: number,
+  ) {
+    this.host = host;
+    this.clock = clock;
+    this.readiness = readiness;
+    this.#store = store;
+    this.#leaseMs = leaseMs;
+  }
+
+  /** The living members that run hearsay 0.1 or 0.2. */
+  get oldMembers(): readonly string[] {
+    return this.host.running?.agreement.cluster.oldMembers ?? [];
+  }
+
+  /** An id for a claim or a record, unique in this node. */
+  nextId(): number {
+    return ++this.#count;
+  }
+
+  command(command: AgreementCommand): void {
+    const { driver, agreement } = this.host.running ?? {};
+    if (agreement !== undefined) driver?.command(agreement.name, command);
   }
 
   /**
@@ -75,7 +100,8 @@ export class Groups implements Subsystem {
     options: ResolvedRingOptions,
     isDormant: boolean = options.rule === "all",
   ): Group {
-    const { host, clock, readiness, store, leaseMs } = this.#ports;
+    const { host, clock } = this;
+    const store = this.#store;
     const { rule, policy } = options;
     this.#sweep();
     const before = this.#entries.get(name);
@@ -87,15 +113,8 @@ export class Groups implements Subsystem {
       : undefined;
     const given = typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
     const arbiter =
-      given && (before?.arbiter ?? new ArbiterClient(name, given, { clock, leaseMs, trouble }));
-    const group = new Group(name, options, isDormant, {
-      host,
-      clock,
-      readiness,
-      file,
-      nextId: () => ++this.#count,
-      isLeaving: () => this.#isLeaving,
-    });
+      given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
+    const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();
     else group.refresh();
@@ -109,32 +128,27 @@ export class Groups implements Subsystem {
 
   /** The policy of a ring that other members have founded. */
   announcedRule(name: string): string | undefined {
-    return this.#ports.host.running?.agreement.cluster.hintOf(name)?.rule;
+    return this.host.running?.agreement.cluster.hintOf(name)?.rule;
   }
 
   /** Resolves with whether a view of any member has this name. */
   dismiss(name: string): Promise<boolean> {
-    if (this.#ports.host.running === undefined) return Promise.resolve(false);
-    const id = ++this.#count;
+    if (this.host.running === undefined) return Promise.resolve(false);
+    const id = this.nextId();
     return new Promise((resolve) => {
       this.#dismissals.set(id, resolve);
-      this.#command({ type: "dismiss", id, name });
+      this.command({ type: "dismiss", id, name });
     });
-  }
-
-  /** The node acts for no key any more. Its handlers may still run, so others do not get the keys yet. */
-  giveUpKeys(): void {
-    this.#isLeaving = true;
   }
 
   /** Closes all groups, the first time that it is called. Resolves when this node is in no view; `undefined` if it is in none. */
   leave(): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     this.#isOver = true;
-    this.#isLeaving = true;
+    this.isLeaving = true;
     for (const { group } of this.#entries.values()) group.close();
     if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
-    return new Promise((resolve) => this.#onLeft.push(resolve));
+    return this.#left.wait();
   }
 
   /** The rings with a policy that may still count on the vote of this node. */
@@ -154,15 +168,7 @@ export class Groups implements Subsystem {
   deliver(event: NodeEvent): boolean {
     if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
     if (!EVENTS.has(event.type)) return false;
-    const known = event as AgreementEvent;
-    if (known.type === "memberDismissed") {
-      this.#dismissals.get(known.id)?.(known.isKnown);
-      this.#dismissals.delete(known.id);
-      return true;
-    }
-    if (known.type === "ringAsked") this.#onAsked(known.ring, known.rule);
-    const entry = this.#entries.get(known.ring);
-    if (entry !== undefined) this.#handle(entry, known);
+    this.#handle(event as AgreementEvent);
     return true;
   }
 
@@ -175,33 +181,42 @@ export class Groups implements Subsystem {
       arbiter?.end();
     }
     for (const resolve of this.#dismissals.values()) resolve(false);
-    for (const resolve of this.#onLeft.splice(0)) resolve();
+    this.#left.resolve();
   }
 
   get #inView(): Group[] {
-    const agreement = this.#ports.host.running?.agreement;
+    const agreement = this.host.running?.agreement;
     const groups = Array.from(this.#entries.values(), ({ group }) => group);
     return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
   }
 
-  #handle(entry: Entry, event: Exclude<AgreementEvent, { type: "memberDismissed" }>): void {
+  #handle(event: AgreementEvent): void {
+    if (event.type === "oldMembersChanged") return this.#onOldMembers(event);
+    if (event.type === "memberDismissed") {
+      this.#dismissals.get(event.id)?.(event.isKnown);
+      this.#dismissals.delete(event.id);
+      return;
+    }
     const { ring } = event;
+    if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
+    const entry = this.#entries.get(ring);
+    if (entry === undefined) return;
     switch (event.type) {
       case "ringSave": {
-        const saved = (): void => this.#command({ type: "saved", ring, count: event.count });
+        const saved = (): void => this.command({ type: "saved", ring, count: event.count });
         return entry.file?.write(event.bytes, saved);
       }
       case "arbiterCall":
         return entry.arbiter?.call(event, (answer) => {
-          this.#command({ type: "arbitrated", ring, id: event.id, ...answer });
+          this.command({ type: "arbitrated", ring, id: event.id, ...answer });
         });
       case "ringLeft":
         this.#hasLeftAny ||= event.wasAwake;
         this.#sweep();
-        if (this.#inView.length === 0) for (const resolve of this.#onLeft.splice(0)) resolve();
+        if (this.#inView.length === 0) this.#left.resolve();
         return;
       case "ringMemoryLost":
-        return this.#ports.host.trouble(memoryLost(event));
+        return this.host.trouble(memoryLost(event));
       case "ringRuleDiffers":
         return this.#reportRule(entry, event.member, event.rule);
       default:
@@ -211,7 +226,7 @@ export class Groups implements Subsystem {
 
   /** Forgets the groups that are closed, and that the machine has left. */
   #sweep(): void {
-    const agreement = this.#ports.host.running?.agreement;
+    const agreement = this.host.running?.agreement;
     for (const [name, { group, file, arbiter }] of this.#entries) {
       if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
       this.#entries.delete(name);
@@ -229,12 +244,19 @@ export class Groups implements Subsystem {
       `${member} has ring ${group.name} open with the policy ${rule}, and this node with ${own}. ` +
       "Those that came later wait until the others have closed it. Set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
-    this.#ports.host.trouble(new HearsayError("ERR_OPTION", message, details));
+    this.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }
 
-  #command(command: AgreementCommand): void {
-    const { driver, agreement } = this.#ports.host.running ?? {};
-    if (agreement !== undefined) driver?.command(agreement.name, command);
+  #onOldMembers(event: AgreementEvent): void {
+    for (const { group } of this.#entries.values()) group.deliver(event);
+    const names = this.oldMembers;
+    if (names.length === 0 || this.#hasReportedOldMembers) return;
+    this.#hasReportedOldMembers = true;
+    const message =
+      `members with hearsay 0.1 or 0.2 are in the cluster: ${listed(names)}. Upgrade them to 0.3 first. ` +
+      "Until then, this node exchanges no data with them, and its jobs, locks, ticks, map updates " +
+      "and rings with a policy are stopped. See docs/upgrading.md";
+    this.host.trouble(new HearsayError("ERR_OLD_VERSION", message, { received: [...names] }));
   }
 }
 

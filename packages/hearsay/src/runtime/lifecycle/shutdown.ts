@@ -27,7 +27,6 @@ import { isLargeCluster, nextTurn } from "../methods/pacing.ts";
 import { noop } from "../noop.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
 import { FIRST_JOIN_MS } from "../ownership/readiness.ts";
-import { SINGLE_REQUESTS } from "../singles/peers-of-9fb040c.ts";
 import { Deadline } from "./deadline.ts";
 import type { Limit } from "./deadline.ts";
 import { CloseHooks } from "./close-hooks.ts";
@@ -369,9 +368,9 @@ export class Shutdown {
     if (trouble !== undefined) this.#node.trouble(trouble);
   }
 
-  /** The running handlers, without those that only wait for the end of a job. */
+  /** The running handlers of requests. */
   #handlers(): Work[] {
-    return this.#node.subsystems.requests?.handlers.running(SINGLE_REQUESTS) ?? [];
+    return this.#node.subsystems.requests?.handlers.running() ?? [];
   }
 
   #limit(step: keyof typeof UNTIL_MS, ownMs?: number): Limit {

@@ -7,12 +7,13 @@
  * A program that opens the map again meanwhile gets the same store.
  * @module
  */
+import { OUTAGE_MS, RESPONSE_MS } from "../../kernel/index.ts";
 import type { HearsayError } from "../../kernel/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../replication/index.ts";
 import type { LastWrites } from "./last-writes.ts";
-import { noSuccessorError, shownName, unconfirmedError } from "./map-troubles.ts";
+import { noSuccessorError, shownName, unconfirmedError } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
-import type { CloseOptions } from "./shared-value.ts";
+import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
   readonly host: NodeMapHost;
@@ -20,12 +21,12 @@ export interface ClosingPorts {
 }
 
 /** How long `close` waits for a copy of the latest keys, ms. As long as `leave` waits. */
-const CLOSE_TIMEOUT_MS = 1000;
+const CLOSE_TIMEOUT_MS = RESPONSE_MS;
 /**
  * How long it waits for a holder that is copying the map, ms. About as long as `ready` waits for a
  * silent one.
  */
-const COPY_TIMEOUT_MS = 60_000;
+const COPY_TIMEOUT_MS = OUTAGE_MS;
 
 export class ClosingMaps {
   readonly #ports: ClosingPorts;

@@ -11,7 +11,7 @@
 import { decodeUtf8 } from "../../codec/index.ts";
 import { checkInteger } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
-import { checkWriteOptions } from "./write-options.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
@@ -43,7 +43,7 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
    */
   async add(amount = 1, options?: WriteOptions): Promise<void> {
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    await this.write({ type: "add", amount }, checkWriteOptions(options));
+    await this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
   }
 
   protected told({ values }: MapRowChange, isLocal: boolean): CounterChange {

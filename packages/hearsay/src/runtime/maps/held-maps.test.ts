@@ -1,7 +1,7 @@
 /** A node with `holdAll` that has as many maps as it may have. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../sim/index.ts";
-import { MAX_MAPS } from "./held-maps.ts";
+import { MAX_MAPS } from "./maps.ts";
 
 test("a held map gives way to a new one when no replica has mentioned it for a minute", async () => {
   const cluster = new VirtualCluster();

@@ -4,8 +4,6 @@
  * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any replica. With a policy,
  * it begins only where that ring may act, so a partition causes no split brain. A map with a policy of its own does not wait for that ring: its
  * group begins when the map is opened.
- *
- * While a member of 9fb040c lives, keys have other owners: see `RingOwners`.
  * @module
  */
 import { HearsayError } from "../../kernel/index.ts";
@@ -16,11 +14,11 @@ import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ringViewOf } from "../ownership/ring-view.ts";
 import type { RingView } from "../ownership/ring-view.ts";
+import type { Rings } from "../ownership/rings.ts";
 import { MapRecords } from "./map-records.ts";
-import { shownName } from "./map-troubles.ts";
-import { isMineInRing, RingOwners } from "./peers-of-9fb040c.ts";
+import { shownName } from "./map-reports.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
-import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+import type { UpdatedMap } from "./update-ports.ts";
 
 /** Stands before the name of the store in that of its group. */
 export const GROUP_PREFIX: string = `${UPDATE_REQUESTS}/`;
@@ -30,62 +28,50 @@ export class MapGroup {
   readonly records: MapRecords;
   /** The policy, as requests name it. */
   readonly rule: string;
-  readonly #node: UpdatingNode;
+  readonly #rings: Rings;
   readonly #name: string;
   /** Whether its options are those of the ring "hearsay.maps". */
   readonly #followsRing: boolean;
   readonly #watch: HaltWatch;
-  readonly #ringOwners: RingOwners;
   #asked = 0;
 
-  constructor(
-    map: UpdatedMap,
-    options: ResolvedRingOptions,
-    followsRing: boolean,
-    node: UpdatingNode,
-  ) {
-    this.#node = node;
-    this.#ringOwners = new RingOwners(node);
+  constructor(map: UpdatedMap, options: ResolvedRingOptions, followsRing: boolean, rings: Rings) {
+    this.#rings = rings;
     this.#followsRing = followsRing;
     this.#name = JSON.stringify(shownName(map.store));
     this.rule = String(options.rule);
-    this.group = node.groups.open(
+    this.group = rings.groups.open(
       GROUP_PREFIX + map.store,
       options,
       followsRing || !this.hasPolicy,
     );
     this.records = new MapRecords(map, this.group);
-    this.#watch = new HaltWatch(node.clock, node.rings.haltMs, (forMs) => this.#report(forMs));
+    this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
     this.group.watch(() => this.#review());
-    if (this.hasPolicy && !this.group.isClosed) node.rings.others.add(this);
+    if (this.hasPolicy && !this.group.isClosed) rings.others.add(this);
   }
 
   /** `undefined` before the first update. */
   get view(): RingView | undefined {
     const { group } = this;
     if (group.state?.isDormant !== false) return undefined;
-    return ringViewOf(group, group.isHalted ? group.halt : undefined, this.#watch.forMs);
+    return ringViewOf(group, this.#watch.forMs);
   }
 
   get hasPolicy(): boolean {
     return this.rule !== "all";
   }
 
-  /** Whether keys have their owners by the rules of 9fb040c. */
-  get followsRingOwners(): boolean {
-    return this.#ringOwners.areInForce;
-  }
-
   /**
    * @param waitMs how long the call may wait
    * @throws HearsayError `ERR_NO_OWNER`, with the reason
    */
-  ownerOf(key: string, waitMs: number): string {
-    const { self, rings } = this.#node;
+  ownerOf(waitMs: number): string {
+    const rings = this.#rings;
+    const { self } = rings;
     const { group } = this;
     const refusal = this.wake();
     if (refusal !== undefined) throw this.#noOwner(refusal);
-    if (this.followsRingOwners) return this.#ringOwners.ownerOf(key);
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
     if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
@@ -97,24 +83,23 @@ export class MapGroup {
   }
 
   /** Why this node must not decide on a request now. */
-  objection({ key, rule }: AskedUpdate): string | undefined {
-    const { self } = this.#node;
+  objection({ rule }: AskedUpdate): string | undefined {
+    const { self } = this.#rings;
     const refusal = this.wake();
     if (refusal !== undefined) return refusal.words;
-    if (rule !== undefined && rule !== this.rule) {
+    if (rule !== this.rule) {
       return `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
     }
-    const objection = this.#ringOwners.objection(rule);
-    if (objection !== undefined) return objection;
-    const isOwner = this.followsRingOwners ? isMineInRing(this.#node, key) : this.#isCoordinator;
-    return isOwner ? undefined : `${self} does not own this key of map ${this.#name} now`;
+    return this.#isCoordinator
+      ? undefined
+      : `${self} does not own this key of map ${this.#name} now`;
   }
 
-  /** Begins to agree with the other replicas. Returns why the policy forbids updates here. */
+  /** Begins to agree with the other replicas. Returns why updates are forbidden here. */
   wake(): Refused<NoOwnerReason> | undefined {
-    const { rings } = this.#node;
+    if (this.group.isBlocked) return this.group.halt;
     const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
-    const refusal = isGuarded ? rings.followed(UPDATE_REQUESTS).refusal : undefined;
+    const refusal = isGuarded ? this.#rings.followed(UPDATE_REQUESTS).refusal : undefined;
     if (refusal === undefined) this.group.wake();
     return refusal;
   }
@@ -122,18 +107,15 @@ export class MapGroup {
   get #isCoordinator(): boolean {
     const { state, mayAct } = this.group;
     if (state?.lead === undefined || !state.told.isEligible || !mayAct) return false;
-    return this.hasPolicy || !this.#node.rings.joinTime.isAway;
+    return this.hasPolicy || !this.#rings.joinTime.isAway;
   }
 
   #review(): void {
     const { group } = this;
     this.#watch.set(this.hasPolicy && group.isHalted);
-    if (group.isClosed) {
-      this.#node.rings.others.delete(this);
-      return this.records.end();
-    }
-    if (group.state?.ledger === undefined || this.hasPolicy) return;
-    this.#ringOwners.setInForce(group.elders.length > 0);
+    if (!group.isClosed) return;
+    this.#rings.others.delete(this);
+    this.records.end();
   }
 
   /** A map with its own policy cannot distinguish a partition from an election. So a call waits, unless the halt is older than its timeout. */
@@ -151,11 +133,11 @@ export class MapGroup {
 
   #report(forMs: number): void {
     // That ring reports a halt of its own.
-    const ring = this.#node.rings.find(UPDATE_REQUESTS);
+    const ring = this.#rings.find(UPDATE_REQUESTS);
     if (this.#followsRing && ring?.group.isHalted !== false) return;
     const { why, words, cure } = this.group.halt;
     const since = `have halted here for ${Math.round(forMs / 1000)} s`;
     const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
-    this.#node.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+    this.#rings.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
   }
 }

@@ -6,8 +6,18 @@ import { resolveAntiEntropyConfig } from "../../anti-entropy/index.ts";
 import type { AntiEntropyConfig } from "../../anti-entropy/index.ts";
 import { resolveCrdtLimits } from "../../crdt/index.ts";
 import type { CrdtLimits } from "../../crdt/index.ts";
-import { checkInteger, optionError } from "../../kernel/index.ts";
+import {
+  DAY_MS,
+  HOUR_MS,
+  MINUTE_MS,
+  option,
+  optionError,
+  optionTable,
+  SECOND_MS,
+} from "../../kernel/index.ts";
+import type { OptionRow, OptionTable } from "../../kernel/index.ts";
 import type { MapsConfig, SnapshotStore } from "../../replication/index.ts";
+import type { Resolved } from "../ownership/ring-options.ts";
 
 export interface MapsOptions {
   /**
@@ -16,7 +26,7 @@ export interface MapsOptions {
    */
   readonly snapshots?: string | SnapshotStore;
   /**
-   * Ms between two snapshots of a changing map; `stop` writes a last one. Range 10..3,600,000.
+   * Ms between two snapshots of a changing map; `stop` writes a last one.
    * @default 5000
    */
   readonly snapshotEveryMs?: number;
@@ -24,20 +34,20 @@ export interface MapsOptions {
   readonly holdAll?: boolean;
   /**
    * Bytes of memory for all maps, sets and counters of this node. Beyond them, its writes that need more are refused with
-   * `ERR_QUEUE_FULL`. It accepts those of other nodes, and snapshots, up to twice as much. At least 1024. @default a quarter of the
+   * `ERR_QUEUE_FULL`. It accepts those of other nodes, and snapshots, up to twice as much. @default a quarter of the
    * heap; 512 MiB in the simulator and in browsers
    */
   readonly maxBytes?: number;
-  /** The same for each map, set or counter. At least 1024. @default `maxBytes` */
+  /** The same for each map, set or counter. @default `maxBytes` */
   readonly maxMapBytes?: number;
   /** Limits of each map; the same on every node. */
   readonly limits?: Partial<CrdtLimits>;
-  /** Ms by which clocks may differ; the same on every node. Range 1..86,400,000. @default 60000 */
+  /** Ms by which clocks may differ; the same on every node. @default 60000 */
   readonly maxDriftMs?: number;
   /**
    * Ms for which a deletion is remembered. Later, a node recognises deleted keys by the writes that
    * it has seen. A counter keeps the sums of all processes of this time apart. The same on every node.
-   * Range 1000..31,536,000,000. @default 86400000, a day
+   * @default 86400000, a day
    */
   readonly forgetAfterMs?: number;
   /** How often nodes compare their maps, and how much at a time. */
@@ -52,11 +62,37 @@ export interface ResolvedMaps {
   readonly holdAll: boolean;
 }
 
-const YEAR_MS = 31_536_000_000;
 /** Room for one small row, as `row-weights.ts` counts it. */
 const MIN_BYTES = 1024;
 /** The heap of a platform that does not report its own. 2 GiB is common for Node. */
 const DEFAULT_HEAP_BYTES = 0x8000_0000;
+
+type CheckedMaps = Resolved<
+  MapsOptions,
+  Exclude<keyof MapsOptions, "snapshots" | "maxBytes" | "maxMapBytes">
+>;
+
+export const MAPS_OPTIONS: OptionTable<CheckedMaps> = optionTable<CheckedMaps>(
+  {
+    snapshots: option.rule(
+      "a directory, or an object with methods read, write and maps",
+      isSnapshotPlace,
+      undefined,
+    ),
+    // A crash of all nodes loses the writes of this time.
+    snapshotEveryMs: option.integer(10, HOUR_MS, 5 * SECOND_MS),
+    holdAll: option.boolean(false),
+    maxBytes: option.integer(MIN_BYTES, Number.MAX_SAFE_INTEGER, undefined),
+    maxMapBytes: option.integer(MIN_BYTES, Number.MAX_SAFE_INTEGER, undefined),
+    limits: checkedBy(resolveCrdtLimits),
+    // Clocks with NTP differ by far less than a minute.
+    maxDriftMs: option.integer(1, DAY_MS, MINUTE_MS),
+    // Most outages end within a day.
+    forgetAfterMs: option.integer(SECOND_MS, 365 * DAY_MS, DAY_MS),
+    antiEntropy: checkedBy(resolveAntiEntropyConfig),
+  },
+  { group: "maps", isQualified: true },
+);
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined {
@@ -64,15 +100,9 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
   if (typeof maps !== "object" || maps === null) {
     throw optionError("maps", "an object, or false for none", maps);
   }
-  // A crash of all nodes loses 5 s of writes. Clocks with NTP differ by far less than a minute.
-  // Most outages end within a day.
-  const { snapshots, snapshotEveryMs = 5000, holdAll = false, limits = {} } = maps;
-  const { maxDriftMs = 60_000, forgetAfterMs = 86_400_000, antiEntropy = {} } = maps;
-  if (snapshots !== undefined) checkSnapshots(snapshots);
-  checkInteger("maps.snapshotEveryMs", snapshotEveryMs, 10, 3_600_000);
-  checkInteger("maps.maxDriftMs", maxDriftMs, 1, 86_400_000);
-  checkInteger("maps.forgetAfterMs", forgetAfterMs, 1000, YEAR_MS);
-  if (typeof holdAll !== "boolean") throw optionError("maps.holdAll", "true or false", holdAll);
+  const { snapshots, snapshotEveryMs, holdAll, maxBytes, maxMapBytes, ...rest } =
+    MAPS_OPTIONS.resolve(maps);
+  const { limits, antiEntropy } = rest;
   const resolved = resolveAntiEntropyConfig(antiEntropy);
   const { maxValueBytes } = resolveCrdtLimits(limits);
   // A value that fits no message would never reach another node.
@@ -81,7 +111,11 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
     const expected = `at most ${most}, half of antiEntropy.maxWordsBytes`;
     throw optionError("maps.limits.maxValueBytes", expected, maxValueBytes);
   }
-  const config = { limits, maxDriftMs, forgetAfterMs, antiEntropy, ...checkBytes(maps) };
+  const config = {
+    ...rest,
+    ...(maxBytes !== undefined && { maxBytes }),
+    ...(maxMapBytes !== undefined && { maxMapBytes }),
+  };
   return { config, snapshots, snapshotEveryMs, holdAll };
 }
 
@@ -96,24 +130,17 @@ export function withinHeap(
   return { ...maps, config: { ...maps.config, maxBytes } };
 }
 
-function checkBytes(maps: MapsOptions): Pick<MapsOptions, "maxBytes" | "maxMapBytes"> {
-  const given: { maxBytes?: number; maxMapBytes?: number } = {};
-  for (const name of ["maxBytes", "maxMapBytes"] as const) {
-    const bytes = maps[name];
-    if (bytes === undefined) continue;
-    checkInteger(`maps.${name}`, bytes, MIN_BYTES, Number.MAX_SAFE_INTEGER);
-    given[name] = bytes;
-  }
-  return given;
+/** Options that are checked here, and whose defaults the machine fills in. */
+function checkedBy<T>(resolve: (given: Partial<T>) => T): OptionRow<Partial<T>> {
+  return option.parsed<Partial<T>>(
+    "an object",
+    (_, given) => (resolve(given as Partial<T>), given as Partial<T>),
+    {},
+  );
 }
 
-function checkSnapshots(snapshots: string | SnapshotStore): void {
-  if (typeof snapshots === "string" && snapshots !== "") return;
-  const { read, write, maps } = snapshots as SnapshotStore;
-  if ([read, write, maps].every((method) => typeof method === "function")) return;
-  throw optionError(
-    "maps.snapshots",
-    "a directory, or an object with methods read, write and maps",
-    snapshots,
-  );
+function isSnapshotPlace(value: unknown): boolean {
+  if (typeof value === "string") return value !== "";
+  const { read, write, maps } = (value ?? {}) as Partial<SnapshotStore>;
+  return [read, write, maps].every((method) => typeof method === "function");
 }

@@ -13,7 +13,6 @@ import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
 import { GROUP_PREFIX, MapGroup } from "./map-group.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import { isMineInRing } from "./peers-of-9fb040c.ts";
 import { notOwner, UpdateOwner } from "./update-owner.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
@@ -34,19 +33,16 @@ interface Joined {
 
 export class MapUpdates {
   readonly #node: UpdatingNode;
-  readonly #hold: (store: string) => void;
   readonly #entries = new Map<string, Entry>();
   #options: ResolvedRingOptions = resolveRingOptions({});
 
-  /** @param hold opens a map of which this node owns a key by the rules of 9fb040c */
-  constructor(node: UpdatingNode, hold: (store: string) => void) {
+  constructor(node: UpdatingNode) {
     this.#node = node;
-    this.#hold = hold;
     node.requests.handle(UPDATE_REQUESTS, (value, request) => {
       return this.#serve(value as AskedUpdate, request as CancellableRequest);
     });
     node.rings.watchOpen(UPDATE_REQUESTS, () => this.#readOptions());
-    node.groups.watchAsked((ring, rule) => {
+    node.rings.groups.watchAsked((ring, rule) => {
       if (!ring.startsWith(GROUP_PREFIX)) return;
       const entry = this.#entries.get(ring.slice(GROUP_PREFIX.length));
       if (entry !== undefined && rule === String(this.#optionsOf(entry).rule)) this.#join(entry);
@@ -95,11 +91,10 @@ export class MapUpdates {
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    const { self } = this.#node;
-    const { store, key, rule } = asked;
-    if (typeof store !== "string" || typeof key !== "string") throw new Error("this is no update");
-    const isOld = rule === undefined && this.#options.rule === "all";
-    if (isOld && isMineInRing(this.#node, key)) this.#hold(store);
+    const { self } = this.#node.rings;
+    const { store, key } = asked;
+    if (typeof store !== "string" || typeof key !== "string")
+      throw new Error("malformed update request");
     const entry = this.#entries.get(store);
     if (entry === undefined) throw notOwner(`${self} does not hold the map`);
     const { from } = request;
@@ -132,13 +127,21 @@ export class MapUpdates {
 
   /** With a policy, the disk may have votes and updates of an earlier process. */
   #joinIfUsed(entry: Entry): void {
-    const isUsed = this.#node.groups.announcedRule(GROUP_PREFIX + entry.map.store) === "all";
+    const isUsed = this.#node.rings.groups.announcedRule(GROUP_PREFIX + entry.map.store) === "all";
     if (isUsed || this.#optionsOf(entry).rule !== "all") this.#join(entry);
   }
 
   #join(entry: Entry): Joined {
     if (entry.joined !== undefined) return entry.joined;
-    const replicas = new MapGroup(entry.map, this.#optionsOf(entry), !entry.policy, this.#node);
-    return (entry.joined = { replicas, owner: new UpdateOwner(entry.map, replicas, this.#node) });
+    const replicas = new MapGroup(
+      entry.map,
+      this.#optionsOf(entry),
+      !entry.policy,
+      this.#node.rings,
+    );
+    return (entry.joined = {
+      replicas,
+      owner: new UpdateOwner(entry.map, replicas, this.#node.rings),
+    });
   }
 }

@@ -3,7 +3,7 @@ import type { Instant } from "../../kernel/index.ts";
 import type { MapCommand } from "../../replication/index.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { WritingHost } from "./map-writes.ts";
-import { checkWriteOptions } from "./write-options.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
 
 test("a program that awaits one write after the other waits for the event loop now and then", async () => {
   const commands: MapCommand[] = [];
@@ -26,7 +26,7 @@ test("a program that awaits one write after the other waits for the event loop n
   const program = async (): Promise<void> => {
     for (; written < 1000; written++) {
       const write = { type: "set", key: `${written}`, value: new Uint8Array(1) } as const;
-      await writes.write("m", write, checkWriteOptions(undefined));
+      await writes.write("m", write, WRITE_OPTIONS.defaults);
     }
   };
   const isOver = program();

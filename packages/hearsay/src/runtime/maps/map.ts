@@ -8,15 +8,15 @@
  * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
  * @module
  */
-import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
+import { checkInteger, HearsayError, optionError } from "../../kernel/index.ts";
 import type { MapRowChange } from "../../replication/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import type { ClearOptions, KeyOptions } from "./key-options.ts";
-import { checkUpdateOptions } from "./update-options.ts";
+import type { ClearOptions, KeyOptions } from "./write-options.ts";
+import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
-import type { ReadOptions, UpdateOptions } from "./update-options.ts";
-import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
+import type { ReadOptions, UpdateOptions } from "./write-options.ts";
+import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
 import { SharedValue } from "./shared-value.ts";
@@ -90,10 +90,9 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    */
   async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     checkText("key", key);
-    checkNames(options, { timeoutMs: true, signal: true }, "options");
-    checkUpdateOptions(options);
+    const checked = READ_OPTIONS.resolve(options);
     this.checkOpen();
-    return this.#settled(this.#decodeAll(key, await this.ports.read(key, options)), key);
+    return this.#settled(this.#decodeAll(key, await this.ports.updates().read(key, checked)), key);
   }
 
   /** Whether the key has a value on this node. */
@@ -110,7 +109,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    */
   async set(key: string, value: V, asked?: SetOptions): Promise<void> {
     checkText("key", key);
-    const options = checkSetOptions(asked);
+    const options = SET_OPTIONS.resolve(asked);
     const { ttlMs } = options;
     await this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
   }
@@ -122,7 +121,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    */
   async delete(key: string, options?: WriteOptions): Promise<void> {
     checkText("key", key);
-    await this.write({ type: "delete", key }, checkWriteOptions(options));
+    await this.write({ type: "delete", key }, WRITE_OPTIONS.resolve(options));
   }
 
   /**
@@ -138,7 +137,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     options: UpdateOptions = {},
   ): Promise<V | undefined> {
     checkText("key", key);
-    checkUpdateOptions(options);
+    const checked = UPDATE_OPTIONS.resolve(options);
     this.checkOpen();
     let result: V | undefined;
     const change: ChangeValues = async (all) => {
@@ -148,7 +147,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
       result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
       return result === undefined ? undefined : this.#encode(result);
     };
-    await this.ports.update(key, change, options);
+    await this.ports.updates().update(key, change, checked);
     return result;
   }
 
@@ -167,12 +166,12 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   ): Promise<number> {
     checkText("key", key);
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    checkUpdateOptions(options);
+    const checked = UPDATE_OPTIONS.resolve(options);
     this.checkOpen();
     if (this.#form.encoding !== undefined) {
       throw optionError("encoding", "none: the owner adds to numbers in JSON", "one of your own");
     }
-    return this.ports.add(key, amount, options);
+    return this.ports.updates().add(key, amount, checked);
   }
 
   /**

@@ -6,41 +6,47 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, Latch, later, OUTAGE_MS, SECOND_MS, Waiters } from "../../kernel/index.ts";
 import type { NodeEvent, Rng } from "../../kernel/index.ts";
-import { checkStoreName, HostedMaps, KIND_NAMES, storeNameOf } from "../../replication/index.ts";
+import {
+  readStoreName,
+  checkStoreName,
+  HostedMaps,
+  KIND_NAMES,
+  storeNameOf,
+} from "../../replication/index.ts";
 import type { MapEvent, KindNames } from "../../replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
+import { noop } from "../noop.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import { resolveRingOptions } from "../ownership/ring-options.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
-import { HeldMaps, MAX_MAPS } from "./held-maps.ts";
-import { KindReports, describeKind } from "./kind-reports.ts";
 import { ClosingMaps } from "./closing-maps.ts";
 import { LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
-import { MapReports } from "./map-reports.ts";
-import { unconfirmedParts } from "./map-troubles.ts";
+import { describeKind, MapReports, unconfirmedParts } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
-import { MapLookups } from "./map-lookups.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { AskedWrite } from "./map-writes.ts";
-import { checkWriteOptions } from "./write-options.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
+import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
-import { OpenMap } from "./open-map.ts";
-import type { AnyShared } from "./open-map.ts";
-import { checkMapOptions } from "./open-options.ts";
+import { MAP_OPTIONS } from "./open-options.ts";
 import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
-import type { CloseOptions, MapView, SharedPorts } from "./shared-value.ts";
+import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 export interface MapsPorts extends LastWritesPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
+  /** Given if the node has discovery. Until the node is ready, the members that it knows may all be new. */
+  readonly readiness?: Pick<Readiness, "by" | "ready"> | undefined;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -49,6 +55,23 @@ export interface MapsPorts extends LastWritesPorts {
   readonly buffer: EventBuffer;
 }
 
+/** What an application holds, whatever its type. */
+type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end">;
+
+interface OpenMap {
+  readonly kind: KindNames;
+  /** Its name in the cluster. */
+  readonly store: string;
+  readonly shared: AnyShared;
+  readonly ready: Latch;
+  /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
+  isHeld: boolean;
+}
+
+/** Open maps, sets and counters, as many as the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`, and those of others are not opened. */
+export const MAX_MAPS = 1024;
+/** How often `has` checks whether the node has joined its cluster. */
+const POLL_MS = 50;
 const TWO_32 = 0x1_0000_0000;
 
 export class Maps implements Subsystem {
@@ -58,9 +81,10 @@ export class Maps implements Subsystem {
   readonly #lastWrites: LastWrites;
   readonly #closing: ClosingMaps;
   readonly #reports: MapReports;
-  readonly #kinds: KindReports;
-  readonly #lookups: MapLookups;
-  readonly #held: HeldMaps;
+  /** Calls of `has` that wait for the directory. */
+  readonly #listed = new Waiters();
+  /** Rejects when the node has stopped. */
+  readonly #closed = new Latch();
   /** By name in the cluster. */
   readonly #open = new Map<string, OpenMap>();
   #updates: MapUpdates | undefined;
@@ -68,42 +92,38 @@ export class Maps implements Subsystem {
   #ended: Error | undefined;
   /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
   #isEnding = false;
+  #cancelListing: (() => void) | undefined;
+  #cancelRetry: (() => void) | undefined;
 
   constructor(ports: MapsPorts) {
-    const { host, options, rng, trouble } = ports;
+    const { host, options, rng, trouble, readiness } = ports;
     this.#ports = ports;
     this.#hosted = new HostedMaps(host, {
       config: options.config,
       everyMs: options.snapshotEveryMs,
       replica: () => newReplica(rng),
+      ...(readiness && { isNodeReady: () => readiness.by !== undefined }),
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#lastWrites = new LastWrites(ports, this.#writes);
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
     this.#reports = new MapReports(trouble, host.now);
-    this.#kinds = new KindReports(trouble);
-    this.#lookups = new MapLookups(ports, this.#hosted, (name) => this.#named(name) !== undefined);
-    this.#held = new HeldMaps(ports, {
-      open: this.#open,
-      kinds: this.#kinds,
-      named: (name) => this.#named(name),
-      openAs: (kind, name) => this.#openAs(kind, name),
-      evict: (open) => void this.#closing.drop(open.store, this.#remove(open), true),
-    });
   }
 
   get clockOffMs(): number {
-    return this.#reports.clocks.offMs;
+    return this.#reports.clockOffMs;
   }
 
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node, (store) => this.#held.holdOwned(store));
+    this.#updates = new MapUpdates(node);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
-    const { kind, own } = checkMapOptions(options);
+    const checked = MAP_OPTIONS.resolve(options);
+    const kind = KIND_NAMES[checked.conflict];
+    const own = checked.policy && resolveRingOptions({ policy: checked.policy });
     const { encoding, conflict, merge } = options;
     checkStoreName(kind, name);
     if (own !== undefined) this.#needUpdates();
@@ -163,15 +183,16 @@ export class Maps implements Subsystem {
    * @throws HearsayError `ERR_STATE`
    */
   async has(name: string): Promise<boolean> {
-    const store = await this.#lookups.find(name);
-    if (store !== undefined) this.#held.heardOf(store);
+    const store = await this.#find(name);
+    if (store !== undefined) this.#heardOf(store);
     return store !== undefined || this.#named(name) !== undefined;
   }
 
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
-    this.#held.start();
+    this.#ports.readiness?.ready({}).then(() => this.#hosted.joined(), noop);
+    if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }
 
   /** Takes the events of maps; false for any other event. */
@@ -198,10 +219,10 @@ export class Maps implements Subsystem {
         this.#lastWrites.handedOn(event.map, event);
         return true;
       case "storeUnknown":
-        this.#held.heardOf(event.store);
+        this.#heardOf(event.store);
         return true;
       case "storesListed":
-        this.#lookups.listed();
+        this.#listed.resolve();
         return true;
       default:
         return this.#reports.report(event);
@@ -227,7 +248,7 @@ export class Maps implements Subsystem {
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
   async save(): Promise<void> {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
-    this.#held.end();
+    this.#stopHolding();
     await this.#closing.finish();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
@@ -246,11 +267,12 @@ export class Maps implements Subsystem {
 
   close(error: Error): void {
     this.#ended = error;
-    for (const open of this.#open.values()) open.close(error);
+    for (const open of this.#open.values()) endMap(open, error);
     this.#writes.close(error);
     this.#lastWrites.close();
-    this.#lookups.close(error);
-    this.#held.end();
+    this.#closed.reject(error);
+    this.#listed.reject(error);
+    this.#stopHolding();
   }
 
   #updated(store: string): UpdatedMap {
@@ -263,7 +285,7 @@ export class Maps implements Subsystem {
       write: (key, value, ttlMs) => {
         const write: AskedWrite =
           value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
-        return this.#writes.write(store, write, checkWriteOptions(undefined));
+        return this.#writes.write(store, write, WRITE_OPTIONS.defaults);
       },
       save: (isUrgent) => hosted.changed(store, isUrgent),
       savedChanges: () => hosted.savedChanges(store),
@@ -299,22 +321,21 @@ export class Maps implements Subsystem {
       const details = { expected: known.kind.label, received: kind.label };
       throw new HearsayError("ERR_KIND", message, details);
     }
-    if (!this.#held.makeRoom()) {
+    if (!this.#makeRoom()) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
         `${MAX_MAPS} maps, sets and counters are open already: close those that you no longer need`,
       );
     }
-    const open = new OpenMap(name, kind, (one) => make(this.#portsOf(one, name)));
-    this.#open.set(open.store, open);
-    if (open.shared instanceof ReplicatedMap) {
-      this.#updates?.opened(this.#updated(open.store), policy);
-    }
+    const store = storeNameOf(kind, name);
+    const shared = make(this.#portsOf(name, kind, () => open));
+    const open: OpenMap = { kind, store, shared, ready: new Latch(), isHeld: false };
+    this.#open.set(store, open);
+    if (shared instanceof ReplicatedMap) this.#updates?.opened(this.#updated(store), policy);
     if (this.#ended !== undefined) {
-      open.close(this.#ended);
-      return open.shared;
+      endMap(open, this.#ended);
+      return shared;
     }
-    const { store } = open;
     if (!this.#closing.cancel(store)) {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
@@ -322,9 +343,9 @@ export class Maps implements Subsystem {
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
         other !== kind && this.#ports.host.replicasOf(storeNameOf(other, name)).length > 0;
-      if (isHeld) this.#kinds.differs(name, kind, other);
+      if (isHeld) this.#reports.kindDiffers(name, kind, other);
     }
-    return open.shared;
+    return shared;
   }
 
   /** A map is ready, or cannot be opened. */
@@ -334,11 +355,8 @@ export class Maps implements Subsystem {
     if (error === undefined)
       this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
     this.#updates?.ready(store);
-    open.settle(error);
-  }
-
-  #close(open: OpenMap, options: CloseOptions): Promise<void> {
-    return this.#closing.close(open.store, this.#remove(open), options);
+    if (error === undefined) open.ready.resolve();
+    else open.ready.reject(error);
   }
 
   /** Takes a map from the program. Returns the error for what still waits. */
@@ -346,25 +364,22 @@ export class Maps implements Subsystem {
     this.#updates?.closed(open.store);
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
-    open.close(closed);
-    this.#held.retrySoon();
+    endMap(open, closed);
+    this.#retrySoon();
     return closed;
   }
 
-  #portsOf(open: OpenMap, name: string): SharedPorts {
-    const { undecodable, onError, buffer } = this.#ports;
+  #portsOf(name: string, kind: KindNames, open: () => OpenMap): SharedPorts {
+    const { host, undecodable, onError, buffer } = this.#ports;
+    const store = storeNameOf(kind, name);
     return {
-      kind: open.kind.label,
-      write: (asked, options) => this.#writes.write(open.store, asked, options),
-      update: async (key, change, options) => {
-        await this.#needUpdates().of(open.store).update(key, change, options);
-      },
-      read: (key, options) => this.#needUpdates().of(open.store).read(key, options),
-      add: (key, amount, options) => this.#needUpdates().of(open.store).add(key, amount, options),
-      store: () => this.#ports.host.store(open.store),
-      holders: () => this.#ports.host.replicasOf(open.store),
-      ready: () => open.ready,
-      close: (options) => this.#close(open, options),
+      kind: kind.label,
+      write: (asked, options) => this.#writes.write(store, asked, options),
+      updates: () => this.#needUpdates().of(store),
+      store: () => host.store(store),
+      holders: () => host.replicasOf(store),
+      ready: ({ signal }) => open().ready.wait({ signal }),
+      close: (options: CloseOptions) => this.#closing.close(store, this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
       buffer,
@@ -378,11 +393,93 @@ export class Maps implements Subsystem {
     throw new HearsayError("ERR_STATE", message);
   }
 
-  #openAs({ label }: KindNames, name: string): void {
-    if (label === "set") this.set(name);
-    else if (label === "counter") this.counter(name);
-    else this.map(name, { conflict: label });
+  /** The store of this name that a snapshot or another member has; none if the name is open here. */
+  async #find(name: string): Promise<string | undefined> {
+    const { host, snapshots } = this.#ports;
+    if (this.#named(name) !== undefined) return undefined;
+    const stores = Object.values(KIND_NAMES).map((kind) => storeNameOf(kind, name));
+    const saved = (await snapshots?.maps())?.find((store) => stores.includes(store));
+    if (saved !== undefined) return saved;
+    const clock = {
+      wake: (at: number, callback: () => void) => host.after(at - host.now(), callback),
+    };
+    while (!this.#hosted.knowsMembers || this.#closed.isSettled) {
+      await this.#closed.wait({
+        deadline: { clock, at: later(host.now(), POLL_MS), onTimeout: noop },
+      });
+    }
+    const listed = this.#listed.wait();
+    host.command({ type: "list" });
+    await listed;
+    return stores.find((store) => host.replicasOf(store).length > 0);
   }
+
+  /**
+   * Another node has a store that is not open here. With `holdAll` this node opens it too, unless the name is open as another
+   * kind. A name of no known kind comes from a later version, or from an attacker.
+   */
+  #heardOf(store: string): void {
+    const read = readStoreName(store);
+    if (read === undefined) return;
+    const { kind, name } = read;
+    const known = this.#named(name);
+    if (known !== undefined && known.kind !== kind)
+      this.#reports.kindDiffers(name, known.kind, kind);
+    if (known !== undefined || !this.#ports.options.holdAll) return;
+    if (!this.#makeRoom()) return this.#retrySoon();
+    if (kind.label === "set") this.set(name);
+    else if (kind.label === "counter") this.counter(name);
+    else this.map(name, { conflict: kind.label });
+    const open = this.#open.get(store);
+    if (open !== undefined) open.isHeld = true;
+  }
+
+  /** If necessary, evicts the held map that is idle for longest. Returns whether one more map can be opened. */
+  #makeRoom(): boolean {
+    if (this.#open.size < MAX_MAPS) return true;
+    const { host } = this.#ports;
+    const idleMs = ({ store }: OpenMap): number => {
+      const heardAt = host.store(store)?.heardAt ?? 0;
+      return heardAt === 0 ? Infinity : host.now() - heardAt;
+    };
+    const held = [...this.#open.values()].filter(({ isHeld }) => isHeld);
+    const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
+    if (oldest === undefined || idleMs(oldest) < OUTAGE_MS) return false;
+    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
+    return true;
+  }
+
+  /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
+  #retrySoon(): void {
+    const { host, options } = this.#ports;
+    if (!options.holdAll || this.#ended !== undefined) return;
+    this.#cancelRetry ??= host.after(SECOND_MS, () => {
+      this.#cancelRetry = undefined;
+      for (const store of host.listedStores) {
+        this.#heardOf(store);
+        if (this.#cancelRetry !== undefined) return;
+      }
+    });
+  }
+
+  async #holdSnapshots(): Promise<void> {
+    const { host, options, snapshots } = this.#ports;
+    if (snapshots === undefined) return;
+    const stores = await snapshots.maps();
+    for (const store of stores ?? []) this.#heardOf(store);
+    if (stores !== undefined || this.#ended !== undefined) return;
+    this.#cancelListing = host.after(options.snapshotEveryMs, () => void this.#holdSnapshots());
+  }
+
+  #stopHolding(): void {
+    this.#cancelListing?.();
+    this.#cancelRetry?.();
+  }
+}
+
+function endMap({ shared, ready }: OpenMap, error: Error): void {
+  shared.end(error.message);
+  ready.reject(error);
 }
 
 function newReplica(rng: Rng): string {

@@ -2,11 +2,10 @@
  * The options of `node.map`.
  * @module
  */
-import { checkNames, optionError } from "../../kernel/index.ts";
-import { KIND_NAMES } from "../../replication/index.ts";
-import type { KindNames } from "../../replication/index.ts";
-import { resolveRingOptions } from "../ownership/ring-options.ts";
-import type { ResolvedRingOptions, RingPolicy } from "../ownership/ring-options.ts";
+import { option, optionError, optionTable } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import { POLICY_OPTION } from "../ownership/ring-options.ts";
+import type { Resolved, RingPolicy } from "../ownership/ring-options.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { MergeValues } from "./map.ts";
 
@@ -27,49 +26,31 @@ export interface MapOptions<V> {
    */
   readonly merge?: MergeValues<V>;
   /**
-   * Which side of a cut answers `update`, `add` and `latest`; the same on every node. The replicas vote from the moment when they open
+   * Which side of a partition answers `update`, `add` and `latest`; the same on every node. The replicas vote from the moment when they open
    * the map. @default that of the ring "hearsay.maps"
    */
   readonly policy?: RingPolicy;
 }
 
-const MAP_OPTIONS: Readonly<Record<keyof MapOptions<unknown>, true>> = {
-  encoding: true,
-  conflict: true,
-  merge: true,
-  policy: true,
-};
+export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">> = optionTable<
+  Resolved<MapOptions<unknown>, "conflict">
+>(
+  {
+    encoding: option.rule("an object with functions encode and decode", isEncoding, undefined),
+    conflict: option.oneOf(["last-writer-wins", "observed-remove"], "last-writer-wins"),
+    merge: option.function(undefined),
+    policy: POLICY_OPTION,
+  },
+  {
+    group: "map",
+    check: ({ conflict, merge }) => {
+      if (merge === undefined || conflict === "observed-remove") return;
+      throw optionError("merge", "none where the last writer wins", "a function");
+    },
+  },
+);
 
-/**
- * Returns the kind of the map, and its own policy.
- * @throws HearsayError `ERR_OPTION`
- */
-export function checkMapOptions<V>(options: MapOptions<V>): {
-  kind: KindNames;
-  own: ResolvedRingOptions | undefined;
-} {
-  checkNames(options, MAP_OPTIONS, "map");
-  const { encoding, conflict, merge, policy } = options;
-  const kind = KIND_NAMES[checkConflict(conflict, merge)];
-  if (encoding !== undefined) checkEncoding(encoding);
-  return { kind, own: policy === undefined ? undefined : resolveRingOptions({ policy }) };
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-function checkConflict<V>(
-  conflict: MapOptions<V>["conflict"] = "last-writer-wins",
-  merge: MergeValues<V> | undefined,
-): "last-writer-wins" | "observed-remove" {
-  if (conflict !== "last-writer-wins" && conflict !== "observed-remove") {
-    throw optionError("conflict", '"last-writer-wins" or "observed-remove"', conflict);
-  }
-  if (merge === undefined) return conflict;
-  if (typeof merge !== "function") throw optionError("merge", "a function", merge);
-  if (conflict === "observed-remove") return conflict;
-  throw optionError("merge", "none where the last writer wins", "a function");
-}
-
-function checkEncoding<V>(encoding: TopicEncoding<V>): void {
-  if (typeof encoding?.encode === "function" && typeof encoding.decode === "function") return;
-  throw optionError("encoding", "an object with functions encode and decode", encoding);
+function isEncoding(value: unknown): boolean {
+  const { encode, decode } = (value ?? {}) as Partial<TopicEncoding<unknown>>;
+  return typeof encode === "function" && typeof decode === "function";
 }

@@ -7,23 +7,23 @@
  * @module
  */
 import { encodeBase64 } from "../../codec/index.ts";
-import { HearsayError, later, untilAborted } from "../../kernel/index.ts";
+import { cutText, HearsayError, later, RESPONSE_MS, within } from "../../kernel/index.ts";
 import { updatedBytes } from "../../replication/index.ts";
 import type { AskedUpdate, SwapResult, CompareAndSwap } from "../../replication/index.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
-import { ownedKey } from "./peers-of-9fb040c.ts";
-import { UPDATE_TIMEOUT_MS } from "./update-options.ts";
-import type { ReadOptions, UpdateOptions } from "./update-options.ts";
+import type { CheckedUpdateOptions } from "./write-options.ts";
 import { UPDATE_REQUESTS } from "./update-ports.ts";
 import type { UpdatingNode } from "./update-ports.ts";
 
 /** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
 export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;
 
-/** Ends a request that was written for other rules than hold now. */
-const OTHER_RULES = new Error("the rules of ownership have changed");
+/** UTF-16 units of the key of a request. A longer key is cut: only the value names the map's key. */
+const MAX_UNITS = 80;
+/** Ends a request that names a policy which the map has replaced since. */
+const OTHER_POLICY = new Error("the policy of the map has changed");
 
 export class OwnUpdates {
   readonly #store: string;
@@ -42,22 +42,22 @@ export class OwnUpdates {
   }
 
   /** Has the owner add to the number of a key. Resolves with the new one. */
-  add(key: string, amount: number, options: UpdateOptions): Promise<number> {
-    const { timeoutMs = UPDATE_TIMEOUT_MS, signal, ttlMs } = options;
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
+    const { timeoutMs, signal, ttlMs } = options;
     const addition = { store: this.#store, key, amount, ttlMs };
     return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
   }
 
   /** The values that the owner has. */
-  async read(key: string, options: ReadOptions): Promise<Uint8Array[]> {
-    const { timeoutMs = UPDATE_TIMEOUT_MS, signal } = options;
+  async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
+    const { timeoutMs, signal } = options;
     const read = { store: this.#store, key, before: [], turn: "none" } as const;
     const result = await this.#ask(read, { timeoutMs, signal, retry: true });
     return (result as SwapResult).values.map(updatedBytes);
   }
 
   /** Settles when the owner has taken what `change` makes of its value. */
-  async update(key: string, change: ChangeValues, options: UpdateOptions): Promise<void> {
+  async update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
     const earlier = this.#last.get(key) ?? Promise.resolve(undefined);
     const own = this.#try(key, change, options, earlier);
     // One that gives up does not let the next overtake the earlier ones.
@@ -74,10 +74,10 @@ export class OwnUpdates {
   async #try(
     key: string,
     change: ChangeValues,
-    { timeoutMs = UPDATE_TIMEOUT_MS, signal, ttlMs }: UpdateOptions,
+    { timeoutMs, signal, ttlMs }: CheckedUpdateOptions,
     earlier: Promise<readonly string[] | undefined>,
   ): Promise<readonly string[]> {
-    const { clock } = this.#node;
+    const { clock } = this.#node.rings;
     const endsAt = later(clock.now(), timeoutMs);
     const read = { store: this.#store, key, before: [] };
     const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
@@ -89,11 +89,10 @@ export class OwnUpdates {
       return new HearsayError("ERR_TIMEOUT", message);
     };
     const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
-      let cancel = noop;
-      const overdue = new Promise<never>((_, reject) => {
-        cancel = clock.wake(endsAt, () => reject(tooLate(why)));
-      });
-      return untilAborted(Promise.race([promise, overdue]), { signal }).finally(cancel);
+      const onTimeout = (): never => {
+        throw tooLate(why);
+      };
+      return within(promise, { signal, deadline: { clock, at: endsAt, onTimeout } });
     };
     let before = await inTime(earlier, "earlier updates of this node have not ended");
     let hasTurn = before === undefined;
@@ -111,7 +110,7 @@ export class OwnUpdates {
       }
     } catch (error) {
       // If this is lost, the turn ends by its time.
-      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: 1000 }).catch(noop);
+      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: RESPONSE_MS }).catch(noop);
       throw error;
     }
   }
@@ -120,34 +119,26 @@ export class OwnUpdates {
     asked: AskedUpdate,
     options: RequestOptions & { timeoutMs: number },
   ): Promise<unknown> {
-    const { clock, requests } = this.#node;
-    const endsAt = later(clock.now(), options.timeoutMs);
-    const ruleOf = ({ followsRingOwners, rule }: MapGroup): string | undefined => {
-      return followsRingOwners ? undefined : rule;
-    };
-    for (let limits = options; ; limits = { ...options, timeoutMs: this.#leftMs(endsAt) }) {
-      const rule = ruleOf(this.#replicas());
+    const { rings, requests } = this.#node;
+    const endsAt = later(rings.clock.now(), options.timeoutMs);
+    for (let limits = options; ;) {
+      const { rule } = this.#replicas();
       const ownerOf = (): string => {
         const replicas = this.#replicas();
-        if (ruleOf(replicas) !== rule) throw OTHER_RULES;
-        return replicas.ownerOf(asked.key, options.timeoutMs);
+        if (replicas.rule !== rule) throw OTHER_POLICY;
+        return replicas.ownerOf(options.timeoutMs);
       };
+      const key = cutText(` ${asked.key}`, MAX_UNITS);
       try {
-        const value = { ...asked, rule };
-        return await requests.requestVia(
-          ownerOf,
-          UPDATE_REQUESTS,
-          ownedKey(asked.key),
-          value,
-          limits,
-        );
+        return await requests.requestVia(ownerOf, UPDATE_REQUESTS, key, { ...asked, rule }, limits);
       } catch (error) {
-        if (error !== OTHER_RULES) throw error;
+        if (error !== OTHER_POLICY) throw error;
+        limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
       }
     }
   }
 
   #leftMs(endsAt: number): number {
-    return Math.max(1, Math.ceil(endsAt - this.#node.clock.now()));
+    return Math.max(1, Math.ceil(endsAt - this.#node.rings.clock.now()));
   }
 }

@@ -8,9 +8,9 @@
  * @module
  */
 import type { MapRowChange } from "../../replication/index.ts";
-import { checkSetOptions, checkWriteOptions } from "./write-options.ts";
+import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions } from "./write-options.ts";
-import type { ClearOptions, KeyOptions } from "./key-options.ts";
+import type { ClearOptions, KeyOptions } from "./write-options.ts";
 import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
@@ -49,7 +49,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    */
   async add(element: string, asked?: SetOptions): Promise<void> {
     checkText("element", element);
-    const options = checkSetOptions(asked);
+    const options = SET_OPTIONS.resolve(asked);
     const { ttlMs } = options;
     await this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
   }
@@ -60,7 +60,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    */
   async delete(element: string, options?: WriteOptions): Promise<void> {
     checkText("element", element);
-    await this.write({ type: "delete", key: element }, checkWriteOptions(options));
+    await this.write({ type: "delete", key: element }, WRITE_OPTIONS.resolve(options));
   }
 
   /**

@@ -4,7 +4,7 @@ import type { Instant } from "../../kernel/index.ts";
 import { VirtualCluster } from "../../sim/index.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { WritingHost } from "./map-writes.ts";
-import { checkWriteOptions } from "./write-options.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
 
 test("a map is iterated by its changes, and a watcher that has ended counts no more", async () => {
   const cluster = new VirtualCluster();
@@ -43,8 +43,7 @@ test("a write that the machine takes later settles as the machine decides", asyn
     command: (_, done) => void (done && waiting.push(done)),
   };
   const writes = new MapWrites(host, 1);
-  const write = (key: string) =>
-    writes.write("m", { type: "delete", key }, checkWriteOptions(undefined));
+  const write = (key: string) => writes.write("m", { type: "delete", key }, WRITE_OPTIONS.defaults);
   const outcomes = Promise.allSettled([write("taken"), write("refused")]);
   waiting[0]?.();
   waiting[1]?.(new Error("full"));

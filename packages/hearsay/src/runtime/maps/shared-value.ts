@@ -7,15 +7,15 @@
  *
  * @module
  */
-import { abortable, checkNames, HearsayError, untilAborted } from "../../kernel/index.ts";
+import { abortable, HearsayError, optionError } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../../replication/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
-import { checkClearOptions, checkKeyOptions } from "./key-options.ts";
-import type { ClearOptions, KeyOptions } from "./key-options.ts";
-import type { ChangeValues } from "./own-updates.ts";
-import type { UpdateOptions } from "./update-options.ts";
+import { asObject } from "../ownership/ring-options.ts";
+import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
+import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
+import type { OwnUpdates } from "./own-updates.ts";
 import type { AskedWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
@@ -42,16 +42,7 @@ export interface MapView {
   readonly missed: number;
 }
 
-/** Options of `close`. */
-export interface CloseOptions {
-  /**
-   * Whether the snapshot stays on this node's disk. `false` deletes it in any case. @default it stays
-   * unless another node confirms that it holds the map and has the latest writes
-   */
-  readonly keepSnapshot?: boolean;
-}
-
-const CLOSE_OPTIONS: Readonly<Record<keyof CloseOptions, true>> = { keepSnapshot: true };
+const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
 
 /** What a shared value needs of its node. */
 export interface SharedPorts {
@@ -61,15 +52,11 @@ export interface SharedPorts {
    * @throws HearsayError if the machine refuses the write
    */
   write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined;
-  /** The values that the owner of a key has. */
-  read(key: string, options: UpdateOptions): Promise<readonly Uint8Array[]>;
-  /** Has the owner of a key take what `change` makes of its value. */
-  update(key: string, change: ChangeValues, options: UpdateOptions): Promise<void>;
-  /** Has the owner of a key add to its number. */
-  add(key: string, amount: number, options: UpdateOptions): Promise<number>;
+  /** @throws HearsayError `ERR_STATE` if the node has no requests */
+  updates(): OwnUpdates;
   store(): MapStore | undefined;
   holders(): readonly string[];
-  ready(): Promise<void>;
+  ready(options: AbortOptions): Promise<void>;
   /** This node no longer holds it. */
   close(options: CloseOptions): Promise<void>;
   /** The encoding cannot read the value of a key. */
@@ -109,7 +96,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * gets every write at once. It waits for a silent replica until that is declared dead. You can read and write before that.
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return untilAborted(this.ports.ready(), options);
+    return this.ports.ready(options);
   }
 
   /** Calls `handler` for every change from now on, until you call the returned function. */
@@ -175,7 +162,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: CloseOptions = {}): Promise<void> {
-    checkNames(options, CLOSE_OPTIONS, "options");
+    CLOSE_OPTIONS.resolve(options);
     if (this.#ended !== undefined) return;
     this.end(`${JSON.stringify(this.name)} is closed: open it again`);
     await this.ports.close(options);
@@ -214,12 +201,15 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** @throws HearsayError `ERR_OPTION` */
   protected chosenKeys(options: KeyOptions): IterableIterator<string> {
-    return this.#keysWith(checkKeyOptions(options));
+    return this.#keysWith(KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED)).prefix);
   }
 
   /** Deletes the chosen keys that are here now, but for those that are written before their turn. */
   protected async deleteChosen(asked: ClearOptions): Promise<void> {
-    const [prefix, options] = checkClearOptions(asked);
+    const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
+    // A prefix that a program has forgotten to fill must not delete everything.
+    if ("prefix" in asked && asked.prefix === undefined)
+      throw optionError("prefix", "text", undefined);
     this.checkOpen();
     const stampOf = (key: string): number => this.store?.map.rowsAt(key)[0]?.order ?? 0;
     const keys = [...this.#keysWith(prefix)];

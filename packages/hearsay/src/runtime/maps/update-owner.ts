@@ -15,10 +15,11 @@ import { earlier, later, NEVER } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import { decideUpdate, UpdateTurns, writeAgreedRows } from "../../replication/index.ts";
 import type { MapStore, UpdateCall, UpdateOutcome } from "../../replication/index.ts";
+import type { Rings } from "../ownership/rings.ts";
 import { HandlerRefusal } from "../requests/handlers.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
-import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+import type { UpdatedMap } from "./update-ports.ts";
 
 export interface OwnedCall extends UpdateCall {
   /** Whether the caller has given up. */
@@ -44,7 +45,7 @@ const BATCH_BYTES: number = 4 << 20;
 export class UpdateOwner {
   readonly #map: UpdatedMap;
   readonly #replicas: MapGroup;
-  readonly #node: UpdatingNode;
+  readonly #rings: Rings;
   readonly #turns = new UpdateTurns<OwnedCall>();
   /** The term of leadership in which a commit has shown that this node is the owner, and has all that was agreed. */
   #proven: { readonly lead: unknown; readonly cameAt: number } | undefined;
@@ -58,13 +59,13 @@ export class UpdateOwner {
   #wakesAt: Instant = NEVER;
   #cancel: () => void = noop;
 
-  constructor(map: UpdatedMap, replicas: MapGroup, node: UpdatingNode) {
+  constructor(map: UpdatedMap, replicas: MapGroup, rings: Rings) {
     this.#map = map;
     this.#replicas = replicas;
-    this.#node = node;
+    this.#rings = rings;
     replicas.group.beforeRetiring(() => this.#recordWrites());
     replicas.group.watch(() => {
-      if (replicas.group.state?.lead !== undefined || replicas.followsRingOwners) return;
+      if (replicas.group.state?.lead !== undefined) return;
       this.#turns.releaseAll();
       void Promise.resolve().then(() => this.proceed());
     });
@@ -85,14 +86,14 @@ export class UpdateOwner {
 
   /** Does all that is due. */
   proceed(): void {
-    const { group, hasPolicy, followsRingOwners } = this.#replicas;
+    const { group, hasPolicy } = this.#replicas;
     const store = this.#map.ready();
-    const now = this.#node.clock.now();
-    const isOwner = followsRingOwners || group.state?.lead !== undefined;
+    const now = this.#rings.clock.now();
+    const isOwner = group.state?.lead !== undefined;
     if (!isOwner || group.isClosed) this.#refuseAll("this node no longer owns the map's keys");
     else if (this.#isBusy || store === undefined) return;
-    else if (!followsRingOwners && !this.#isProven) return this.#prove();
-    else if (!followsRingOwners && !this.#replicas.records.isComplete) {
+    else if (!this.#isProven) return this.#prove();
+    else if (!this.#replicas.records.isComplete) {
       this.#refuseAll("the owner has not got all earlier updates from the other holders yet");
     } else if (hasPolicy) this.#commit(store, now);
     else this.#write(store, now);
@@ -100,10 +101,10 @@ export class UpdateOwner {
     this.#wakeAt(earlier(this.#turns.deadline, this.#unrecorded.size > 0 ? this.#recordAt : NEVER));
   }
 
-  /** Without a policy, a node that stood still may have been replaced. */
+  /** Without a policy, a node that was paused may have been replaced. */
   get #tenure(): { readonly lead: unknown; readonly cameAt: number } {
     const { group, hasPolicy } = this.#replicas;
-    return { lead: group.state?.lead, cameAt: hasPolicy ? 0 : this.#node.rings.joinTime.cameAt };
+    return { lead: group.state?.lead, cameAt: hasPolicy ? 0 : this.#rings.joinTime.cameAt };
   }
 
   get #isProven(): boolean {
@@ -133,7 +134,7 @@ export class UpdateOwner {
       try {
         const { answer, isWrite, value } = this.#decide(call, store.values(key), now);
         const written = isWrite ? this.#map.write(key, value, ttlMs) : undefined;
-        if (isWrite && !this.#replicas.followsRingOwners) this.#unrecorded.add(key);
+        if (isWrite) this.#unrecorded.add(key);
         call.resolve(written === undefined ? answer : written.then(() => answer));
       } catch (error) {
         call.reject(error);
@@ -148,7 +149,7 @@ export class UpdateOwner {
     const store = this.#map.ready();
     const keys = [...this.#unrecorded];
     this.#unrecorded.clear();
-    this.#recordAt = later(this.#node.clock.now(), RECORD_MS);
+    this.#recordAt = later(this.#rings.clock.now(), RECORD_MS);
     if (store === undefined || lead === undefined || ledger === undefined) return;
     // The rows still spread as any write does.
     if (isLedgerFull(ledger)) return;
@@ -230,7 +231,7 @@ export class UpdateOwner {
 
   #refuseAll(reason: string): void {
     this.#turns.releaseAll();
-    const now = this.#node.clock.now();
+    const now = this.#rings.clock.now();
     for (let call; (call = this.#turns.take(now)) !== undefined;) call.reject(notOwner(reason));
   }
 
@@ -241,7 +242,7 @@ export class UpdateOwner {
     this.#cancel();
     if (isOver) return;
     this.#wakesAt = at;
-    this.#cancel = this.#node.clock.wake(at, () => {
+    this.#cancel = this.#rings.clock.wake(at, () => {
       this.#wakesAt = NEVER;
       this.proceed();
     });
@@ -254,12 +255,11 @@ export function notOwner(reason: string): HandlerRefusal {
 }
 
 function deposed(isWrite: boolean): HandlerRefusal {
-  const reason =
-    "the owner of the map has lost its office before the other holders confirmed the update";
+  const reason = "leadership was lost before the update committed";
   return isWrite ? new HandlerRefusal("ERR_UNANSWERED", reason, true) : notOwner(reason);
 }
 
-/** Keys begin with a sign, because agreement has the empty key for itself. */
+/** Prefixes keys with "=": agreement reserves the empty key. */
 function recordOf(
   store: MapStore,
   key: string,

@@ -3,8 +3,6 @@
  * @module
  */
 import type { MapStore, NodeMapHost } from "../../replication/index.ts";
-import type { Groups } from "../agreement/groups.ts";
-import type { Clock } from "../host/clock.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 
@@ -12,12 +10,8 @@ import type { NodeRequests } from "../requests/node-requests.ts";
 export const UPDATE_REQUESTS = "hearsay.maps";
 
 export interface UpdatingNode {
-  readonly self: string;
-  readonly clock: Clock;
   readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
-  readonly groups: Groups;
   readonly rings: Rings;
-  trouble(error: Error): void;
 }
 
 /** A map that this node holds, whether or not a program uses it here. */

@@ -1,9 +1,12 @@
 /**
- * Options of writes to maps, sets and counters.
+ * The options of calls of maps, sets and counters.
  * @module
  */
-import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
-import type { AbortOptions } from "../../kernel/index.ts";
+import { checkInteger, CONVERGENCE_MS, DAY_MS, HOUR_MS, option } from "../../kernel/index.ts";
+import { optionError, optionTable } from "../../kernel/index.ts";
+import type { AbortOptions, AbortSignalLike, OptionTable } from "../../kernel/index.ts";
+import { SIGNAL_OPTION } from "../ownership/ring-options.ts";
+import type { Resolved } from "../ownership/ring-options.ts";
 
 /** Options of a write to a shared map, set or counter. */
 export interface WriteOptions extends AbortOptions {
@@ -21,65 +24,98 @@ export interface WriteOptions extends AbortOptions {
   readonly timeoutMs?: number;
 }
 
-const WRITE_OPTIONS: Readonly<Record<keyof WriteOptions, true>> = {
-  copies: true,
-  timeoutMs: true,
-  signal: true,
-};
-
 /** Options of a value that is set. */
 export interface SetOptions extends WriteOptions {
   /**
-   * Ms after which the value is deleted on all nodes. Range 1..31,536,000,000, a year. @default it
+   * Ms after which the value is deleted on all nodes. @default it
    * stays
    */
   readonly ttlMs?: number | undefined;
 }
 
-const SET_OPTIONS: Readonly<Record<keyof SetOptions, true>> = { ...WRITE_OPTIONS, ttlMs: true };
+/** Options of `update` and `add`. */
+export interface UpdateOptions {
+  /** Ms for the whole update, with all its tries and the wait for earlier updates of the key. @default 10000 */
+  readonly timeoutMs?: number;
+  /** Ends the wait: the promise rejects with the signal's `reason`. The value may change all the same. @default none */
+  readonly signal?: AbortSignalLike | undefined;
+  /** Ms after which the new value is deleted on all nodes. @default it stays */
+  readonly ttlMs?: number;
+}
+
+/** Options of `latest`. */
+export type ReadOptions = Omit<UpdateOptions, "ttlMs">;
+
+/** Chooses keys of a map, or elements of a set. */
+export interface KeyOptions {
+  /** Only those that begin with this string. The call still looks at every key. @default all */
+  readonly prefix?: string;
+}
+
+/** Options of `clear`. `timeoutMs` holds for each deletion. */
+export interface ClearOptions extends KeyOptions, WriteOptions {}
+
+/** Options of `close`. */
+export interface CloseOptions {
+  /**
+   * Whether the snapshot stays on this node's disk. `false` deletes it in any case. @default it stays
+   * unless another node confirms that it holds the map and has the latest writes
+   */
+  readonly keepSnapshot?: boolean;
+}
+
+export type CheckedWriteOptions = Resolved<WriteOptions, "copies" | "timeoutMs">;
+export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
+  readonly ttlMs?: number | undefined;
+};
+
 /** Time to live of an entry, in ms: a year. A longer one is refused. */
-const MAX_TTL_MS = 31_536_000_000;
+const MAX_TTL_MS = 365 * DAY_MS;
 
-/** Options of a write, checked. */
-export interface CheckedWriteOptions extends AbortOptions {
-  readonly copies: number | "all";
-  readonly timeoutMs: number;
-  readonly ttlMs: number | undefined;
-}
+const signal = SIGNAL_OPTION;
+// The default outlasts the detection of a dead peer in a small cluster.
+const timeoutMs = option.integer<number>(1, HOUR_MS, 2 * CONVERGENCE_MS);
+const ttlMs = option.integer<number | undefined>(1, MAX_TTL_MS, undefined);
+const prefix = option.rule<string>("text", (value) => typeof value === "string", "");
+const copies = option.parsed<number | "all">(
+  'a whole number in 0..4096, or "all"',
+  (name, value) => {
+    if (value === "all") return value;
+    if (typeof value === "string") throw optionError(name, 'a whole number, or "all"', value);
+    checkInteger(name, value, 0, 4096);
+    return value as number;
+  },
+  0,
+);
 
-/** 10 s outlast the detection of a dead peer in a small cluster. */
-const DEFAULTS: CheckedWriteOptions = { copies: 0, timeoutMs: 10_000, ttlMs: undefined };
+export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = optionTable<CheckedWriteOptions>(
+  { copies, timeoutMs, signal },
+  { group: "options" },
+);
 
-/** @throws HearsayError `ERR_OPTION` */
-export function checkWriteOptions(asked: WriteOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return DEFAULTS;
-  checkNames(asked, WRITE_OPTIONS, "options");
-  return checked(asked);
-}
+export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> = optionTable<
+  Resolved<SetOptions, "copies" | "timeoutMs">
+>({ copies, timeoutMs, signal, ttlMs }, { group: "options" });
 
-/** The same for a value that can have a time to live. @throws HearsayError `ERR_OPTION` */
-export function checkSetOptions(asked: SetOptions | undefined): CheckedWriteOptions {
-  if (asked === undefined) return DEFAULTS;
-  checkNames(asked, SET_OPTIONS, "options");
-  return checked(asked);
-}
+export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = optionTable<
+  Resolved<ReadOptions, "timeoutMs">
+>({ timeoutMs, signal }, { group: "options" });
 
-function checked({ copies, timeoutMs, ttlMs, signal }: SetOptions): CheckedWriteOptions {
-  if (typeof copies === "string" && copies !== "all") {
-    throw optionError("copies", 'a whole number, or "all"', copies);
-  }
-  if (copies !== undefined && copies !== "all") checkInteger("copies", copies, 0, 4096);
-  if (timeoutMs !== undefined) checkInteger("timeoutMs", timeoutMs, 1, 3_600_000);
-  if (ttlMs !== undefined) checkTtl(ttlMs);
-  return {
-    copies: copies ?? DEFAULTS.copies,
-    timeoutMs: timeoutMs ?? DEFAULTS.timeoutMs,
-    ttlMs,
-    signal,
-  };
-}
+export const UPDATE_OPTIONS: OptionTable<Resolved<UpdateOptions, "timeoutMs">> = optionTable<
+  Resolved<UpdateOptions, "timeoutMs">
+>({ timeoutMs, signal, ttlMs }, { group: "options" });
 
-/** @throws HearsayError `ERR_OPTION` */
-export function checkTtl(ttlMs: number): void {
-  checkInteger("ttlMs", ttlMs, 1, MAX_TTL_MS);
-}
+export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = optionTable<Required<KeyOptions>>(
+  { prefix },
+  { group: "options" },
+);
+
+export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">> =
+  optionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
+    { prefix, copies, timeoutMs, signal },
+    { group: "options" },
+  );
+
+export const CLOSE_OPTIONS: OptionTable<Resolved<CloseOptions>> = optionTable<
+  Resolved<CloseOptions>
+>({ keepSnapshot: option.boolean(undefined) }, { group: "options" });

@@ -2,13 +2,10 @@
  * Reports a halt that lasts, and then each minute, with its current reason.
  * @module
  */
-import { later } from "../../kernel/index.ts";
+import { later, REPORT_INTERVAL_MS } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-
-/** Often enough to be noticed, and rare enough for a log. */
-const REPEAT_MS = 60_000;
 
 export class HaltWatch {
   readonly #clock: Pick<Clock, "now" | "wake">;
@@ -48,7 +45,7 @@ export class HaltWatch {
 
   #reportIn(ms: number): void {
     this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), () => {
-      this.#reportIn(REPEAT_MS);
+      this.#reportIn(REPORT_INTERVAL_MS);
       this.#isReported = true;
       this.#report(this.forMs);
     });

@@ -7,25 +7,17 @@
  * @module
  */
 import type { ReportedHalt } from "../../diagnosis/index.ts";
+import { RESPONSE_MS } from "../../kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { NodeRequests } from "../requests/node-requests.ts";
+import type { Rings } from "./rings.ts";
 
 /** A halt, without the member that has it. */
 export type OwnHalt = Omit<ReportedHalt, "member">;
 
-export interface HaltsPorts {
-  readonly self: string;
-  readonly requests: NodeRequests | undefined;
-  /** In order. @throws HearsayError `ERR_STATE` while the node does not run */
-  aliveNames(): readonly string[];
-  own(): OwnHalt[];
-}
-
 type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => Promise<unknown>;
 
 const HALT_REQUESTS = "hearsay.halts";
-/** Far above a round trip, and short for a person who waits. */
-const ANSWER_MS = 2000;
+const ANSWER_MS = 2 * RESPONSE_MS;
 /**
  * Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last
  * time. The cost must not grow with the cluster.
@@ -40,21 +32,23 @@ const MAX_LISTED_HALTS = 64;
 const TEXT_LIMIT = 8192;
 
 export class Halts implements Subsystem {
-  readonly #ports: HaltsPorts;
+  readonly #rings: Rings;
+  readonly #own: () => OwnHalt[];
   #isAnswering = false;
   #halted: ReadonlySet<string> = new Set();
   #lastAsked = "";
 
-  constructor(ports: HaltsPorts) {
-    this.#ports = ports;
+  constructor(rings: Rings, own: () => OwnHalt[]) {
+    this.#rings = rings;
+    this.#own = own;
   }
 
   /** This node has a halt: from now on it answers. */
   answer(): void {
     if (this.#isAnswering) return;
     this.#isAnswering = true;
-    const { self, requests, own } = this.#ports;
-    requests?.handle(HALT_REQUESTS, () => reportedBy(self, own()));
+    const { self, requests } = this.#rings;
+    requests()?.handle(HALT_REQUESTS, () => reportedBy(self, this.#own()));
   }
 
   /**
@@ -65,8 +59,11 @@ export class Halts implements Subsystem {
     count: number = MAX_ASKED_FOR_HALTS,
     each: Pace = (all, ask) => Promise.all(all.map(ask)),
   ): Promise<ReportedHalt[]> {
-    const { self, aliveNames, own } = this.#ports;
-    const names = aliveNames().filter((name) => name !== self);
+    const { self, host } = this.#rings;
+    const names = host
+      .need()
+      .membership.aliveNames()
+      .filter((name) => name !== self);
     const next = Math.max(
       0,
       names.findIndex((name) => name > this.#lastAsked),
@@ -79,7 +76,7 @@ export class Halts implements Subsystem {
     await each(asked, async (name) => void answers.set(name, await this.#ask(name)));
     const others = asked.flatMap((name) => answers.get(name) ?? []);
     this.#halted = new Set(others.map(({ member }) => member));
-    return [...reportedBy(self, own()), ...others];
+    return [...reportedBy(self, this.#own()), ...others];
   }
 
   start(): void {}
@@ -91,7 +88,8 @@ export class Halts implements Subsystem {
   close(): void {}
 
   async #ask(member: string): Promise<ReportedHalt[]> {
-    const answer = await this.#ports.requests
+    const answer = await this.#rings
+      .requests()
       ?.requestTo(member, HALT_REQUESTS, null, { timeoutMs: ANSWER_MS })
       .catch(() => undefined);
     return reportedBy(member, Array.isArray(answer) ? answer.filter(isHalt) : []);

@@ -8,48 +8,38 @@
  * push/pull, up to 30 s later. In larger clusters news is sent more often.
  * @module
  */
-import { later } from "../../kernel/index.ts";
+import { CONVERGENCE_MS, later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import type { MemberView } from "../../membership/index.ts";
-
-export interface JoinExchangePorts {
-  now(): Instant;
-  /** Other members that are alive or suspect; none if the node does not run. */
-  others(): readonly MemberView[];
-  /** Exchanges the lists of members with these. */
-  exchangeState(members: readonly MemberView[]): void;
-}
+import { isLiving } from "../../ownership/index.ts";
+import { noop } from "../noop.ts";
+import type { Rings } from "./rings.ts";
 
 /**
  * A node that joins more members than this relies on gossip alone. From ten members on,
  * memberlist's formula doubles the retransmissions.
  */
 const MAX_JOIN_EXCHANGES = 9;
-/**
- * How long after its join a node also contacts members that it learns of. Many rounds of gossip.
- */
-const NEW_MS = 5000;
 
 export class JoinExchanges {
-  readonly #ports: JoinExchangePorts;
+  readonly #rings: Rings;
   readonly #contacted = new Set<string>();
   #isNewUntil = -Infinity as Instant;
   #isWaiting = false;
 
-  constructor(ports: JoinExchangePorts) {
-    this.#ports = ports;
+  constructor(rings: Rings) {
+    this.#rings = rings;
   }
 
   /** The node has joined others. */
   joined(): void {
     this.#contacted.clear();
-    this.#isNewUntil = later(this.#ports.now(), NEW_MS);
+    this.#isNewUntil = later(this.#rings.clock.now(), CONVERGENCE_MS);
     this.memberAdded();
   }
 
   /** The node has learned of another member. */
   memberAdded(): void {
-    if (this.#isWaiting || this.#ports.now() > this.#isNewUntil) return;
+    if (this.#isWaiting || this.#rings.clock.now() > this.#isNewUntil) return;
     this.#isWaiting = true;
     // One push/pull adds many members in the same turn of the event loop.
     void Promise.resolve().then(() => {
@@ -59,10 +49,15 @@ export class JoinExchanges {
   }
 
   #exchange(): void {
-    const others = this.#ports.others();
+    const { self, host } = this.#rings;
+    const members = host.running?.membership.members() ?? [];
+    const others = members.filter((member) => member.name !== self && isLiving(member));
     if (others.length > MAX_JOIN_EXCHANGES) return;
     const uncontacted = others.filter(({ name }) => !this.#contacted.has(name));
     for (const { name } of uncontacted) this.#contacted.add(name);
-    if (uncontacted.length > 0) this.#ports.exchangeState(uncontacted);
+    const addresses = uncontacted.map(({ address }) => address);
+    if (addresses.length === 0) return;
+    // A member that cannot be reached learns of this node by gossip, or is suspected soon.
+    host.request("membership", (id) => ({ type: "join", id, addresses })).catch(noop);
   }
 }

@@ -6,34 +6,20 @@
  *
  * @module
  */
-import type { RecentTroubles } from "../../diagnosis/index.ts";
 import { later } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent, MembershipConfig } from "../../membership/index.ts";
-
-export interface NodeTimers {
-  /** When its earliest timer is due. */
-  readonly deadline: Instant;
-  /** Records the pauses of its process. */
-  readonly troubles: RecentTroubles;
-}
-
-export interface JoinTimePorts {
-  now(): Instant;
-  /** `undefined` while it does not run. */
-  node(): NodeTimers | undefined;
-  readonly membership: Pick<MembershipConfig, "suspicionMult" | "probeIntervalMs">;
-}
+import type { Rings } from "./rings.ts";
 
 export class JoinTime {
-  readonly #ports: JoinTimePorts;
+  readonly #rings: Rings;
   /** The shortest suspicion timeout: no node is declared dead sooner. */
   readonly #minDeathMs: number;
   #joinedAt = -Infinity as Instant;
 
-  constructor(ports: JoinTimePorts) {
-    this.#ports = ports;
-    this.#minDeathMs = ports.membership.suspicionMult * ports.membership.probeIntervalMs;
+  constructor(rings: Rings, { suspicionMult, probeIntervalMs }: MembershipConfig) {
+    this.#rings = rings;
+    this.#minDeathMs = suspicionMult * probeIntervalMs;
   }
 
   /**
@@ -41,27 +27,27 @@ export class JoinTime {
    * packets yet. Timers of the application can run before that.
    */
   get isAway(): boolean {
-    const node = this.#ports.node();
-    return node !== undefined && this.#ports.now() > later(node.deadline, this.#minDeathMs);
+    const { host, clock } = this.#rings;
+    const machine = host.running?.machine;
+    return machine !== undefined && clock.now() > later(machine.deadline, this.#minDeathMs);
   }
 
   /** When it joined or rejoined. */
   get cameAt(): Instant {
-    const wokenAt = this.#ports.node()?.troubles.wokenAt(this.#minDeathMs) ?? this.#joinedAt;
+    const wokenAt =
+      this.#rings.host.running?.driver.troubles.wokenAt(this.#minDeathMs) ?? this.#joinedAt;
     return wokenAt > this.#joinedAt ? wokenAt : this.#joinedAt;
   }
 
   /** Records that the node has joined now. */
   markJoined(): void {
-    this.#joinedAt = this.#ports.now();
+    this.#joinedAt = this.#rings.clock.now();
   }
 
-  /** Counts a refutation of its own death as a join. Returns whether the event is one. */
-  handleEvent(event: NodeEvent): boolean {
-    if (event.type !== "alive") return false;
+  /** Counts a refutation of the node's own death as a join. */
+  handleEvent(event: NodeEvent): void {
+    if (event.type !== "alive") return;
     const { isSelf, reason } = event as MemberEvent;
-    const wasDead = isSelf === true && reason.type === "refuting" && reason.claim === "dead";
-    if (wasDead) this.markJoined();
-    return wasDead;
+    if (isSelf === true && reason.type === "refuting" && reason.claim === "dead") this.markJoined();
   }
 }

@@ -3,18 +3,14 @@
  * clock is read at each call.
  *
  * The node acts for a key only if it owns it in the committed view and in the one that it has
- * accepted since, While weights change, it uses its own lower weight and the others' higher ones.
+ * accepted since. While weights change, it uses its own lower weight and the others' higher ones.
  * So no two nodes own the same key.
  * @module
  */
 import type { Halt, ViewMember } from "../../agreement/index.ts";
-import { NEVER } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
 import { ownersAmong } from "../../ownership/index.ts";
-import type { OwnerRules, OwnerView, CurrentOwners } from "../../ownership/index.ts";
+import type { OwnerView, CurrentOwners } from "../../ownership/index.ts";
 import type { Group } from "../agreement/group.ts";
-import type { ViewSource, ViewSourcePorts } from "./view-source.ts";
-import { haltForOldPeer } from "./peers-of-9fb040c.ts";
 
 /** The inputs from which the cached owners were computed. */
 interface Sources {
@@ -26,28 +22,18 @@ interface Sources {
 
 const NO_MEMBERS: readonly ViewMember[] = [];
 
-export class LeasedViewSource implements ViewSource {
-  /** The machine reports the end of a lease. */
-  readonly deadline: Instant = NEVER;
+export class LeasedViewSource {
   readonly #group: Group;
-  readonly #rules: OwnerRules;
-  readonly #ports: ViewSourcePorts;
+  readonly #self: string;
   #made: (Sources & { readonly owned: CurrentOwners }) | undefined;
   #isStale = true;
 
-  constructor(group: Group, rules: OwnerRules, ports: ViewSourcePorts) {
+  constructor(group: Group, self: string) {
     this.#group = group;
-    this.#rules = rules;
-    this.#ports = ports;
+    this.#self = self;
   }
 
-  /** A member of 9fb040c takes its share of the keys without a lease. */
-  get oldPeerHalt(): Halt | undefined {
-    const { elders } = this.#group;
-    if (elders.length === 0) return undefined;
-    return haltForOldPeer(elders, this.#ports.visibleMembers(), this.#rules);
-  }
-
+  /** Returns the same object as long as no key moves. */
   current(): CurrentOwners {
     const { state, mayAct, isMember } = this.#group;
     const accepted = state?.ledger?.members ?? NO_MEMBERS;
@@ -57,7 +43,7 @@ export class LeasedViewSource implements ViewSource {
     const isSame = isSameView && before.mayAct === mayAct && before.isMember === isMember;
     if (isSame && !this.#isStale) return before.owned;
     this.#isStale = false;
-    const refusal = mayAct ? this.oldPeerHalt : this.#group.halt;
+    const refusal = mayAct ? undefined : this.#group.halt;
     if (isSame && refusal?.words === before.owned.view.refusal?.words) return before.owned;
     const sources = { accepted, committed, isMember, mayAct };
     this.#made = { ...sources, owned: this.#make(sources, refusal) };
@@ -69,7 +55,7 @@ export class LeasedViewSource implements ViewSource {
   }
 
   #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): CurrentOwners {
-    const { self } = this.#ports;
+    const self = this.#self;
     const run = isMember ? this.#group.state?.run : undefined;
     const named = accepted.filter(({ name }) => isMember || name !== self);
     const view = ownersAmong([...new Map(named.map((member) => [member.name, member])).values()]);

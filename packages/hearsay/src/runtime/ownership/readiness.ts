@@ -7,14 +7,13 @@
  *
  * @module
  */
-import { later, untilAborted } from "../../kernel/index.ts";
+import { Latch, later, RESPONSE_MS } from "../../kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent } from "../../membership/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Clock } from "../host/clock.ts";
 import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
 import { noop } from "../noop.ts";
-import { Latch } from "./latch.ts";
 
 export interface ReadinessPorts {
   readonly clock: Clock;
@@ -27,9 +26,8 @@ export interface ReadinessPorts {
   readonly changed: () => void;
 }
 
-// Enough for a seed that answers, and a short delay if none does.
 /** How long a message for all members waits for the node's first attempt to join. */
-export const FIRST_JOIN_MS = 2000;
+export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 
 export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
@@ -49,8 +47,8 @@ export class Readiness implements Subsystem {
     return this.#by;
   }
 
-  async ready(options: AbortOptions): Promise<ReadyBy> {
-    await untilAborted(this.#latch.opened(), options);
+  async ready({ signal }: AbortOptions): Promise<ReadyBy> {
+    await this.#latch.wait({ signal });
     return this.#by as ReadyBy;
   }
 
@@ -71,13 +69,13 @@ export class Readiness implements Subsystem {
     if (this.#firstJoin === undefined) return undefined;
     const { clock } = this.#ports;
     this.#cancelFirstJoin ??= clock.wake(later(clock.now(), FIRST_JOIN_MS), () => this.tried());
-    return this.#firstJoin.opened();
+    return this.#firstJoin.wait();
   }
 
   /** An attempt to join has ended, with or without success. */
   tried(): void {
     this.#cancelFirstJoin?.();
-    this.#firstJoin?.open();
+    this.#firstJoin?.resolve();
     this.#firstJoin = undefined;
   }
 
@@ -90,7 +88,7 @@ export class Readiness implements Subsystem {
   close(error: Error): void {
     this.#cancel();
     this.tried();
-    this.#latch.close(error);
+    this.#latch.reject(error);
   }
 
   /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
@@ -102,7 +100,7 @@ export class Readiness implements Subsystem {
     this.tried();
     this.#ports.changed();
     if (before !== undefined) return;
-    this.#latch.open();
+    this.#latch.resolve();
     this.#ports.emit({ type: "ready", by });
   }
 }

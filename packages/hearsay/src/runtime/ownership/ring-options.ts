@@ -3,10 +3,17 @@
  * @module
  */
 import type { QuorumRule } from "../../agreement/index.ts";
-import { utf8Size } from "../../codec/index.ts";
-import { checkInteger, checkNames, HearsayError, optionError } from "../../kernel/index.ts";
-import type { Arbiter } from "../../kernel/index.ts";
+import {
+  checkInteger,
+  checkNames,
+  HearsayError,
+  option,
+  optionError,
+  optionTable,
+} from "../../kernel/index.ts";
+import type { AbortOptions, Arbiter, OptionRow, OptionTable } from "../../kernel/index.ts";
 import type { OwnerRules } from "../../ownership/index.ts";
+import { checkShortText } from "../requests/request-options.ts";
 
 /**
  * What happens in a split brain. Which sides of a partition act: all, the one with the majority of
@@ -35,7 +42,7 @@ export interface RingOptions {
    */
   readonly weightTag?: string;
   /**
-   * Which sides of a cut network name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
+   * Which sides of a partition name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
    * the one with the `oldest` member; `none`; each side with `{ quorum: 3 }` members; or the one that an `{ arbiter }` names.
    * See docs/run-it-once.md. @default "all"
    */
@@ -57,26 +64,69 @@ const MAX_QUORUM = 65_536;
 /** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The same as for a topic. */
 const MAX_RING_BYTES = 128;
 
-const NAMES: Readonly<Record<keyof RingOptions, true>> = {
-  tags: true,
-  weightTag: true,
-  policy: true,
+const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
+
+/** The row of the option `policy`, which jobs, locks and maps also have. @internal */
+export const POLICY_OPTION: OptionRow<RingPolicy | undefined> = option.parsed<
+  RingPolicy | undefined
+>(EXPECTED_POLICY, (_, policy) => (ruleOf(policy as RingPolicy), policy as RingPolicy), undefined);
+
+/** The row of the option `tags`, which jobs and locks also have. @internal */
+export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOptions["tags"]>(
+  "an object of strings",
+  (name, tags) => {
+    if (typeof tags !== "object" || tags === null) throw optionError(name, "an object", tags);
+    for (const [tag, value] of Object.entries(tags)) {
+      if (typeof value !== "string") throw optionError(`${name}.${tag}`, "text", value);
+    }
+    return tags as RingOptions["tags"];
+  },
+  undefined,
+);
+
+/** The row of the option `ring` of jobs and locks. @internal */
+export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<string | undefined>(
+  `text of 1 to ${MAX_RING_BYTES} bytes`,
+  (_, name) => (checkRingName(name), name as string),
+  undefined,
+);
+
+/** The row of the option `signal`. @internal */
+export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
+  "an AbortSignal",
+  (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",
+  undefined,
+);
+
+/** Options after their table has resolved them: those without a default are `undefined`. @internal */
+export type Resolved<T, Defaulted extends keyof T = never> = {
+  readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
+
+export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = optionTable<
+  Resolved<RingOptions, "policy">
+>(
+  {
+    tags: TAGS_OPTION,
+    weightTag: option.rule(
+      "the name of a tag",
+      (tag) => typeof tag === "string" && tag !== "",
+      undefined,
+    ),
+    policy: { ...(POLICY_OPTION as OptionRow<RingPolicy>), default: "all" },
+  },
+  { group: "ring" },
+);
+
+/** The last argument of a call. @throws HearsayError `ERR_OPTION` if it is not an object */
+export function asObject<T>(options: T, expected = "an object"): T {
+  if (typeof options === "object" && options !== null) return options;
+  throw optionError("options", expected, options);
+}
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, NAMES, "ring");
-  const { tags = {}, weightTag, policy = "all" } = options;
-  if (typeof tags !== "object" || tags === null) throw optionError("tags", "an object", tags);
-  for (const [tag, value] of Object.entries(tags)) {
-    if (typeof value !== "string") throw optionError(`tags.${tag}`, "text", value);
-  }
-  if (weightTag !== undefined && (typeof weightTag !== "string" || weightTag === "")) {
-    throw optionError("weightTag", "the name of a tag", weightTag);
-  }
+  const { tags = {}, weightTag, policy } = RING_OPTIONS.resolve(asObject(options));
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
   const rule = ruleOf(policy);
   const fingerprint = JSON.stringify([sorted, weightTag, rule]);
@@ -87,8 +137,7 @@ export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
 function ruleOf(policy: RingPolicy): QuorumRule {
   if (typeof policy !== "object" || policy === null) {
     if (POLICIES.has(policy)) return policy;
-    const expected = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
-    throw optionError("policy", expected, policy);
+    throw optionError("policy", EXPECTED_POLICY, policy);
   }
   if ("arbiter" in policy) {
     checkNames(policy, { arbiter: true }, "policy");
@@ -104,9 +153,7 @@ function ruleOf(policy: RingPolicy): QuorumRule {
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkRingName(name: unknown): void {
-  const expected = `text of 1 to ${MAX_RING_BYTES} bytes`;
-  if (typeof name !== "string" || name === "") throw optionError("ring", expected, name);
-  if (utf8Size(name) > MAX_RING_BYTES) throw optionError("ring", expected, name);
+  checkShortText("ring", name, MAX_RING_BYTES);
 }
 
 /**

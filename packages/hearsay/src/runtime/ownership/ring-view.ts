@@ -2,10 +2,9 @@
  * What a node reports of a ring, for programs, metrics and the doctor.
  * @module
  */
-import type { Halt } from "../../agreement/index.ts";
 import type { Group } from "../agreement/group.ts";
 
-/** Why a ring or a job stands still at this node. */
+/** Why a ring or a job has halted at this node. */
 export interface RingHalt {
   /** The same word as in `received` of `ERR_NO_OWNER`, such as `minority`. */
   readonly why: string;
@@ -34,7 +33,7 @@ export interface RingView {
 }
 
 /** @internal */
-export function ringViewOf(group: Group, halt: Halt | undefined, forMs: number): RingView {
+export function ringViewOf(group: Group, forMs: number): RingView {
   const { name, options, state } = group;
   const voters = state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
   return {
@@ -42,6 +41,6 @@ export function ringViewOf(group: Group, halt: Halt | undefined, forMs: number):
     policy: typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule,
     coordinator: state?.coordinator,
     voters: voters.map((voter) => voter.name),
-    halt: halt && { ...halt, forMs },
+    halt: group.isHalted ? { ...group.halt, forMs } : undefined,
   };
 }

@@ -1,29 +1,31 @@
 /**
  * A ring: which living member owns which key. Made by `node.ring`.
  *
- *     the members that the node sees, or with a policy the agreed view ──▶ ViewSource ──▶ owner, owners, isMine
+ *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
  *                                                                             └── differs from the last one ──▶ watchers
  *
  * @see docs/ownership.md
  * @module
  */
-import {
-  checkInteger,
-  HearsayError,
-  NEVER,
-  optionError,
-  untilAborted,
-} from "../../kernel/index.ts";
-import type { AbortOptions, Instant } from "../../kernel/index.ts";
-import { ownerIn } from "../../ownership/index.ts";
+import type { Halt } from "../../agreement/index.ts";
+import { checkInteger, HearsayError, Latch, optionError } from "../../kernel/index.ts";
+import type { AbortOptions } from "../../kernel/index.ts";
+import { hasTags, isLiving, makeView, NO_VIEW, ownerIn, sameView } from "../../ownership/index.ts";
 import type { CurrentOwners, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Group } from "../agreement/group.ts";
-import { noop } from "../noop.ts";
-import { Latch } from "./latch.ts";
-import type { ViewSource } from "./view-source.ts";
+import { runsOnce } from "../singles/ticks.ts";
+import type { OnceOptions } from "../singles/ticks.ts";
+import { HaltWatch } from "./halt-watch.ts";
+import type { OwnHalt } from "./halts.ts";
+import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
+import { ringViewOf } from "./ring-view.ts";
+import type { RingView } from "./ring-view.ts";
+import type { Rings } from "./rings.ts";
+
+export type { OnceOptions };
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
@@ -47,28 +49,6 @@ export interface RingChange {
   readonly moveOf: (key: string) => KeyMove | undefined;
 }
 
-/** Options of `ring.once`. */
-export interface OnceOptions extends AbortOptions {
-  /** Ms for which the members remember the key, and for which a call waits at most. Range 1,000..86,400,000. @default 300000 */
-  readonly ttlMs?: number;
-}
-
-/** What a ring needs of its node. */
-export interface RingPorts {
-  readonly self: string;
-  readonly source: ViewSource;
-  /** `undefined` for the ring that requests follow when none is open. */
-  readonly group: Group | undefined;
-  isRunning(): boolean;
-  /** Whether the node was paused and has not read what has happened. */
-  isAway(): boolean;
-  once(key: string, options: OnceOptions): Promise<boolean>;
-  at(when: Instant, callback: () => void): () => void;
-  close(): void;
-  onError(error: unknown): void;
-  readonly buffer: EventBuffer;
-}
-
 const PAUSED: Refused<NoOwnerReason> = {
   why: "paused",
   words: "this node was paused, and has not read yet what has happened since",
@@ -82,19 +62,36 @@ export class Ring {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedRingOptions;
-  readonly #ports: RingPorts;
+  readonly #rings: Rings;
+  readonly #group: Group | undefined;
+  /** With a policy, the owners come from the agreed view. */
+  readonly #leased: LeasedViewSource | undefined;
+  readonly #watch: HaltWatch;
   readonly #emitter: Emitter<RingChange>;
-  readonly #latch = new Latch();
+  readonly #ready = new Latch();
+  /** Without a policy, the owners come from the members that the node sees. */
+  #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
+  #isSeenStale = true;
   /** The owners of which watchers were notified last. */
   #notified: CurrentOwners | undefined;
+  #isWarned = false;
+  #isEnded = false;
   #isClosed = false;
-  #cancel: () => void = noop;
 
-  constructor(name: string, options: ResolvedRingOptions, ports: RingPorts) {
+  /** `group` is `undefined` for the ring that requests follow when none is open. */
+  constructor(name: string, options: ResolvedRingOptions, rings: Rings, group?: Group) {
     this.name = name;
     this.options = options;
-    this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError);
+    this.#rings = rings;
+    this.#group = group;
+    this.#leased =
+      group && options.rule !== "all" ? new LeasedViewSource(group, rings.self) : undefined;
+    this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
+    this.#emitter = new Emitter((error) => rings.host.threw("a watcher of a ring", error));
+    group?.watch(() => {
+      this.expire();
+      this.refresh();
+    });
   }
 
   /**
@@ -103,7 +100,7 @@ export class Ring {
    * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return untilAborted(this.#latch.opened(), options);
+    return this.#ready.wait({ signal: options.signal });
   }
 
   /**
@@ -129,25 +126,26 @@ export class Ring {
 
   /** Whether this node owns a key, and may act for it. False while it names no owner, and while it does not run. */
   isMine(key: string): boolean {
-    if (this.#isClosed || !this.#ports.isRunning()) {
+    if (this.#isClosed || this.#rings.host.running === undefined) {
       checkKey(key);
       return false;
     }
-    return this.#ownerOf(key) === this.#ports.self;
+    return this.#ownerOf(key) === this.#rings.self;
   }
 
   /**
    * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
-   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, it waits.
+   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, it waits. While a member of hearsay 0.1 or 0.2 is alive, it
+   * resolves with false.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
    */
   once(key: string, options: OnceOptions = {}): Promise<boolean> {
-    return this.#ports.once(key, options);
+    return runsOnce(this.group, key, options, this.#rings.clock);
   }
 
   /** Names of the members that can own keys, in order. */
   get members(): string[] {
-    if (this.#isClosed || !this.#ports.isRunning()) return [];
+    if (this.#isClosed || this.#rings.host.running === undefined) return [];
     return this.#current().view.owners.candidates.map(({ name }) => name);
   }
 
@@ -161,7 +159,7 @@ export class Ring {
    * item `missed` with their number.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
-    return this.#emitter.events({ ...this.#ports.buffer, ...buffer });
+    return this.#emitter.events({ ...this.#rings.buffer, ...buffer });
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<RingChange | MissedEvents> {
@@ -173,7 +171,8 @@ export class Ring {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
-    this.#ports.close();
+    this.#group?.close();
+    this.#rings.forget(this);
   }
 
   /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
@@ -183,13 +182,13 @@ export class Ring {
 
   /** @internal @deprecated Use `owners`. */
   rankOf(key: string, most: number): number {
-    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#ports.self);
+    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#rings.self);
     return rank === -1 ? most : rank;
   }
 
   /** @internal What its members agree on. */
   get group(): Group {
-    return this.#ports.group as Group;
+    return this.#group as Group;
   }
 
   /** @internal For how many ms this node may act at least. The agent passes it on to its clients. */
@@ -202,36 +201,96 @@ export class Ring {
     return this.#current().view.refusal;
   }
 
-  /** @internal Members may have changed: informs the watchers. */
+  /** @internal */
+  get view(): RingView {
+    return ringViewOf(this.group, this.#watch.forMs);
+  }
+
+  /** @internal Its halt, once that is reported as a `trouble` event. */
+  get lastingHalt(): OwnHalt | undefined {
+    const halt = this.#watch.isReported ? this.#halt : undefined;
+    return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
+  }
+
+  /** @internal Members may have changed: invalidates the cached owners. */
+  expire(): void {
+    this.#isSeenStale = true;
+    this.#leased?.expire();
+  }
+
+  /** @internal Informs the watchers of what has changed. */
   refresh(): void {
-    this.#cancel();
+    if (this.#isEnded || this.#rings.host.running === undefined) return;
+    const { rule } = this.options;
+    if (typeof rule === "number" && !this.#isWarned) this.#checkQuorum(rule);
+    this.#watch.set(this.#group?.isHalted === true);
     const before = this.#notified;
     const now = this.#current();
-    const settlesAt = this.#ports.source.deadline;
-    if (settlesAt !== NEVER) this.#cancel = this.#ports.at(settlesAt, () => this.refresh());
     if (now === before) return;
     this.#notified = now;
-    if (now.view.refusal === undefined) this.#latch.open();
+    if (now.view.refusal === undefined) this.#ready.resolve();
     const change = before && this.#changeOf(before, now);
     if (change !== undefined) this.#emitter.emit(change);
   }
 
   /** @internal */
   end(error: Error): void {
-    this.#cancel();
-    this.#latch.close(error);
+    this.#isEnded = true;
+    this.#watch.set(false);
+    this.#ready.reject(error);
     this.#emitter.close();
   }
 
   #ownerOf(key: string): string | Refused<NoOwnerReason> {
     checkKey(key);
     const owned = this.#current();
-    return this.#ports.isAway() ? PAUSED : ownerIn(owned, this.#ports.self, key);
+    // A lease ends by itself during a pause.
+    const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
+    return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
   }
 
+  /** Returns the same object as long as no key moves. */
   #current(): CurrentOwners {
-    if (!this.#isClosed) return this.#ports.source.current();
-    throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
+    if (this.#isClosed) {
+      throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
+    }
+    if (this.#leased !== undefined) return this.#leased.current();
+    if (this.#isSeenStale) {
+      const rings = this.#rings;
+      const isReady = rings.groups.readiness.by !== undefined;
+      const view = isReady ? makeView(rings.visibleMembers(), this.options) : NO_VIEW;
+      // Most changes of members move no key, and then no watcher is called.
+      if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
+      this.#isSeenStale = false;
+    }
+    return this.#seen;
+  }
+
+  get #halt(): Halt | undefined {
+    return this.#group?.isHalted === true ? this.#group.halt : undefined;
+  }
+
+  #report(forMs: number): void {
+    const halt = this.#halt;
+    if (halt === undefined) return;
+    const since = `has halted here for ${Math.round(forMs / 1000)} s`;
+    this.#rings.reportHalt(`ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`, halt.why);
+  }
+
+  /** Warns if a partition could leave a quorum on both sides: a split brain. */
+  #checkQuorum(quorum: number): void {
+    const { name, options } = this;
+    const { length } = this.#rings
+      .visibleMembers()
+      .filter((member) => isLiving(member) && hasTags(member, options));
+    if (length < 2 * quorum) return;
+    this.#isWarned = true;
+    const least = Math.floor(length / 2) + 1;
+    const message =
+      `ring ${name} has ${length} members and the quorum ${quorum}: when the network is cut, two sides can have it. ` +
+      `Set at least ${least} on all nodes`;
+    const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
+    this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }
 
   /** `undefined` if no key has moved. */
@@ -251,7 +310,7 @@ export class Ring {
     const left = [...weights.keys()];
     if (isSame && left.length === 0) return undefined;
     const nameIn = (owned: CurrentOwners, key: string): string | undefined => {
-      const owner = ownerIn(owned, this.#ports.self, key);
+      const owner = ownerIn(owned, this.#rings.self, key);
       return typeof owner === "string" ? owner : undefined;
     };
     const moveOf = (key: string): KeyMove | undefined => {

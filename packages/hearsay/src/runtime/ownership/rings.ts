@@ -6,35 +6,40 @@
  * A state exchange can bring a thousand members at once. Reads see each at once, and watchers get one change for all.
  * @module
  */
+import { timingOf } from "../../agreement/index.ts";
 import { HearsayError } from "../../kernel/index.ts";
 import type { NodeEvent } from "../../kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../membership/index.ts";
+import type { Groups } from "../agreement/groups.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Clock } from "../host/clock.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import { JoinTime } from "./join-time.ts";
-import type { NodeTimers } from "./join-time.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { OwnHalt } from "./halts.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
-import { OpenRing } from "./open-ring.ts";
-import type { OpenRingPorts } from "./open-ring.ts";
-import { handoverGapMs } from "./peers-of-9fb040c.ts";
-import type { Ring } from "./ring.ts";
+import { JoinTime } from "./join-time.ts";
+import { Ring } from "./ring.ts";
 import { checkRingName, checkSameRing, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions, RingOptions } from "./ring-options.ts";
 import type { RingView } from "./ring-view.ts";
 
-export interface RingsPorts extends Omit<OpenRingPorts, "visibleMembers" | "cameAt" | "isAway"> {
-  /**
-   * All members that the node knows.
-   * @throws HearsayError `ERR_STATE` while it does not run
-   */
-  members(): readonly MemberView[];
-  /** Exchanges the lists of members with these. */
-  exchangeState(members: readonly MemberView[]): void;
-  /** While it runs: its earliest timer, and the pauses of its process. */
-  node(): NodeTimers | undefined;
+export interface RingsParts {
+  readonly self: string;
+  readonly groups: Groups;
   readonly membership: MembershipConfig;
-  /** Whether a new owner of this ring waits until the earlier one knows of it, as members of 9fb040c expect for updates of maps. */
-  needsGap(name: string): boolean;
+  readonly buffer: EventBuffer;
+  /** `undefined` with the option `requests: false`. */
+  readonly requests: () => NodeRequests | undefined;
+  /** A halt is about to be reported. */
+  readonly halted: () => void;
+}
+
+interface OpenRing {
+  readonly ring: Ring;
+  /** Whether only jobs or locks have opened it. It then closes with its last user. */
+  isImplicit: boolean;
+  users: number;
 }
 
 /**
@@ -55,40 +60,36 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
+  readonly self: string;
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly groups: Groups;
+  readonly buffer: EventBuffer;
+  readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
-  /** A halt is reported after this time. */
+  /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
-  /** The pause between two owners of a key that members of 9fb040c expect. */
-  readonly gapMs: number;
-  readonly #ports: RingsPorts;
+  readonly #halted: () => void;
   readonly #openWatchers = new Map<string, () => void>();
-  readonly #joinExchanges: JoinExchanges;
-  readonly #ringPorts: OpenRingPorts;
+  readonly #joinExchanges = new JoinExchanges(this);
   readonly #open = new Map<string, OpenRing>();
-  /** Rings of all members, for requests of names for which no ring is open: without a gap between two owners, and with one. */
-  readonly #defaultRings: [plain?: OpenRing, gapped?: OpenRing] = [];
+  /** The ring of all members, for requests of names for which no ring is open. */
+  #defaultRing: Ring | undefined;
   #members: readonly MemberView[] | undefined;
   #isRefreshDue = false;
-  #isLeaving = false;
   /** Why no further ring can name owners: the node was stopped. */
   #ended: Error | undefined;
 
-  constructor(ports: RingsPorts) {
-    this.#ports = ports;
-    this.joinTime = new JoinTime(ports);
-    this.haltMs = ports.haltMs;
-    this.gapMs = handoverGapMs(ports.membership);
-    this.#joinExchanges = new JoinExchanges({
-      now: () => ports.now(),
-      others: () => (ports.isRunning() ? this.#others() : []),
-      exchangeState: (members) => ports.exchangeState(members),
-    });
-    this.#ringPorts = {
-      ...ports,
-      visibleMembers: () => this.#visibleMembers(),
-      cameAt: () => this.joinTime.cameAt,
-      isAway: () => this.joinTime.isAway,
-    };
+  constructor({ self, groups, membership, buffer, requests, halted }: RingsParts) {
+    this.self = self;
+    this.host = groups.host;
+    this.clock = groups.clock;
+    this.groups = groups;
+    this.buffer = buffer;
+    this.requests = requests;
+    this.joinTime = new JoinTime(this, membership);
+    this.haltMs = 2 * timingOf(membership.probeIntervalMs).leaseMs;
+    this.#halted = halted;
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -130,19 +131,34 @@ export class Rings implements Subsystem {
   followed(name: string): Ring {
     const open = this.#open.get(name);
     if (open !== undefined) return open.ring;
-    const index = this.#ports.needsGap(name) ? 1 : 0;
-    const use = { settleMs: this.#settleMs(name), closed: undefined };
-    this.#defaultRings[index] ??= new OpenRing(
-      "of all members",
-      resolveRingOptions({}),
-      use,
-      this.#ringPorts,
-    );
-    return this.#defaultRings[index].ring;
+    return (this.#defaultRing ??= new Ring("of all members", resolveRingOptions({}), this));
+  }
+
+  /** A ring was closed. */
+  forget({ name }: Ring): void {
+    this.#open.delete(name);
+    this.#openWatchers.get(name)?.();
+  }
+
+  /**
+   * The members that the node sees, without itself once it leaves.
+   * @throws HearsayError `ERR_STATE` while the node does not run
+   */
+  visibleMembers(): readonly MemberView[] {
+    if (this.#members !== undefined) return this.#members;
+    const all = this.host.need().membership.members();
+    this.#members = this.groups.isLeaving ? all.filter(({ name }) => name !== this.self) : all;
+    return this.#members;
+  }
+
+  /** Reports the halt of a ring or a job. From now on, the node answers `node.halts` of others. */
+  reportHalt(message: string, why: string): void {
+    this.#halted();
+    this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
   }
 
   views(): RingView[] {
-    return [...this.#open.values(), ...this.others].flatMap(({ view }) => view ?? []);
+    return [...this.#rings, ...this.others].flatMap(({ view }) => view ?? []);
   }
 
   get size(): number {
@@ -150,7 +166,7 @@ export class Rings implements Subsystem {
   }
 
   halts(): OwnHalt[] {
-    return [...this.#open.values()].flatMap(({ lastingHalt }) => lastingHalt ?? []);
+    return this.#rings.flatMap(({ lastingHalt }) => lastingHalt ?? []);
   }
 
   start(): void {
@@ -167,7 +183,7 @@ export class Rings implements Subsystem {
 
   /** The node is ready, or has found others after all. */
   ready(): void {
-    if (this.#ports.readiness.by === "joined") {
+    if (this.groups.readiness.by === "joined") {
       this.joinTime.markJoined();
       this.#joinExchanges.joined();
     }
@@ -176,15 +192,18 @@ export class Rings implements Subsystem {
 
   /** The node gives up its keys at once, before others learn that it leaves. */
   leave(): void {
-    this.#isLeaving = true;
-    this.#ports.groups.giveUpKeys();
+    this.groups.isLeaving = true;
     this.#changed();
   }
 
   close(error: Error): void {
     this.#ended = error;
     this.#invalidate();
-    for (const open of this.#open.values()) open.end(error);
+    for (const { ring } of this.#open.values()) ring.end(error);
+  }
+
+  get #rings(): Ring[] {
+    return Array.from(this.#open.values(), ({ ring }) => ring);
   }
 
   #opened(name: string, options: RingOptions): OpenRing {
@@ -200,21 +219,13 @@ export class Rings implements Subsystem {
       const message = `${MAX_RINGS} rings are open already: close those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const closed = (): void => {
-      this.#open.delete(name);
-      this.#openWatchers.get(name)?.();
-    };
-    const use = { settleMs: this.#settleMs(name), closed };
-    const open = new OpenRing(name, options, use, this.#ringPorts);
+    const ring = new Ring(name, options, this, this.groups.open(name, options));
+    const open = { ring, isImplicit: false, users: 0 };
     this.#open.set(name, open);
-    if (this.#ended === undefined) open.refresh();
-    else open.end(this.#ended);
+    if (this.#ended === undefined) ring.refresh();
+    else ring.end(this.#ended);
     this.#openWatchers.get(name)?.();
     return open;
-  }
-
-  #settleMs(name: string): number {
-    return this.#ports.needsGap(name) ? this.gapMs : 0;
   }
 
   #changed(): void {
@@ -223,27 +234,13 @@ export class Rings implements Subsystem {
     this.#isRefreshDue = true;
     void Promise.resolve().then(() => {
       this.#isRefreshDue = false;
-      for (const open of this.#open.values()) open.refresh();
+      for (const { ring } of this.#open.values()) ring.refresh();
     });
   }
 
   #invalidate(): void {
     this.#members = undefined;
-    for (const ring of this.#defaultRings) ring?.expire();
-    for (const open of this.#open.values()) open.expire();
-  }
-
-  #visibleMembers(): readonly MemberView[] {
-    this.#members ??= this.#isLeaving ? this.#withoutSelf() : this.#ports.members();
-    return this.#members;
-  }
-
-  #withoutSelf(): readonly MemberView[] {
-    const { self, members } = this.#ports;
-    return members().filter(({ name }) => name !== self);
-  }
-
-  #others(): MemberView[] {
-    return this.#withoutSelf().filter(({ state }) => state === "alive" || state === "suspect");
+    this.#defaultRing?.expire();
+    for (const { ring } of this.#open.values()) ring.expire();
   }
 }

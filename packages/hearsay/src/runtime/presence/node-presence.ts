@@ -8,7 +8,7 @@
  * @see docs/presence.md
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, Waiters } from "../../kernel/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
@@ -51,7 +51,7 @@ export class NodePresence implements Subsystem {
   /** Own entries that have changed since the last message. */
   readonly #unsent = new Set<number>();
   /** Calls of `ready` that wait for the entries of a member. */
-  readonly #waits: (() => void)[] = [];
+  readonly #changed = new Waiters();
   /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */
   readonly #pending: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
   #channel: ReliableChannel<Message> | undefined;
@@ -81,7 +81,7 @@ export class NodePresence implements Subsystem {
   async ready(): Promise<void> {
     await this.open().ready();
     while ([...this.#members.values()].includes(false)) {
-      await new Promise<void>((resolve) => this.#waits.push(resolve));
+      await this.#changed.wait();
     }
     if (this.#error !== undefined) throw this.#error;
   }
@@ -124,7 +124,7 @@ export class NodePresence implements Subsystem {
     this.#error = error;
     this.table.clear();
     this.#members.clear();
-    this.#wake();
+    this.#changed.resolve();
   }
 
   #onUp(member: string): void {
@@ -145,7 +145,7 @@ export class NodePresence implements Subsystem {
       }
     } finally {
       if (isWhole) this.#members.set(member, true);
-      if (isWhole) this.#wake();
+      if (isWhole) this.#changed.resolve();
     }
   }
 
@@ -153,7 +153,7 @@ export class NodePresence implements Subsystem {
     this.#members.delete(member);
     for (const ref of this.table.refsOf(member)) this.table.remove(member, ref);
     this.#flushSoon();
-    this.#wake();
+    this.#changed.resolve();
   }
 
   #put(entry: PresenceEntry): void {
@@ -216,10 +216,6 @@ export class NodePresence implements Subsystem {
         this.#host.threw("a watcher of presence", error);
       }
     }
-  }
-
-  #wake(): void {
-    for (const resolve of this.#waits.splice(0)) resolve();
   }
 
   /** `ERR_STATE` is no loss: when the channel closes, others drop all entries of this node. */

@@ -109,10 +109,9 @@ export class Handlers {
     this.#end(handling);
   }
 
-  /** The requests that are running, except those with one name. */
-  running(except: string): Work[] {
-    const all = this.#running.entries().filter(([, { handler }]) => handler !== except);
-    return all.map(([handling, running]) => {
+  /** The requests that are running. */
+  running(): Work[] {
+    return this.#running.entries().map(([handling, running]) => {
       return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
     });
   }

@@ -3,39 +3,34 @@
  * @module
  */
 import type { ClaimEnd } from "../../agreement/index.ts";
-import { HearsayError } from "../../kernel/index.ts";
+import { HearsayError, later } from "../../kernel/index.ts";
 import { noop } from "../noop.ts";
+import type { Rings } from "../ownership/rings.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
-
-export interface JobCallPorts {
-  after(ms: number, callback: () => void): () => void;
-  /** The function has thrown. */
-  threw(error: unknown): void;
-  trouble(error: Error): void;
-}
 
 export class JobCall {
   /** Awaits the function, and has no other waiter: see `Work`. */
   promise: Promise<void> | undefined;
   readonly #name: string;
   readonly #stopWithinMs: number;
-  readonly #ports: JobCallPorts;
+  readonly #rings: Rings;
   #end: (hasThrown: boolean) => void = noop;
 
   /** @param name such as `job report` */
-  constructor(name: string, stopWithinMs: number, ports: JobCallPorts) {
+  constructor(name: string, stopWithinMs: number, rings: Rings) {
     this.#name = name;
     this.#stopWithinMs = stopWithinMs;
-    this.#ports = ports;
+    this.#rings = rings;
   }
 
   /** Resolves with whether the function has thrown. */
   run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
     const { signal } = run;
+    const { clock } = this.#rings;
     return new Promise((resolve) => {
       let cancel = noop;
       const onAbort = (): void => {
-        cancel = this.#ports.after(this.#stopWithinMs, () => this.#onOverdue());
+        cancel = clock.wake(later(clock.now(), this.#stopWithinMs), () => this.#onOverdue());
       };
       this.#end = (hasThrown) => {
         signal.removeEventListener("abort", onAbort);
@@ -58,14 +53,14 @@ export class JobCall {
       this.#end(false);
     } catch (error) {
       this.#end(true);
-      if (!run.signal.aborted) this.#ports.threw(error);
+      if (!run.signal.aborted) this.#rings.host.threw(`the ${this.#name}`, error);
     }
   }
 
   #onOverdue(): void {
     this.#end(false);
     const message = `${this.#name} has not ended ${this.#stopWithinMs} ms after its signal was aborted: another member can start it now`;
-    this.#ports.trouble(new HearsayError("ERR_TIMEOUT", message));
+    this.#rings.host.trouble(new HearsayError("ERR_TIMEOUT", message));
   }
 }
 
@@ -77,7 +72,8 @@ export function reasonOf(name: string, why: ClaimEnd): HearsayError {
       `${name}: this node does not have the tags of its ring, or has closed the ring`,
     );
   }
-  const detail =
-    why === "leaseEnded" ? "the lease of this node has ended" : "it moves to another member";
+  let detail = "it moves to another member";
+  if (why === "leaseEnded") detail = "the lease of this node has ended";
+  if (why === "olderMember") detail = "a member with hearsay 0.1 or 0.2 has joined the cluster";
   return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
 }

@@ -4,14 +4,28 @@
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/index.ts";
-import { checkInteger, checkNames, checkSignal, HearsayError } from "../../kernel/index.ts";
-import { later, optionError } from "../../kernel/index.ts";
-import type { AbortOptions } from "../../kernel/index.ts";
+import type { ClaimEnd } from "../../agreement/index.ts";
+import {
+  DAY_MS,
+  HearsayError,
+  later,
+  option,
+  optionError,
+  optionTable,
+  waitFor,
+} from "../../kernel/index.ts";
+import type { AbortOptions, OptionRow, OptionTable } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
-import type { RingOptions } from "../ownership/ring-options.ts";
+import {
+  asObject,
+  POLICY_OPTION,
+  RING_NAME_OPTION,
+  SIGNAL_OPTION,
+  TAGS_OPTION,
+} from "../ownership/ring-options.ts";
+import type { Resolved, RingOptions } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { checkShortText } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
@@ -23,15 +37,22 @@ import type { SingleRun } from "./single-options.ts";
 export interface LockOptions extends AbortOptions, Pick<RingOptions, "tags" | "policy"> {
   /** The ring whose members decide. It stays open. If it is open already, `policy` may be left out. @default "hearsay.locks" */
   readonly ring?: string;
-  /** Ms to wait for the lock. Range 1..86,400,000. @default as long as it takes */
+  /** Ms to wait for the lock. @default as long as it takes */
   readonly timeoutMs?: number;
 }
 
-interface LocksPorts {
-  readonly clock: Clock;
-  readonly rings: Rings;
-  trouble(error: Error): void;
-}
+type ResolvedLockOptions = Resolved<LockOptions, "ring">;
+
+export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = optionTable<ResolvedLockOptions>(
+  {
+    policy: POLICY_OPTION,
+    tags: TAGS_OPTION,
+    ring: { ...(RING_NAME_OPTION as OptionRow<string>), default: "hearsay.locks" },
+    timeoutMs: option.integer(1, DAY_MS, undefined),
+    signal: SIGNAL_OPTION,
+  },
+  { group: "lock" },
+);
 
 /** One call, from its claim to its release. */
 interface LockCall {
@@ -39,40 +60,52 @@ interface LockCall {
   work: Work | undefined;
 }
 
-const NAMES: Readonly<Record<keyof LockOptions, true>> = {
-  policy: true,
-  tags: true,
-  ring: true,
-  timeoutMs: true,
-  signal: true,
-};
-
 export class Locks implements Subsystem {
-  readonly #ports: LocksPorts;
+  readonly #rings: Rings;
   readonly #calls = new Set<LockCall>();
   #isOver = false;
 
-  constructor(ports: LocksPorts) {
-    this.#ports = ports;
+  constructor(rings: Rings) {
+    this.#rings = rings;
   }
 
   async run<Result>(
     name: string,
     fn: (run: SingleRun) => Result | Promise<Result>,
-    options: LockOptions,
+    given: LockOptions,
   ): Promise<Result> {
-    const group = this.#groupFor(name, fn, options);
-    const call: LockCall = { controller: new AbortController(), work: undefined };
-    const { signal } = call.controller;
+    checkShortText("name", name, MAX_CLAIM_KEY_BYTES);
+    if (typeof fn !== "function") throw optionError("fn", "a function", fn);
+    const options = LOCK_OPTIONS.resolve(asObject(given));
+    if (this.#isOver) throw closingError();
+    if (options.signal?.aborted === true) throw options.signal.reason;
+    const group = this.#groupFor(options);
+    const { clock } = this.#rings;
+    const { timeoutMs = Infinity } = options;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const call: LockCall = { controller, work: undefined };
+    const onTimeout = (): never => {
+      throw timeoutError(group, name, timeoutMs);
+    };
+    const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
+    let handle: ClaimHandle | undefined;
     this.#calls.add(call);
-    const { handle, granted } = this.#claim(group, name, call, options);
     try {
-      const token = await granted;
+      const token = await waitFor<number>(
+        ({ resolve, reject }) => {
+          const ended = (why: ClaimEnd): void => controller.abort(reasonOf(`lock ${name}`, why));
+          handle = group.claim({ key: `lock:${name}`, granted: resolve, ended });
+          signal.addEventListener("abort", () => reject(signal.reason));
+        },
+        { signal: options.signal, deadline },
+      );
       if (signal.aborted) throw signal.reason;
       const result = await this.#hold(name, fn, { signal, token }, call);
       // The lease may have ended while the function kept the event loop busy.
+      const why = group.isBlocked ? "olderMember" : "leaseEnded";
       const reason: unknown =
-        group.mayAct || group.isClosed ? signal.reason : reasonOf(`lock ${name}`, "leaseEnded");
+        group.mayAct || group.isClosed ? signal.reason : reasonOf(`lock ${name}`, why);
       if (reason instanceof HearsayError && reason.code === "ERR_LEASE_LOST") throw reason;
       return result;
     } finally {
@@ -99,19 +132,9 @@ export class Locks implements Subsystem {
     for (const work of this.endAll()) work.giveUp();
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
-  #groupFor(name: string, fn: unknown, options: LockOptions): Group {
-    checkShortText("name", name, MAX_CLAIM_KEY_BYTES);
-    if (typeof fn !== "function") throw optionError("fn", "a function", fn);
-    if (typeof options !== "object" || options === null)
-      throw optionError("options", "an object", options);
-    checkNames(options, NAMES, "lock");
-    const { ring = "hearsay.locks", tags, policy, timeoutMs = 1, signal } = options;
-    checkInteger("timeoutMs", timeoutMs, 1, 86_400_000);
-    checkSignal(signal);
-    if (this.#isOver) throw closingError();
-    if (signal?.aborted === true) throw signal.reason;
-    const { rings } = this.#ports;
+  /** @throws HearsayError `ERR_OPTION` */
+  #groupFor({ ring, tags, policy }: ResolvedLockOptions): Group {
+    const rings = this.#rings;
     const known = rings.find(ring)?.options;
     const chosen = policy ?? known?.policy;
     if (chosen === undefined || chosen === "all") {
@@ -124,42 +147,6 @@ export class Locks implements Subsystem {
     return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }).group;
   }
 
-  #claim(
-    group: Group,
-    name: string,
-    { controller }: LockCall,
-    { timeoutMs, signal }: LockOptions,
-  ): { readonly handle: ClaimHandle | undefined; readonly granted: Promise<number> } {
-    const { clock } = this.#ports;
-    let handle: ClaimHandle | undefined;
-    let cancel: (() => void) | undefined;
-    const giveUp = (): void => controller.abort(signal?.reason);
-    const stopWaiting = (): void => {
-      cancel?.();
-      signal?.removeEventListener("abort", giveUp);
-    };
-    const granted = new Promise<number>((resolve, reject) => {
-      handle = group.claim({
-        key: `lock:${name}`,
-        granted: (token) => {
-          stopWaiting();
-          resolve(token);
-        },
-        ended: (why) => controller.abort(reasonOf(`lock ${name}`, why)),
-      });
-      controller.signal.addEventListener("abort", () => {
-        stopWaiting();
-        reject(controller.signal.reason);
-      });
-      signal?.addEventListener("abort", giveUp);
-      if (timeoutMs === undefined) return;
-      cancel = clock.wake(later(clock.now(), timeoutMs), () =>
-        controller.abort(timeoutError(group, name, timeoutMs)),
-      );
-    });
-    return { handle, granted };
-  }
-
   /** Settles as the function does. A node that ends waits for it only for a while. */
   #hold<Result>(
     name: string,
@@ -167,10 +154,7 @@ export class Locks implements Subsystem {
     run: SingleRun,
     lockCall: LockCall,
   ): Promise<Result> {
-    const { clock, trouble } = this.#ports;
-    const after = (ms: number, callback: () => void): (() => void) =>
-      clock.wake(later(clock.now(), ms), callback);
-    const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, { after, trouble, threw: noop });
+    const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, this.#rings);
     return new Promise((resolve, reject) => {
       let end = noop;
       lockCall.work = new Work({

@@ -7,18 +7,24 @@
  * @see docs/run-it-once.md
  * @module
  */
-import { abortable, HearsayError, later } from "../../kernel/index.ts";
+import {
+  abortable,
+  HearsayError,
+  later,
+  MINUTE_MS,
+  SECOND_MS,
+  Waiters,
+  waitFor,
+} from "../../kernel/index.ts";
 import type { AbortOptions, AbortSignalLike } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
-import type { Clock } from "../host/clock.ts";
 import { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
+import type { Rings } from "../ownership/rings.ts";
 import { noop } from "../noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
-import { OLD_PEER_POLL_MS, OldPeersOfJob } from "./peers-of-9fb040c.ts";
-import type { OldAnswer, OldRequest, OldRival } from "./peers-of-9fb040c.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** A job that a node takes part in. */
@@ -32,15 +38,8 @@ export interface JobView {
 }
 
 export interface SingleJobPorts {
-  readonly self: string;
+  readonly rings: Rings;
   readonly group: Group;
-  readonly clock: Clock;
-  /** A member of 9fb040c that has the job open. */
-  oldRival(signal: AbortSignalLike): Promise<OldRival | undefined>;
-  /** The function has thrown. */
-  threw(error: unknown): void;
-  trouble(error: Error): void;
-  halted(): void;
   /** The job is over on this node. */
   ended(): void;
 }
@@ -49,18 +48,17 @@ export interface SingleJobPorts {
 interface Attempt {
   readonly handle: ClaimHandle;
   readonly controller: AbortController;
-
   isRunning: boolean;
 }
 
 /**
- * A function that throws runs again after this time, which doubles each time. Quick after a passing
- * error, and rare after a lasting one.
+ * A function that throws runs again after this time, which doubles with each failure up to the cap.
+ * A run that has lasted as long as the cap counts as healthy, and resets the backoff.
  */
-const FIRST_RETRY_MS = 1000;
-const RETRY_CAP_MS = 60_000;
+const FIRST_RETRY_MS = SECOND_MS;
+const RETRY_CAP_MS = MINUTE_MS;
 /** A job without a runner is reported after this time. Longer than a failover takes. */
-const IDLE_MS = 30_000;
+const IDLE_MS = 30 * SECOND_MS;
 
 const NO_TAGS = {
   why: "noTags",
@@ -83,11 +81,10 @@ export class SingleJob {
   readonly #ports: SingleJobPorts;
   readonly #idle: HaltWatch;
   readonly #ended: Promise<void>;
-  readonly #oldPeers: OldPeersOfJob;
+  /** Resolves when the group has changed, or the job is stopped. */
+  readonly #changed = new Waiters();
   #attempt: Attempt | undefined;
   #isOver = false;
-  /** Ends the wait for the tags of the job. */
-  #wake: () => void = noop;
   #call: JobCall | undefined;
   #work: Work | undefined;
 
@@ -101,10 +98,7 @@ export class SingleJob {
     this.#function = fn;
     this.#options = options;
     this.#ports = ports;
-    this.#idle = new HaltWatch(ports.clock, IDLE_MS, () => this.#reportIdle());
-    this.#oldPeers = new OldPeersOfJob(name, ports, (isIdle) =>
-      this.#idle.set(isIdle && !this.#isOver),
-    );
+    this.#idle = new HaltWatch(ports.rings.clock, IDLE_MS, () => this.#reportIdle());
     this.#ended = this.#run();
   }
 
@@ -115,9 +109,9 @@ export class SingleJob {
 
   /** The member that runs the job, as far as this node knows. */
   get runner(): string | undefined {
-    const { self, group } = this.#ports;
-    const holder = group.holderOf(`job:${this.name}`);
-    return this.isHere ? self : holder === self ? this.#oldPeers.runner : holder;
+    const { self } = this.#ports.rings;
+    const holder = this.#ports.group.holderOf(`job:${this.name}`);
+    return this.isHere ? self : holder === self ? undefined : holder;
   }
 
   /**
@@ -162,7 +156,7 @@ export class SingleJob {
     this.#attempt?.controller.abort(
       new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
     );
-    this.#wake();
+    this.#changed.resolve();
     return (this.#work ??= new Work({
       name: `job ${JSON.stringify(this.name)}`,
       ended: this.#ended,
@@ -177,18 +171,19 @@ export class SingleJob {
   /** @internal @deprecated Does nothing: the coordinator finds a second run. */
   async meet(_member: string): Promise<void> {}
 
-  /** @internal Answers a member of 9fb040c. */
-  answer(request: OldRequest, signal: AbortSignalLike): Promise<OldAnswer> {
-    const abort = (): void =>
-      this.#attempt?.controller.abort(reasonOf(`job ${this.name}`, "moved"));
-    return this.#oldPeers.answer(request, signal, abort);
+  /** @internal @deprecated Always answers that this node does not have the job: only nodes of 0.2 asked. */
+  async answer(
+    _request: { readonly type: "claim" | "watch" | "runs"; readonly job: string },
+    _signal: AbortSignalLike,
+  ): Promise<{ readonly holder: string | undefined; readonly token: number }> {
+    return { holder: undefined, token: 0 };
   }
 
   async #run(): Promise<void> {
     const { group } = this.#ports;
     const unwatch = group.watch(() => {
       this.#idle.set(!this.#isOver && this.runner === undefined);
-      this.#wake();
+      this.#changed.resolve();
     });
     // The application gets the job before its function can run.
     await Promise.resolve();
@@ -196,7 +191,7 @@ export class SingleJob {
     if (!this.#isOver && this.runner === undefined) await this.#awaitHeadStart();
     while (!this.#isOver && !group.isClosed) {
       if (group.isEligible) await this.#serve();
-      else await new Promise<void>((resolve) => (this.#wake = resolve));
+      else await this.#changed.wait();
     }
     unwatch();
     this.#idle.set(false);
@@ -204,108 +199,73 @@ export class SingleJob {
   }
 
   async #awaitHeadStart(): Promise<void> {
-    const waitMs = this.#ports.group.headStartMs(this.name);
-    if (waitMs === 0) return;
-    const waited = new AbortController();
-    this.#wake = () => {
-      if (this.#isOver || this.runner !== undefined) waited.abort();
-    };
-    await this.#sleep(waitMs, waited.signal);
+    const { group, rings } = this.#ports;
+    const { clock } = rings;
+    const at = later(clock.now(), group.headStartMs(this.name));
+    while (clock.now() < at && !this.#isOver && this.runner === undefined) {
+      await this.#changed.wait({ deadline: { clock, at, onTimeout: noop } });
+    }
   }
 
   /** Waits for the grant and runs the function, again if it throws, until the job must not run here any more. */
   async #serve(): Promise<void> {
+    const { group, rings } = this.#ports;
+    const { clock } = rings;
     const controller = new AbortController();
     const { signal } = controller;
+    if (group.isBlocked) this.#idle.set(true);
     for (
       let retryMs = FIRST_RETRY_MS;
       !signal.aborted;
       retryMs = Math.min(2 * retryMs, RETRY_CAP_MS)
     ) {
-      const token = await this.#acquire(controller);
+      const token = await this.#claim(controller);
       if (token === undefined || signal.aborted) break;
       (this.#attempt as Attempt).isRunning = true;
       this.#idle.set(false);
-      const { stopWithinMs } = this.#options;
-      const after = (ms: number, callback: () => void): (() => void) => this.#after(ms, callback);
-      this.#call = new JobCall(`job ${this.name}`, stopWithinMs, { ...this.#ports, after });
+      const startedAt = clock.now();
+      this.#call = new JobCall(`job ${this.name}`, this.#options.stopWithinMs, rings);
       const hasThrown = await this.#call.run(this.#function, { signal, token });
-      await this.#sleep(hasThrown ? retryMs : Infinity, signal);
+      if (clock.now() - startedAt >= RETRY_CAP_MS) retryMs = FIRST_RETRY_MS;
+      const at = later(clock.now(), hasThrown ? retryMs : Infinity);
+      await waitFor(noop, { signal, deadline: { clock, at, onTimeout: noop } }).catch(noop);
     }
     const attempt = this.#attempt;
     this.#attempt = undefined;
-    this.#oldPeers.reset();
     attempt?.handle.release();
-    this.#oldPeers.notifyWatchers();
   }
 
   /** Resolves with the token; without one if the signal aborts before. */
   #claim(controller: AbortController): Promise<number | undefined> {
-    const before = this.#attempt;
-    return new Promise((resolve) => {
-      const onAbort = (): void => resolve(undefined);
-      controller.signal.addEventListener("abort", onAbort);
-      const handle = this.#ports.group.claim({
-        key: `job:${this.name}`,
-        rebalances: this.#options.rebalance,
-        replaces: before?.handle,
-        granted: (token) => {
-          controller.signal.removeEventListener("abort", onAbort);
-          resolve(token);
-        },
-        ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
-      });
-      this.#attempt = { handle, controller, isRunning: false };
-      this.#oldPeers.token = undefined;
-    });
-  }
-
-  /**
-   * Resolves with a token once no member of 9fb040c has the job open. Ends early when the signal
-   * aborts.
-   */
-  async #acquire(controller: AbortController): Promise<number | undefined> {
     const { signal } = controller;
-    while (!signal.aborted) {
-      const token = await this.#claim(controller);
-      if (token === undefined) break;
-      if (!(await this.#oldPeers.hasRival(token, signal))) return token;
-      // Members of 9fb040c draw greater tokens meanwhile, so a new claim follows.
-      do await this.#sleep(OLD_PEER_POLL_MS, signal);
-      while (!signal.aborted && (await this.#oldPeers.hasRival(undefined, signal)));
-    }
-    return undefined;
+    const granted = waitFor<number>(
+      ({ resolve }) => {
+        const handle = this.#ports.group.claim({
+          key: `job:${this.name}`,
+          rebalances: this.#options.rebalance,
+          replaces: this.#attempt?.handle,
+          granted: resolve,
+          ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
+        });
+        this.#attempt = { handle, controller, isRunning: false };
+      },
+      { signal },
+    );
+    return granted.catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+      return undefined;
+    });
   }
 
   get #whyIdle(): Omit<RingHalt, "forMs"> {
     const { group } = this.#ports;
     if (group.isHalted) return group.halt;
-    return this.#oldPeers.halt ?? (group.isEligible ? NOT_GRANTED : NO_TAGS);
+    return group.isEligible ? NOT_GRANTED : NO_TAGS;
   }
 
   #reportIdle(): void {
     const { words, cure } = this.#whyIdle;
-    this.#ports.halted();
     const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
-    this.#ports.trouble(new HearsayError("ERR_HALTED", message, { received: "noRunner" }));
-  }
-
-  #after(ms: number, callback: () => void): () => void {
-    const { clock } = this.#ports;
-    return clock.wake(later(clock.now(), ms), callback);
-  }
-
-  /** Ends early when the signal aborts: no timer may outlive the node. */
-  #sleep(ms: number, signal: AbortSignalLike): Promise<void> {
-    return new Promise((resolve) => {
-      if (signal.aborted) return resolve();
-      const end = (): void => {
-        cancel?.();
-        signal.removeEventListener("abort", end);
-        resolve();
-      };
-      const cancel = ms === Infinity ? undefined : this.#after(ms, end);
-      signal.addEventListener("abort", end);
-    });
+    this.#ports.rings.reportHalt(message, "noRunner");
   }
 }

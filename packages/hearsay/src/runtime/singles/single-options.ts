@@ -2,8 +2,10 @@
  * The options of a job that runs on one member, and what its function gets.
  * @module
  */
-import { checkInteger, checkNames, optionError } from "../../kernel/index.ts";
-import type { RingOptions } from "../ownership/ring-options.ts";
+import { HOUR_MS, option, optionTable, SECOND_MS } from "../../kernel/index.ts";
+import type { OptionTable } from "../../kernel/index.ts";
+import { POLICY_OPTION, RING_NAME_OPTION, TAGS_OPTION } from "../ownership/ring-options.ts";
+import type { Resolved, RingOptions } from "../ownership/ring-options.ts";
 
 /** Options of `node.single`. `tags` and `policy` must be the same on every node. */
 export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
@@ -26,7 +28,7 @@ export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
 
 /** One run of a job, or one holding of a lock. */
 export interface SingleRun {
-  /** Aborts when the job must end here: the node stops or leaves, another member runs it, or this side of a cut network must not act. */
+  /** Aborts when the job must end here: the node stops or leaves, another member runs it, or this side of a partition must not act. */
   readonly signal: AbortSignal;
   /**
    * The fencing token: greater than that of every earlier run. Under the policy `all`, only of those on this side of the network.
@@ -39,33 +41,22 @@ export interface SingleRun {
 export type SingleFunction = (run: SingleRun) => unknown;
 
 /** @internal */
-export interface ResolvedSingleOptions {
-  readonly ring: RingOptions;
-  readonly stopWithinMs: number;
-  readonly rebalance: boolean;
-}
+export type ResolvedSingleOptions = Resolved<SingleOptions, "stopWithinMs" | "rebalance">;
 
-const NAMES: Readonly<Record<keyof SingleOptions, true>> = {
-  ring: true,
-  tags: true,
-  policy: true,
-  stopWithinMs: true,
-  rebalance: true,
-};
-// Time to finish a usual query, at the cost of a slower failover.
-/** How long a job or the holder of a lock may go on after its signal was aborted. */
-export const STOP_WITHIN_MS = 10_000;
-const HOUR_MS = 3_600_000;
+/**
+ * How long a job or the holder of a lock may continue after its signal was aborted: time to finish
+ * a usual query, at the cost of a slower failover.
+ */
+export const STOP_WITHIN_MS: number = 10 * SECOND_MS;
 
-/** @throws HearsayError `ERR_OPTION` */
-export function resolveSingleOptions(options: SingleOptions): ResolvedSingleOptions {
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
-  checkNames(options, NAMES, "single");
-  const { tags, policy, stopWithinMs = STOP_WITHIN_MS, rebalance = false } = options;
-  if (typeof rebalance !== "boolean") throw optionError("rebalance", "true or false", rebalance);
-  checkInteger("stopWithinMs", stopWithinMs, 0, HOUR_MS);
-  const ring = { ...(tags !== undefined && { tags }), ...(policy !== undefined && { policy }) };
-  return { ring, stopWithinMs, rebalance };
-}
+export const SINGLE_OPTIONS: OptionTable<ResolvedSingleOptions> =
+  optionTable<ResolvedSingleOptions>(
+    {
+      ring: RING_NAME_OPTION,
+      tags: TAGS_OPTION,
+      policy: POLICY_OPTION,
+      stopWithinMs: option.integer(0, HOUR_MS, STOP_WITHIN_MS),
+      rebalance: option.boolean(false),
+    },
+    { group: "single" },
+  );

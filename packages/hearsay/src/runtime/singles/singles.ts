@@ -4,17 +4,13 @@
  */
 import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { Clock } from "../host/clock.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../ownership/halts.ts";
-import { checkRingName } from "../ownership/ring-options.ts";
+import { asObject, checkRingName } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
-import type { NodeRequests } from "../requests/node-requests.ts";
-import { oldRivalOf, readOldRequest, SINGLE_REQUESTS } from "./peers-of-9fb040c.ts";
-import type { OldAnswer } from "./peers-of-9fb040c.ts";
 import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
-import { resolveSingleOptions } from "./single-options.ts";
+import { SINGLE_OPTIONS } from "./single-options.ts";
 import type { SingleFunction, SingleOptions } from "./single-options.ts";
 
 /** Counts of the jobs of a node. */
@@ -27,18 +23,6 @@ export interface JobStats {
   readonly halted: number;
 }
 
-export interface SinglesPorts {
-  readonly self: string;
-  readonly clock: Clock;
-  readonly rings: Rings;
-  /** @throws HearsayError `ERR_STATE` if the node has no requests */
-  requests(): NodeRequests;
-  threw(what: string, error: unknown): void;
-  trouble(error: Error): void;
-  /** A job without a runner is about to be reported. */
-  halted(): void;
-}
-
 /**
  * Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. A node sends all
  * its claims to each new coordinator.
@@ -46,14 +30,13 @@ export interface SinglesPorts {
 const MAX_SINGLES = 1024;
 
 export class Singles implements Subsystem {
-  readonly #ports: SinglesPorts;
+  readonly #rings: Rings;
   readonly #jobs = new Map<string, SingleJob>();
-  #isListening = false;
   /** Whether this node takes part in no job any more: it leaves, or was stopped. */
   #isOver = false;
 
-  constructor(ports: SinglesPorts) {
-    this.#ports = ports;
+  constructor(rings: Rings) {
+    this.#rings = rings;
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
@@ -64,20 +47,22 @@ export class Singles implements Subsystem {
       const message = `${MAX_SINGLES} jobs are here already: stop those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const resolved = resolveSingleOptions(options);
-    const { self, rings, clock, threw, trouble, halted } = this.#ports;
-    const requests = this.#listen();
+    const resolved = SINGLE_OPTIONS.resolve(asObject(options));
+    const rings = this.#rings;
+    // Other members ask for the halts of jobs by requests.
+    if (rings.requests() === undefined) {
+      const message = "jobs on one member need requests: remove the option `requests: false`";
+      throw new HearsayError("ERR_STATE", message);
+    }
     checkRingName(name);
-    const ring = rings.lend(options.ring ?? name, resolved.ring);
-    const { group } = ring;
+    const { tags, policy } = resolved;
+    const ring = rings.lend(resolved.ring ?? name, {
+      ...(tags && { tags }),
+      ...(policy && { policy }),
+    });
     const job = new SingleJob(name, fn, resolved, {
-      self,
-      group,
-      clock,
-      oldRival: (signal) => oldRivalOf(name, group.elders, requests, signal),
-      threw: (error) => threw(`the job ${name}`, error),
-      trouble,
-      halted,
+      rings,
+      group: ring.group,
       ended: () => {
         this.#jobs.delete(name);
         rings.takeBack(ring);
@@ -116,19 +101,5 @@ export class Singles implements Subsystem {
 
   close(): void {
     for (const job of this.endAll()) job.giveUp();
-  }
-
-  /** Answers the requests of members of 9fb040c about jobs. */
-  #listen(): NodeRequests {
-    const requests = this.#ports.requests();
-    if (this.#isListening) return requests;
-    this.#isListening = true;
-    requests.handle(SINGLE_REQUESTS, (value, { signal }): Promise<OldAnswer> | OldAnswer => {
-      const request = readOldRequest(value);
-      const job = request && this.#jobs.get(request.job);
-      if (request === undefined || job === undefined) return { holder: undefined, token: 0 };
-      return job.answer(request, signal);
-    });
-    return requests;
   }
 }

@@ -3,99 +3,82 @@
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../agreement/index.ts";
-import { checkInteger, checkNames, checkSignal, later } from "../../kernel/index.ts";
+import {
+  DAY_MS,
+  later,
+  MINUTE_MS,
+  option,
+  optionTable,
+  SECOND_MS,
+  waitFor,
+} from "../../kernel/index.ts";
+import type { AbortOptions, OptionTable, Waiter } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Clock } from "../host/clock.ts";
-import type { OnceOptions } from "../ownership/ring.ts";
-import type { NodeRequests } from "../requests/node-requests.ts";
+import { SIGNAL_OPTION } from "../ownership/ring-options.ts";
+import type { Resolved } from "../ownership/ring-options.ts";
 import { checkShortText } from "../requests/request-options.ts";
-import { noop } from "../noop.ts";
-import { oldSchedulerOf, reportOldScheduler } from "./peers-of-9fb040c.ts";
 
-interface TickPorts {
-  readonly clock: Clock;
-  requests(): NodeRequests | undefined;
-  trouble(error: Error): void;
+/** Options of `ring.once`. */
+export interface OnceOptions extends AbortOptions {
+  /** Ms for which the members remember the key, and for which a call waits at most. @default 300000 */
+  readonly ttlMs?: number;
 }
 
-/** Far longer than the clocks of members differ. */
-const DEFAULT_TTL_MS = 300_000;
+export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = optionTable<
+  Resolved<OnceOptions, "ttlMs">
+>(
+  {
+    // The default is far longer than the clocks of members differ.
+    ttlMs: option.integer(SECOND_MS, DAY_MS, 5 * MINUTE_MS),
+    signal: SIGNAL_OPTION,
+  },
+  { group: "options" },
+);
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
 export async function runsOnce(
   group: Group,
-  key: string,
-  options: OnceOptions,
-  ports: TickPorts,
-): Promise<boolean> {
-  checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
-  checkNames(options, { ttlMs: true, signal: true }, "options");
-  const { ttlMs = DEFAULT_TTL_MS, signal } = options;
-  checkInteger("ttlMs", ttlMs, 1000, 86_400_000);
-  checkSignal(signal);
-  if (signal?.aborted === true) throw signal.reason;
-  const ask = (): Promise<string | undefined> | undefined => {
-    const { name, elders } = group;
-    return elders.length === 0 ? undefined : oldSchedulerOf(name, elders, ports.requests());
-  };
-  // A member of 9fb040c may run the tick, and end before the grant comes.
-  const early = ask();
-  if (!(await claimTick(group, key, { ttlMs, signal }, ports))) return false;
-  const asked = early ?? ask();
-  if (asked === undefined) return true;
-  const oldPeer = await asked;
-  if (oldPeer !== undefined) reportOldScheduler(group, oldPeer, ports);
-  return oldPeer === undefined;
-}
-
-function claimTick(
-  group: Group,
   name: string,
-  { ttlMs, signal }: OnceOptions & { readonly ttlMs: number },
-  { clock }: TickPorts,
+  options: OnceOptions,
+  clock: Clock,
 ): Promise<boolean> {
+  checkShortText("key", name, MAX_CLAIM_KEY_BYTES);
+  const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
   const key = `tick:${name}`;
-  const endsAt = later(clock.now(), ttlMs);
-  return new Promise((resolve, reject) => {
+  const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
+    // An old member may run the tick now, so this node must not run it when that member has gone.
+    if (group.isBlocked) {
+      group.wake();
+      return resolve(false);
+    }
     let handle: ClaimHandle | undefined;
-    let cancel = noop;
-    const end = (): void => {
-      cancel();
-      unwatch();
-      signal?.removeEventListener("abort", abort);
-      handle?.release();
-    };
-    const settle = (isGranted: boolean): void => {
-      end();
-      resolve(isGranted);
-    };
-    const abort = (): void => {
-      end();
-      reject(signal?.reason);
-    };
     const claim = (): void => {
-      cancel = clock.wake(endsAt, () => settle(false));
       try {
         handle = group.claim({
           key,
           ttlMs,
-          granted: () => settle(true),
-          ended: () => settle(false),
+          granted: () => resolve(true),
+          ended: () => resolve(false),
         });
       } catch (error) {
-        end();
         reject(error);
       }
     };
     const unwatch = group.watch(() => {
       const { isCommitted, ledger } = group.state ?? {};
       const isTaken = isCommitted === true && ledger?.grants.get(key)?.isTaken === true;
-      if (group.isClosed || (isTaken && handle === undefined)) settle(false);
+      if (group.isClosed || group.isBlocked || (isTaken && handle === undefined)) resolve(false);
     });
-    signal?.addEventListener("abort", abort);
     // Most members see meanwhile that the tick is taken, and need not ask.
     const waitMs = group.headStartMs(name);
-    if (waitMs === 0) claim();
-    else cancel = clock.wake(later(clock.now(), waitMs), claim);
-  });
+    const cancel = waitMs === 0 ? void claim() : clock.wake(later(clock.now(), waitMs), claim);
+    return () => {
+      cancel?.();
+      unwatch();
+      handle?.release();
+    };
+  };
+  const deadline = { clock, at: later(clock.now(), ttlMs), onTimeout: () => false };
+  return waitFor(start, { signal, deadline });
 }

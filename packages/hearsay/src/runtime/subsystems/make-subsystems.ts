@@ -2,7 +2,6 @@
  * Makes the subsystems of a node, each with what it asks of the node.
  * @module
  */
-import { HearsayError } from "../../kernel/index.ts";
 import { areSerfs } from "../../membership/index.ts";
 import type { SnapshotStore } from "../../replication/index.ts";
 import type { Requests } from "../../requests/index.ts";
@@ -21,11 +20,11 @@ import type { StateOptions } from "../methods/node-state.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { NodePresence } from "../presence/node-presence.ts";
 import { NodeRequests } from "../requests/node-requests.ts";
-import { Locks } from "../singles/locks.ts";
-import { Singles } from "../singles/singles.ts";
+import type { Locks } from "../singles/locks.ts";
+import type { Singles } from "../singles/singles.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
 import { isLargeCluster } from "../methods/pacing.ts";
-import { Halts } from "../ownership/halts.ts";
+import type { Halts } from "../ownership/halts.ts";
 import type { Readiness } from "../ownership/readiness.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
@@ -63,12 +62,9 @@ export function makeSubsystems(
   const { topics, aggregates, state, maps, requests } = options;
   const place = maps?.snapshots;
   const store = typeof place === "string" ? ports.snapshots?.(place) : place;
-  const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable);
-  const halted = (): void => halts.answer();
-  const { groups, rings, readiness } = makeOwnership(options, ports, host, store, {
-    requests: () => nodeRequests,
-    halted,
-  });
+  const ownership = makeOwnership(options, ports, host, store, () => nodeRequests);
+  const { rings, readiness } = ownership;
+  const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable, readiness);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({
@@ -77,36 +73,9 @@ export function makeSubsystems(
     readiness,
     requests: nodeRequests,
   });
-  const trouble = (error: Error): void => host.trouble(error);
-  if (nodeRequests !== undefined) {
-    const node = { self: options.name, clock: ports.clock, groups, rings, trouble };
-    sharedMaps?.connect({ ...node, requests: nodeRequests });
-  }
-  const work = {
-    rings,
-    clock: ports.clock,
-    threw: (what: string, error: unknown) => host.threw(what, error),
-    trouble,
-  };
-  const singles = new Singles({
-    ...work,
-    self: options.name,
-    requests: () => nodeRequests ?? noRequests(),
-    halted,
-  });
-  const halts: Halts = new Halts({
-    self: options.name,
-    requests: nodeRequests,
-    aliveNames: () => host.need().membership.aliveNames(),
-    own: () => [...rings.halts(), ...singles.halts()],
-  });
+  if (nodeRequests !== undefined) sharedMaps?.connect({ rings, requests: nodeRequests });
   return {
-    groups,
-    rings,
-    singles,
-    halts,
-    locks: new Locks(work),
-    readiness,
+    ...ownership,
     topics: topics && new Topics(options, ports, host, undecodable, channels),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
@@ -118,12 +87,6 @@ export function makeSubsystems(
       ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,
   };
-}
-
-/** @throws HearsayError `ERR_STATE` */
-function noRequests(): never {
-  const message = "jobs on one member need requests: remove the option `requests: false`";
-  throw new HearsayError("ERR_STATE", message);
 }
 
 function makeAggregates(
@@ -193,6 +156,7 @@ function makeMaps(
   ports: Ports,
   host: SubsystemHost,
   undecodable: Undecodable,
+  readiness: Readiness,
 ): Maps {
   const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
   return new Maps({
@@ -200,6 +164,7 @@ function makeMaps(
     host: mapHost,
     snapshots: mapHost.snapshots,
     rng: ports.rng,
+    readiness: discovery === undefined ? undefined : readiness,
     trouble: (error) => host.trouble(error),
     firstJoin: () => host.firstJoin(),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),

@@ -106,7 +106,7 @@ export function heal(model: ModelState): void {
     if (state === "paused") model.updateHost(i, { state: "running" });
   for (const [i, { protocol, name }] of model.nodes.entries()) {
     for (const [peer, other] of model.nodes.entries()) {
-      if (other.name === name || protocol.cluster.isLiving(other.name)) continue;
+      if (other.name === name || protocol.cluster.living.has(other.name)) continue;
       model.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
     }
   }

@@ -4,8 +4,6 @@
  */
 import type { AgreementEvent, RingState, ViewMember } from "../../../agreement/index.ts";
 import { ownerIn } from "../../../ownership/index.ts";
-import type { OwnerRules } from "../../../ownership/index.ts";
-import type { ViewSourcePorts } from "../../ownership/view-source.ts";
 import type { Group } from "../group.ts";
 import type { Ids, Machine, ModelNode } from "./model-node.ts";
 
@@ -120,13 +118,8 @@ export class Properties {
     const sources = `${ring.run} ${this.#textOf(ring.ledger.members)} ${this.#textOf(ring.committed)}`;
     let bits = this.#keys.get(sources);
     if (bits !== undefined) return bits;
-    const group = { state: ring, mayAct: true, isMember, elders: [] } as unknown as Group;
-    const source = new this.#machine.LeasedViewSource(
-      group,
-      {} as OwnerRules,
-      { self } as ViewSourcePorts,
-    );
-    const owned = source.current();
+    const group = { state: ring, mayAct: true, isMember } as unknown as Group;
+    const owned = new this.#machine.LeasedViewSource(group, self).current();
     const isMine = (key: string): boolean => ownerIn(owned, self, key) === self;
     bits = KEYS.reduce((sum, key, i) => (isMine(key) ? sum | (1 << i) : sum), 0);
     this.#keys.set(sources, bits);

@@ -177,7 +177,7 @@ class Search {
   #isNew(progress: string): boolean {
     const { nodes, network, around } = this.#model;
     const machines = nodes.map(({ openings, ring, protocol }) => {
-      return [openings, ring, protocol.cluster.save()];
+      return [openings, ring, protocol.cluster];
     });
     const text = progress + textOf([machines, network, around]);
     const { size } = this.#seen;
