@@ -29,7 +29,7 @@ const hearsay = (program) => (name, bind, api, seed) => {
 };
 const KINDS = {
   today: hearsay(today),
-  "0.2": hearsay(old),
+  0.2: hearsay(old),
   Serf: (name, bind, api, seed) => {
     const place = [`-node=${name}`, `-bind=${bind}`, `-rpc-addr=${api}`];
     return ["serf", "agent", ...place, `-retry-join=${seed}`, "-retry-interval=1s"];

@@ -61,7 +61,7 @@ const WIRE: TenantWire<AgreementMessage> = wiring({
   messages: AGREEMENT_MESSAGES,
   // Members without this capability count as nodes of 0.1 or 0.2, and take no part.
   capabilities: [HAS_DIRECTORY],
-  sessions: { fullBytes: FULL_BYTES, isReadByOldPeers: false },
+  sessions: { fullBytes: FULL_BYTES },
 });
 
 export class AgreementProtocol implements Tenant<AgreementMessage, AgreementCommand> {

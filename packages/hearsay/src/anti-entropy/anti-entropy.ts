@@ -131,7 +131,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { peers, sampler, make, epoch, capabilities, directory } = options;
     const config = resolveAntiEntropyConfig(options.config);
     const [channel, messages] = [ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES];
-    const sessions = { fullBytes: MAX_POSTED_BYTES, isReadByOldPeers: false };
+    const sessions = { fullBytes: MAX_POSTED_BYTES };
     this.wire = wiring({ channel, messages, capabilities, sessions });
     this.#config = config;
     this.#peers = peers;

@@ -64,5 +64,3 @@ export type { Fingerprint } from "./fingerprint.ts";
 export { readField, writeField, writeTagged } from "./field-bytes.ts";
 export { HASHER } from "./fingerprint.ts";
 export { RANGE_TAG, versionKey } from "./range-wire.ts";
-// Only the reference of options imports it from here.
-export { resolveKeyedStoreLimits } from "./research/keyed-store-options.ts";

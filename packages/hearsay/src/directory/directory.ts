@@ -92,7 +92,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   readonly wire: TenantWire<DirectoryMessage> = wiring({
     capabilities: [HAS_DIRECTORY],
     messages: DIRECTORY_MESSAGES,
-    sessions: { fullBytes: MAX_DIRECTORY_BACKLOG_BYTES, isReadByOldPeers: false },
+    sessions: { fullBytes: MAX_DIRECTORY_BACKLOG_BYTES },
   });
   readonly #peers: Peers;
   private readonly ring: MemberRing;
@@ -153,10 +153,6 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   get zone(): string {
     return this.ring.zone;
-  }
-
-  get membersOf9fb040c(): ReadonlySet<PeerId> {
-    return this.ring.of9fb040c.peers;
   }
 
   get hasOthers(): boolean {

@@ -1,16 +1,13 @@
 /**
- * The living members of hearsay: those with a directory, each with its place and zone, and those of
- * 9fb040c.
+ * The living members that have a directory, each with its place and zone.
  * @module
  */
 import { HAS_DIRECTORY } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
-import { UnlistedOf9fb040c } from "./members-of-9fb040c.ts";
 
 export class MemberRing implements MemberPlaces {
   zone = "";
-  readonly of9fb040c: UnlistedOf9fb040c = new UnlistedOf9fb040c();
   readonly #self: string;
   readonly #place: number;
   readonly #peers: Peers;
@@ -61,12 +58,11 @@ export class MemberRing implements MemberPlaces {
     const peers = this.#peers;
     if (peers.understands(peer, HAS_DIRECTORY)) {
       this.#insert(peer, this.#lookUpZone(peers.nameOf(peer)));
-    } else this.of9fb040c.add(peer, peers);
+    }
     return this.has(peer);
   }
 
   remove(peer: PeerId): void {
-    this.of9fb040c.peers.delete(peer);
     if (!this.members.delete(peer)) return;
     this.byName.delete(this.#peers.nameOf(peer));
     this.#tree = undefined;

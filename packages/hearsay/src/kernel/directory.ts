@@ -28,8 +28,8 @@ export interface MemberPlaces {
 
 /** What tenants can read of the directory. @internal */
 export interface DirectoryView extends MemberPlaces {
-  /** Living members of hearsay that have no directory, such as those of 9fb040c. */
-  readonly membersOf9fb040c: ReadonlySet<PeerId>;
+  /** @deprecated Never set: nodes exchange no data with members of 0.2. */
+  readonly membersOf9fb040c?: ReadonlySet<PeerId>;
   /** Whether any other living member has a directory. */
   readonly hasOthers: boolean;
   /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */

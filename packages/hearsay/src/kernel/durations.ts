@@ -19,7 +19,7 @@ export const RESPONSE_MS: number = 4 * ROUND_TRIP_MS;
 export const CONVERGENCE_MS: number = 5 * RESPONSE_MS;
 
 /** State about a silent peer is kept for this time, so that a shorter outage loses nothing. */
-export const OUTAGE_MS: number = MINUTE_MS;
+export const OUTAGE_MS: number = 60 * SECOND_MS;
 
 /** A problem that persists is reported again after this time. */
-export const REPORT_INTERVAL_MS: number = MINUTE_MS;
+export const REPORT_INTERVAL_MS: number = 60 * SECOND_MS;

@@ -38,7 +38,7 @@ export interface WaitDeadline<T> {
   readonly onTimeout: () => T;
 }
 
-export interface WaitOptions<T> extends AbortOptions {
+export interface WaitLimits<T> extends AbortOptions {
   readonly deadline?: WaitDeadline<T> | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface WaitOptions<T> extends AbortOptions {
  */
 export function waitFor<T>(
   start: (waiter: Waiter<T>) => (() => void) | void,
-  { signal, deadline }: WaitOptions<T> = {},
+  { signal, deadline }: WaitLimits<T> = {},
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     checkSignal(signal);
@@ -89,7 +89,7 @@ export function waitFor<T>(
 }
 
 /** Settles as `promise` does, unless the signal aborts or the deadline passes first. */
-export function within<T>(promise: Promise<T>, options: WaitOptions<T>): Promise<T> {
+export function within<T>(promise: Promise<T>, options: WaitLimits<T>): Promise<T> {
   if (options.signal === undefined && options.deadline === undefined) return promise;
   // If the signal has already aborted, nothing else handles a rejection.
   promise.catch(() => {});
@@ -118,7 +118,7 @@ export class Waiters<T = void> {
     return this.#waiting.size;
   }
 
-  wait(options?: WaitOptions<T>): Promise<T> {
+  wait(options?: WaitLimits<T>): Promise<T> {
     return waitFor((waiter) => {
       this.#waiting.add(waiter);
       return () => this.#waiting.delete(waiter);
@@ -142,7 +142,7 @@ export class Latch extends Waiters {
     return this.#outcome !== undefined;
   }
 
-  override wait(options?: WaitOptions<void>): Promise<void> {
+  override wait(options?: WaitLimits<void>): Promise<void> {
     return this.#outcome === undefined ? super.wait(options) : waitFor(this.#outcome, options);
   }
 

@@ -12,8 +12,8 @@
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
  */
-import { Deadlines, later, NEVER, NO_PEER, restoreState, saveState } from "../kernel/index.ts";
-import type { Instant, PeerId, Peers, RouteEffects, Saved } from "../kernel/index.ts";
+import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
@@ -71,8 +71,6 @@ interface Receiver {
   isProbed: boolean;
   isSilent: boolean;
 }
-
-export type SavedWaves<_P, _F> = Saved;
 
 export class Waves<P, F, T extends WaveContext> {
   readonly #peers: Peers;
@@ -162,14 +160,6 @@ export class Waves<P, F, T extends WaveContext> {
         this.timers.set(peer, later(context.now, PROBE_MS));
       }
     }
-  }
-
-  save(): Saved {
-    return saveState(this);
-  }
-
-  restore(saved: Saved): void {
-    restoreState(this, saved);
   }
 
   /** Gives a part to its first member that is not silent. */

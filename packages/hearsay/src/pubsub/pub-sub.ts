@@ -83,7 +83,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly name = "hearsay.topics";
   readonly wire: TenantWire<PubSubMessage> = wiring({
     messages: PUB_SUB_MESSAGES,
-    sessions: { fullBytes: SEND_QUEUE_BYTES, isReadByOldPeers: false },
+    sessions: { fullBytes: SEND_QUEUE_BYTES },
   });
   readonly #self: string;
   readonly #peers: Peers;

@@ -54,11 +54,6 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.listedStores ?? [];
   }
 
-  /** Whether there are members that do not say what they have open. */
-  get hasMembersOf9fb040c(): boolean {
-    return (this.#node.machine()?.unlistedMembers.length ?? 0) > 0;
-  }
-
   /** Whether the directory lists another living member that has a store open. */
   isListed(store: string): boolean {
     return this.#node.machine()?.isListed(store) === true;

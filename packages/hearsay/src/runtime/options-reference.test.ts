@@ -6,7 +6,8 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { resolveAveragingConfig, resolvePushSumConfig } from "../aggregation/index.ts";
-import { resolveAntiEntropyConfig, resolveKeyedStoreLimits } from "../anti-entropy/index.ts";
+import { resolveAntiEntropyConfig } from "../anti-entropy/index.ts";
+import { resolveKeyedStoreLimits } from "../anti-entropy/research/index.ts";
 import {
   resolveMailConfig,
   resolvePlumtreeConfig,
@@ -16,6 +17,7 @@ import {
 import { resolveCompositionConfig } from "../composition/index.ts";
 import { resolveCrdtLimits } from "../crdt/index.ts";
 import { resolveDetectionConfig } from "../detection/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 import { MEMBERSHIP_PRESETS } from "../membership/index.ts";
 import type { MembershipConfig } from "../membership/index.ts";
 import { resolveMessagingConfig } from "../messaging/index.ts";
@@ -66,24 +68,19 @@ const GROUPS: readonly Group[] = [
   {
     title: "membership: Lifeguard",
     intro: "[How it works](protocols/lifeguard.md).",
-    from: [["membership/lifeguard-options.ts", "LifeguardOptions"]],
+    from: [["membership/config.ts", "LifeguardOptions"]],
     defaults: MEMBERSHIP_PRESETS.lan,
   },
   {
     title: "membership: healing and history",
     intro: "[How it works](protocols/healing.md).",
-    from: [["membership/healing-options.ts", "HealingOptions"]],
+    from: [["membership/config.ts", "HealingOptions"]],
     defaults: MEMBERSHIP_PRESETS.lan,
   },
   {
     title: "composition",
     intro: "With `tcpOnly` the defaults are 1,024 links, 1,024 streams, and 768 of one address.",
-    from: [
-      ["composition/config.ts", "CompositionConfig"],
-      ["composition/streams.ts", "StreamsConfig"],
-      ["composition/links.ts", "LinksConfig"],
-      ["composition/link-writer.ts", "LinkWriterConfig"],
-    ],
+    from: [["composition/config.ts", "CompositionConfig"]],
     defaults: resolveCompositionConfig(),
   },
   {
@@ -239,15 +236,31 @@ const GROUPS: readonly Group[] = [
   },
 ];
 
-function section({ title, intro, from, defaults, without = [] }: Group): string {
-  const all = from.flatMap(([path, name]) => optionsOf(`hearsay/src/${path}`, name));
+/** The options of an interface, each with its row in the smallest table of the file that has them all. */
+async function describe([path, name]: Group["from"][number]) {
+  const options = optionsOf(`hearsay/src/${path}`, name);
+  const exported: object = await import(fileURLToPath(new URL(`../${path}`, import.meta.url)));
+  const tables = Object.entries(exported)
+    .filter(([key]) => key.endsWith("_OPTIONS"))
+    .map(([, table]) => (table as OptionTable<Record<string, unknown>>).rows)
+    .filter((rows) => options.every((option) => option.name in rows));
+  const [rows] = tables.toSorted((a, b) => Object.keys(a).length - Object.keys(b).length);
+  return options.map((option) => Object.assign(option, { accepts: rows?.[option.name]?.expected }));
+}
+
+async function section({ title, intro, from, defaults, without = [] }: Group): Promise<string> {
+  const all = (await Promise.all(from.map(describe))).flat();
   const options = all.filter(({ name }) => !without.includes(name));
-  const rows = options.map(({ name, meaning, byDefault = "" }) => {
+  const rows = options.map(({ name, meaning, byDefault = "", accepts = "" }) => {
     expect(meaning, `${title}.${name} needs a comment`).not.toBe("");
     const value = defaultOf(name, meaning, defaults) ?? byDefault;
-    return `| \`${name}\` | ${cell(value)} | ${cell(meaning)} |`;
+    return `| \`${name}\` | ${cell(value)} | ${cell(accepts)} | ${cell(meaning)} |`;
   });
-  const table = ["| option | default | meaning |", "| --- | --- | --- |", ...rows].join("\n");
+  const table = [
+    "| option | default | accepts | meaning |",
+    "| --- | --- | --- | --- |",
+    ...rows,
+  ].join("\n");
   return [`## ${title}`, ...(intro === undefined ? [] : [intro]), table].join("\n\n");
 }
 
@@ -272,7 +285,7 @@ test("docs/options.md is made from the options", async () => {
 
 All options of \`createNode({ name, membership: { … }, … })\`, each group with the name of its option. Defaults are those of the preset \`lan\`; other presets are named if they differ. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
 
-${GROUPS.map(section).join("\n\n")}
+${(await Promise.all(GROUPS.map(section))).join("\n\n")}
 `;
   const file = fileURLToPath(new URL("../../../../docs/options.md", import.meta.url));
   await expect(page).toMatchFileSnapshot(file);

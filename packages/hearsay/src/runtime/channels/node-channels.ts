@@ -21,8 +21,6 @@ export interface NodeChannelsPorts {
   readonly host: SubsystemHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
-  /** @deprecated Unused. */
-  readonly requests?: unknown;
 }
 
 /**

@@ -25,8 +25,6 @@ import { ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
 import type { Rings } from "./rings.ts";
 
-export type { OnceOptions };
-
 /** The owner of a key before and after a change. */
 export interface KeyMove {
   /** `undefined` if this node named no owner. */

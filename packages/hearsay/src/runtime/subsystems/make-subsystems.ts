@@ -67,12 +67,7 @@ export function makeSubsystems(
   const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable, readiness);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
-  const channels = new NodeChannels({
-    host,
-    clock: ports.clock,
-    readiness,
-    requests: nodeRequests,
-  });
+  const channels = new NodeChannels({ host, clock: ports.clock, readiness });
   if (nodeRequests !== undefined) sharedMaps?.connect({ rings, requests: nodeRequests });
   return {
     ...ownership,

@@ -38,7 +38,7 @@ export function optionsOf(path: string, name: string): Documented[] {
       byDefault !== undefined && /^\d+$/.test(byDefault) ? Number(byDefault) : byDefault;
     return {
       name: option,
-      meaning: meaning.replace(/\s*@\w.*$/, ""),
+      meaning: meaning.replace("@deprecated", "Deprecated.").replace(/\s*@\w.*$/, ""),
       byDefault: number?.toLocaleString("en"),
     };
   });
