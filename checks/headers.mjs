@@ -2,7 +2,7 @@
  * The header of a source file documents the main export of the file.
  *
  * A file begins with what its class or function does, often with a diagram. The main export is the one whose name is the file's
- * (`DeathClaims` of `death-claims.ts`), or ends in it (`ReplicatedMap` of `map.ts`), or else the first class, or else the first. The API reference
+ * (`PeerTable` of `peer-table.ts`), or ends in it (`ReplicatedMap` of `map.ts`), or else the first class, or else the first. The API reference
  * (`site/headers.mjs`) and the check of documentation (`documented.mjs`) both rely on this rule.
  * @module
  */

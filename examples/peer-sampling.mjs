@@ -7,6 +7,7 @@ import { nodePorts } from "hearsay/node";
 import { PeerSampling } from "hearsay/overlay";
 import { Driver } from "hearsay/runtime";
 
+// Real time: the interval of polling.
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function start(name, contact) {

@@ -10,7 +10,7 @@
  */
 import { later } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
-import { consultArbiter } from "./arbitration.ts";
+import { consultArbiter } from "./arbiter-calls.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";

@@ -24,6 +24,7 @@ export interface OptionRow<T> {
 
 export type OptionRows<T> = { readonly [K in keyof T]-?: OptionRow<T[K]> };
 
+/** The rows of one options object, with its defaults and its check. */
 export interface OptionTable<T> {
   readonly rows: OptionRows<T>;
   readonly defaults: T;
@@ -45,7 +46,10 @@ export interface OptionTableSettings<T> {
   readonly check?: (options: T) => void;
 }
 
-/* @__NO_SIDE_EFFECTS__ */
+/**
+ * Creates a table from its rows.
+ * @__NO_SIDE_EFFECTS__
+ */
 export function optionTable<T extends object>(
   rows: OptionRows<T>,
   { group, isQualified, isShared, check }: OptionTableSettings<T> = {},

@@ -114,10 +114,12 @@ export function abortable<T>(call: () => Promise<T>, { signal }: AbortOptions): 
 export class Waiters<T = void> {
   readonly #waiting = new Set<Waiter<T>>();
 
+  /** The number of waiting callers. */
   get size(): number {
     return this.#waiting.size;
   }
 
+  /** Waits for the next `resolve` or `reject`. */
   wait(options?: WaitLimits<T>): Promise<T> {
     return waitFor((waiter) => {
       this.#waiting.add(waiter);
@@ -125,10 +127,12 @@ export class Waiters<T = void> {
     }, options);
   }
 
+  /** Resolves all current waits. */
   resolve(value: T): void {
     for (const waiter of this.#waiting) waiter.resolve(value);
   }
 
+  /** Rejects all current waits. */
   reject(error: unknown): void {
     for (const waiter of this.#waiting) waiter.reject(error);
   }

@@ -93,7 +93,7 @@ const MAX_WEIGHT = 1_000_000;
  * should not move twice.
  */
 export function makeView(members: readonly OwningMember[], rules: OwnerRules): OwnerView {
-  const able = members.filter((member) => isLiving(member) && hasTags(member, rules));
+  const able = members.filter((member) => isLivingMember(member) && hasTags(member, rules));
   return ownersAmong(
     able.map((member) => ({ name: member.name, weight: weightOf(member, rules) })),
   );
@@ -130,7 +130,7 @@ export function sameView(a: OwnerView, b: OwnerView): boolean {
   });
 }
 
-export function isLiving({ state }: OwningMember): boolean {
+export function isLivingMember({ state }: OwningMember): boolean {
   return state === "alive" || state === "suspect";
 }
 

@@ -14,7 +14,9 @@ import { hasTags, Rendezvous, weightOf } from "../../ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { noop } from "../noop.ts";
-import type { Groups } from "./groups.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Readiness } from "../ownership/readiness.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { VoterFile } from "./voter-file.ts";
 
 export interface ClaimOptions {
@@ -56,7 +58,7 @@ const NOT_READY: Halt = {
 export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
-  readonly #groups: Groups;
+  readonly #groups: GroupContext;
   /** `undefined` if its votes are kept in memory only. */
   readonly #file: VoterFile | undefined;
   readonly #claims = new Map<number, Claim>();
@@ -72,7 +74,7 @@ export class Group {
     name: string,
     options: ResolvedRingOptions,
     isDormant: boolean,
-    groups: Groups,
+    groups: GroupContext,
     file: VoterFile | undefined,
   ) {
     this.name = name;
@@ -373,4 +375,15 @@ export class Group {
   #command(body: RingCommandBody<RingCommand>): void {
     this.#groups.command({ ...body, ring: this.name } as RingCommand);
   }
+}
+
+/** What all groups of a node share. `Groups` implements it. */
+export interface GroupContext {
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  readonly isLeaving: boolean;
+  readonly oldMembers: readonly string[];
+  nextId(): number;
+  command(command: RingCommand): void;
 }

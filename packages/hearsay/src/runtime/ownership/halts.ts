@@ -9,10 +9,8 @@
 import type { ReportedHalt } from "../../diagnosis/index.ts";
 import { RESPONSE_MS } from "../../kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { Rings } from "./rings.ts";
-
-/** A halt, without the member that has it. */
-export type OwnHalt = Omit<ReportedHalt, "member">;
+import type { AskingContext } from "../requests/node-requests.ts";
+import type { OwnHalt } from "./ring-context.ts";
 
 type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => Promise<unknown>;
 
@@ -32,13 +30,13 @@ const MAX_LISTED_HALTS = 64;
 const TEXT_LIMIT = 8192;
 
 export class Halts implements Subsystem {
-  readonly #rings: Rings;
+  readonly #rings: AskingContext;
   readonly #own: () => OwnHalt[];
   #isAnswering = false;
   #halted: ReadonlySet<string> = new Set();
   #lastAsked = "";
 
-  constructor(rings: Rings, own: () => OwnHalt[]) {
+  constructor(rings: AskingContext, own: () => OwnHalt[]) {
     this.#rings = rings;
     this.#own = own;
   }

@@ -10,9 +10,9 @@
  */
 import { CONVERGENCE_MS, later } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import { isLiving } from "../../ownership/index.ts";
+import { isLivingMember } from "../../ownership/index.ts";
 import { noop } from "../noop.ts";
-import type { Rings } from "./rings.ts";
+import type { AskingContext } from "../requests/node-requests.ts";
 
 /**
  * A node that joins more members than this relies on gossip alone. From ten members on,
@@ -21,12 +21,12 @@ import type { Rings } from "./rings.ts";
 const MAX_JOIN_EXCHANGES = 9;
 
 export class JoinExchanges {
-  readonly #rings: Rings;
+  readonly #rings: AskingContext;
   readonly #contacted = new Set<string>();
   #isNewUntil = -Infinity as Instant;
   #isWaiting = false;
 
-  constructor(rings: Rings) {
+  constructor(rings: AskingContext) {
     this.#rings = rings;
   }
 
@@ -51,7 +51,7 @@ export class JoinExchanges {
   #exchange(): void {
     const { self, host } = this.#rings;
     const members = host.running?.membership.members() ?? [];
-    const others = members.filter((member) => member.name !== self && isLiving(member));
+    const others = members.filter((member) => member.name !== self && isLivingMember(member));
     if (others.length > MAX_JOIN_EXCHANGES) return;
     const uncontacted = others.filter(({ name }) => !this.#contacted.has(name));
     for (const { name } of uncontacted) this.#contacted.add(name);

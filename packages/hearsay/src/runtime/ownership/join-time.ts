@@ -9,15 +9,15 @@
 import { later } from "../../kernel/index.ts";
 import type { Instant, NodeEvent } from "../../kernel/index.ts";
 import type { MemberEvent, MembershipConfig } from "../../membership/index.ts";
-import type { Rings } from "./rings.ts";
+import type { RingContext } from "./ring-context.ts";
 
 export class JoinTime {
-  readonly #rings: Rings;
+  readonly #rings: RingContext;
   /** The shortest suspicion timeout: no node is declared dead sooner. */
   readonly #minDeathMs: number;
   #joinedAt = -Infinity as Instant;
 
-  constructor(rings: Rings, { suspicionMult, probeIntervalMs }: MembershipConfig) {
+  constructor(rings: RingContext, { suspicionMult, probeIntervalMs }: MembershipConfig) {
     this.#rings = rings;
     this.#minDeathMs = suspicionMult * probeIntervalMs;
   }

@@ -10,7 +10,14 @@
 import type { Halt } from "../../agreement/index.ts";
 import { checkInteger, HearsayError, Latch, optionError } from "../../kernel/index.ts";
 import type { AbortOptions } from "../../kernel/index.ts";
-import { hasTags, isLiving, makeView, NO_VIEW, ownerIn, sameView } from "../../ownership/index.ts";
+import {
+  hasTags,
+  isLivingMember,
+  makeView,
+  NO_VIEW,
+  ownerIn,
+  sameView,
+} from "../../ownership/index.ts";
 import type { CurrentOwners, NoOwnerReason, Refused } from "../../ownership/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -18,12 +25,12 @@ import type { Group } from "../agreement/group.ts";
 import { runsOnce } from "../singles/ticks.ts";
 import type { OnceOptions } from "../singles/ticks.ts";
 import { HaltWatch } from "./halt-watch.ts";
-import type { OwnHalt } from "./halts.ts";
+import type { OwnHalt } from "./ring-context.ts";
 import { LeasedViewSource } from "./leased-view-source.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { ringViewOf } from "./ring-view.ts";
 import type { RingView } from "./ring-view.ts";
-import type { Rings } from "./rings.ts";
+import type { RingContext } from "./ring-context.ts";
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
@@ -60,7 +67,7 @@ export class Ring {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedRingOptions;
-  readonly #rings: Rings;
+  readonly #rings: RingContext;
   readonly #group: Group | undefined;
   /** With a policy, the owners come from the agreed view. */
   readonly #leased: LeasedViewSource | undefined;
@@ -77,7 +84,7 @@ export class Ring {
   #isClosed = false;
 
   /** `group` is `undefined` for the ring that requests follow when none is open. */
-  constructor(name: string, options: ResolvedRingOptions, rings: Rings, group?: Group) {
+  constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
     this.name = name;
     this.options = options;
     this.#rings = rings;
@@ -280,7 +287,7 @@ export class Ring {
     const { name, options } = this;
     const { length } = this.#rings
       .visibleMembers()
-      .filter((member) => isLiving(member) && hasTags(member, options));
+      .filter((member) => isLivingMember(member) && hasTags(member, options));
     if (length < 2 * quorum) return;
     this.#isWarned = true;
     const least = Math.floor(length / 2) + 1;

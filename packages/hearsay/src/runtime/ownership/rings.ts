@@ -16,7 +16,7 @@ import type { Clock } from "../host/clock.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
-import type { OwnHalt } from "./halts.ts";
+import type { OwnHalt } from "./ring-context.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
 import { Ring } from "./ring.ts";
@@ -135,7 +135,7 @@ export class Rings implements Subsystem {
   }
 
   /** A ring was closed. */
-  forget({ name }: Ring): void {
+  forget({ name }: Pick<Ring, "name">): void {
     this.#open.delete(name);
     this.#openWatchers.get(name)?.();
   }

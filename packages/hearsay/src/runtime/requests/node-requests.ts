@@ -16,6 +16,7 @@ import type { KeyLine, RequestCommand, RequestFailed, RequestRoute } from "../..
 import type { RequestsCommand, RequestsEvent } from "../../requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Ring } from "../ownership/ring.ts";
+import type { RingContext } from "../ownership/ring-context.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
@@ -412,4 +413,10 @@ function preferenceListOf(
     if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
     if (members.length < count || count >= MAX_COUNT) return { members, isWhole: true };
   }
+}
+
+/** For the parts of rings that send requests to other members. */
+export interface AskingContext extends RingContext {
+  /** `undefined` with the option `requests: false`. */
+  readonly requests: () => NodeRequests | undefined;
 }

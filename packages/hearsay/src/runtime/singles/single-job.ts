@@ -20,7 +20,7 @@ import type { AbortOptions, AbortSignalLike } from "../../kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../ownership/halt-watch.ts";
-import type { OwnHalt } from "../ownership/halts.ts";
+import type { OwnHalt } from "../ownership/ring-context.ts";
 import type { RingHalt } from "../ownership/ring-view.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { noop } from "../noop.ts";

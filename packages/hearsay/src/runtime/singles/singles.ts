@@ -5,7 +5,7 @@
 import { HearsayError, optionError } from "../../kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Work } from "../lifecycle/work.ts";
-import type { OwnHalt } from "../ownership/halts.ts";
+import type { OwnHalt } from "../ownership/ring-context.ts";
 import { asObject, checkRingName } from "../ownership/ring-options.ts";
 import type { Rings } from "../ownership/rings.ts";
 import { SingleJob } from "./single-job.ts";
