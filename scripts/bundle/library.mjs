@@ -130,7 +130,7 @@ function entry(name) {
 async function sharedFiles() {
   const [atImport, atStart] = await Promise.all([
     withAllExports([entry(DEFERRED)]),
-    modulesOf([entry("index")]),
+    withAllExports([entry("index")]),
   ]);
   return (module) => {
     const [layer = ""] = relative(built, module).split(sep);
