@@ -266,7 +266,7 @@ describe("a map", () => {
     a!.counter("hits");
     expect(() => a!.map("hits")).toThrow(expect.objectContaining(other));
     const wrong = { conflict: "merge" } as never;
-    expect(() => a!.map("more", wrong)).toThrow(/conflict: expected "last-writer-wins" or/);
+    expect(() => a!.map("more", wrong)).toThrow(/conflict: expected last-writer-wins or/);
     expect(() => a!.map("more", { merge: () => 1 })).toThrow(/merge: expected none/);
     await carts.set("x", 1);
     await b!.map("carts").set("x", 2);
