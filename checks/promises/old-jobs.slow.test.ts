@@ -104,7 +104,10 @@ describe.each(seeds(1, 20))("seed %i", (seed) => {
         await mixed.end(old, how);
         await cluster.until(acts, { within: "30s" });
       }
-      const reports = mixed.troubles.filter(({ message }) => message.includes(PREVIOUS));
+      const reports = mixed.troubles.filter((error) => {
+        // A ring or job that halts reports that separately, and names the same remedy.
+        return error.message.includes(PREVIOUS) && Reflect.get(error, "code") !== "ERR_HALTED";
+      });
       expect(reports).toMatchObject(news.map(() => ({ code: "ERR_OLD_VERSION" })));
       expect(mixed.faults).toEqual([]);
     });

@@ -91,9 +91,10 @@ export function waitFor<T>(
 /** Settles as `promise` does, unless the signal aborts or the deadline passes first. */
 export function within<T>(promise: Promise<T>, options: WaitLimits<T>): Promise<T> {
   if (options.signal === undefined && options.deadline === undefined) return promise;
-  // If the signal has already aborted, nothing else handles a rejection.
-  promise.catch(() => {});
-  return waitFor(({ resolve, reject }) => void promise.then(resolve, reject), options);
+  // V8 follows `race` and `finally` in async stack traces, which `close()` uses to find its caller.
+  let cancel: Waiter<T>["reject"] | undefined;
+  const limit = waitFor<T>(({ reject }) => void (cancel = reject), options);
+  return Promise.race([limit, promise]).finally(() => cancel?.(undefined));
 }
 
 /** Settles as `promise` does, or rejects with the reason of the signal if that comes first. */
@@ -106,8 +107,13 @@ export function untilAborted<T>(promise: Promise<T>, { signal }: AbortOptions): 
  * @throws HearsayError `ERR_OPTION` if `signal` is not an `AbortSignal`
  */
 export function abortable<T>(call: () => Promise<T>, { signal }: AbortOptions): Promise<T> {
-  if (signal === undefined) return call();
-  return waitFor(({ resolve, reject }) => void call().then(resolve, reject), { signal });
+  return signal === undefined ? call() : unlessAborted(call, signal);
+}
+
+async function unlessAborted<T>(call: () => Promise<T>, signal: AbortSignalLike): Promise<T> {
+  checkSignal(signal);
+  if (signal.aborted) throw signal.reason;
+  return within(call(), { signal });
 }
 
 /** Callers that wait for the next occurrence of an event. */
