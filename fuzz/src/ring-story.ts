@@ -45,7 +45,7 @@ export class RingStory {
     this.#change = change;
     this.#ids = (isCrowd ? [...NAMES, ...ONLOOKERS] : NAMES).map((name, at) => {
       const peer = this.#peers.intern(name, `10.0.0.${at + 1}:7946` as Address);
-      this.#peers.setChannels(peer, parseChannels(isCrowd ? "mA" : "m"));
+      this.#peers.setChannels(peer, parseChannels("mA"));
       this.#machines.set(
         at,
         new AgreementProtocol({ name, peers: this.#peers, probeIntervalMs: 1000 }),

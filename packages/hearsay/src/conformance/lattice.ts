@@ -122,7 +122,7 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
  * never.
  */
 function play<V>({ make }: LatticeSubject<V>, rng: Rng): Story<V> {
-  const replicas = NAMES.map(make);
+  const replicas = NAMES.map((name) => make(name));
   const deltas: Delta<V>[] = [];
   const anyone = (): LatticeReplica<V> => replicas[rng.below(NAMES.length)] as LatticeReplica<V>;
   for (let step = 0; step < STEPS; step++) {
