@@ -15,15 +15,3 @@ export { addSketches, MAX_BUCKETS, quantileOf, relativeErrorOf, sketchOf } from 
 export type { Bucket, SketchData } from "./sketch.ts";
 export { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME } from "./wire.ts";
 export type { Absent, AveragingMessage, Elsewhere, Exchange, Holding } from "./wire.ts";
-
-export { PushSum } from "./research/push-sum.ts";
-export type {
-  PushSumContribution,
-  PushSumEstimate,
-  PushSumOptions,
-  Summed,
-} from "./research/push-sum.ts";
-export { PUSH_SUM_DEFAULTS, resolvePushSumConfig } from "./research/push-sum-config.ts";
-export type { PushSumConfig } from "./research/push-sum-config.ts";
-export { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "./research/push-sum-wire.ts";
-export type { Half } from "./research/push-sum-wire.ts";

@@ -39,10 +39,3 @@ export type { LogDigest, RecentLogLimits, Reconcilable } from "./repair/recent-l
 export { Repaired } from "./repair/repaired.ts";
 export { resolveRepairConfig } from "./repair/config.ts";
 export type { RepairOptions } from "./repair/config.ts";
-
-export { Coordinated } from "./research/coordinated.ts";
-export type { CoordinatedOptions } from "./research/coordinated.ts";
-export { branchesOf, SpanningTree } from "./research/spanning-tree.ts";
-export type { SpanningTreeOptions } from "./research/spanning-tree.ts";
-export { resolveTreeConfig, TREE_DEFAULTS } from "./research/tree-config.ts";
-export type { TreeConfig } from "./research/tree-config.ts";

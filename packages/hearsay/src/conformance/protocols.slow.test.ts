@@ -1,7 +1,8 @@
 /** The library's own protocols keep the contract that it asks others to keep. */
 import { describe, test } from "vitest";
 import { isNightly } from "../../../../scripts/gate.mjs";
-import { Averaging, AVERAGING_CHANNEL, PUSH_SUM_CHANNEL, PushSum } from "../aggregation/index.ts";
+import { Averaging, AVERAGING_CHANNEL } from "../aggregation/index.ts";
+import { PUSH_SUM_CHANNEL, PushSum } from "../aggregation/research/index.ts";
 import { AgreementProtocol } from "../agreement/index.ts";
 import {
   DirectMail,

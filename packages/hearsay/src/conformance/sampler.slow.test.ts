@@ -13,14 +13,8 @@ import type {
 } from "../kernel/index.ts";
 import { MemberTable } from "../membership/members/member-table.ts";
 import { aliveClaimAt } from "../membership/members/member.ts";
-import {
-  HyParView,
-  NeighbourSampler,
-  PeerSampling,
-  SAMPLING_PRESETS,
-  SpatialSampler,
-  spatialWeights,
-} from "../overlay/index.ts";
+import { HyParView, PeerSampling, SAMPLING_PRESETS } from "../overlay/index.ts";
+import { NeighbourSampler, SpatialSampler, spatialWeights } from "../overlay/research/index.ts";
 import type { SamplingPreset } from "../overlay/index.ts";
 import { View } from "../overlay/view.ts";
 import { Crowd } from "../sim/index.ts";

@@ -12,28 +12,28 @@ export {
   addSketches,
   Averaging,
   AVERAGING_DEFAULTS,
-  PUSH_SUM_DEFAULTS,
-  PushSum,
   relativeErrorOf,
   resolveAveragingConfig,
-  resolvePushSumConfig,
   sketchOf,
 } from "../aggregation/index.ts";
+export { PUSH_SUM_DEFAULTS, PushSum, resolvePushSumConfig } from "../aggregation/research/index.ts";
 export type {
   AveragingCommand,
   AveragingConfig,
   AveragingOptions,
   Bucket,
   Contribution,
+  ValueWanted,
+  Wish,
+  Withdrawal,
+} from "../aggregation/index.ts";
+export type {
   PushSumConfig,
   PushSumContribution,
   PushSumEstimate,
   PushSumOptions,
   Summed,
-  ValueWanted,
-  Wish,
-  Withdrawal,
-} from "../aggregation/index.ts";
+} from "../aggregation/research/index.ts";
 
 /** @tier internal */
 export {
@@ -44,14 +44,13 @@ export {
   MAX_AGGREGATE_NAME,
   MAX_AGGREGATES,
   MAX_BUCKETS,
-  PUSH_SUM_CHANNEL,
-  PUSH_SUM_MESSAGES,
 } from "../aggregation/index.ts";
+export { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "../aggregation/research/index.ts";
 export type {
   Absent,
   AveragingMessage,
   Elsewhere,
   Exchange,
-  Half,
   Holding,
 } from "../aggregation/index.ts";
+export type { Half } from "../aggregation/research/index.ts";

@@ -8,8 +8,6 @@ export type { Skipped } from "../broadcast/index.ts";
 
 /** @tier building-block */
 export {
-  branchesOf,
-  Coordinated,
   DirectMail,
   Flood,
   MAIL_DEFAULTS,
@@ -21,15 +19,18 @@ export {
   resolveMailConfig,
   resolvePlumtreeConfig,
   resolveRumorConfig,
-  resolveTreeConfig,
   RUMOR_DEFAULTS,
   RumorMongering,
+} from "../broadcast/index.ts";
+export {
+  branchesOf,
+  Coordinated,
+  resolveTreeConfig,
   SpanningTree,
   TREE_DEFAULTS,
-} from "../broadcast/index.ts";
+} from "../broadcast/research/index.ts";
 export type {
   Broadcaster,
-  CoordinatedOptions,
   Delivered,
   FetchedPublication,
   FloodOptions,
@@ -48,9 +49,12 @@ export type {
   RumorConfig,
   RumorExpiry,
   RumorOptions,
+} from "../broadcast/index.ts";
+export type {
+  CoordinatedOptions,
   SpanningTreeOptions,
   TreeConfig,
-} from "../broadcast/index.ts";
+} from "../broadcast/research/index.ts";
 
 /** @tier internal */
 export {

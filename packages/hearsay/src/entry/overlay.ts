@@ -8,44 +8,43 @@ export type { NeighbourEvent } from "../overlay/index.ts";
 
 /** @tier building-block */
 export {
+  HyParView,
+  HYPARVIEW_DEFAULTS,
+  PeerSampling,
+  RANDOM_LINKS_DEFAULTS,
+  RandomLinks,
+  resolveHyParViewConfig,
+  resolvePeerSamplingConfig,
+  resolveRandomLinksConfig,
+  SAMPLING_PRESETS,
+  Speakers,
+} from "../overlay/index.ts";
+export {
   asymmetry,
   clustering,
   components,
   deadLinks,
   distancesFrom,
   grid,
-  HyParView,
-  HYPARVIEW_DEFAULTS,
   inDegrees,
   line,
   NeighbourSampler,
   parseEdgeList,
   paths,
-  PeerSampling,
-  RANDOM_LINKS_DEFAULTS,
-  RandomLinks,
   randomRegular,
-  resolveHyParViewConfig,
-  resolvePeerSamplingConfig,
-  resolveRandomLinksConfig,
   ring,
-  SAMPLING_PRESETS,
   sitesByHops,
   smallWorld,
   SpatialSampler,
   spatialWeights,
-  Speakers,
   spread,
   strongComponents,
   undirected,
-} from "../overlay/index.ts";
+} from "../overlay/research/index.ts";
 export type {
-  Graph,
   HyParViewCommand,
   HyParViewConfig,
   HyParViewOptions,
-  NamedGraph,
-  Paths,
   PeerEntry,
   PeerSamplingCommand,
   PeerSamplingConfig,
@@ -54,11 +53,16 @@ export type {
   RandomLinksConfig,
   RandomLinksOptions,
   SamplingPreset,
+  WakeCommand,
+} from "../overlay/index.ts";
+export type {
+  Graph,
+  NamedGraph,
+  Paths,
   Site,
   SpatialWeighting,
   Spread,
-  WakeCommand,
-} from "../overlay/index.ts";
+} from "../overlay/research/index.ts";
 
 /** @tier internal */
 export {

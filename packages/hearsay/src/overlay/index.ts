@@ -1,6 +1,5 @@
 /**
- * Overlays: which nodes are linked. Samplers of peers, partial views that maintain themselves,
- * fixed topologies, and measures of their graphs.
+ * Overlays decide which nodes are linked: peer sampling, HyParView and random links.
  * @module
  */
 export type { NeighbourEvent } from "./events.ts";
@@ -11,6 +10,3 @@ export type { PeerEntry } from "./peer-entry.ts";
 export * from "./random-links/index.ts";
 export * from "./sampling/index.ts";
 export { Speakers } from "./speakers.ts";
-
-export * from "./research/graph.ts";
-export * from "./research/topology/index.ts";

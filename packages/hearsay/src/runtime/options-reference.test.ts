@@ -5,15 +5,16 @@
  */
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { resolveAveragingConfig, resolvePushSumConfig } from "../aggregation/index.ts";
+import { resolveAveragingConfig } from "../aggregation/index.ts";
+import { resolvePushSumConfig } from "../aggregation/research/index.ts";
 import { resolveAntiEntropyConfig } from "../anti-entropy/index.ts";
 import { resolveKeyedStoreLimits } from "../anti-entropy/research/index.ts";
 import {
   resolveMailConfig,
   resolvePlumtreeConfig,
   resolveRumorConfig,
-  resolveTreeConfig,
 } from "../broadcast/index.ts";
+import { resolveTreeConfig } from "../broadcast/research/index.ts";
 import { resolveCompositionConfig } from "../composition/index.ts";
 import { resolveCrdtLimits } from "../crdt/index.ts";
 import { resolveDetectionConfig } from "../detection/index.ts";

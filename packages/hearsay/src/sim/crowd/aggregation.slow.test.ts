@@ -1,7 +1,8 @@
 /** What averaging and push-sum promise, in crowds: in rounds and running free, with loss and churn. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { Averaging, PushSum, quantileOf } from "../../aggregation/index.ts";
+import { Averaging, quantileOf } from "../../aggregation/index.ts";
+import { PushSum } from "../../aggregation/research/index.ts";
 import type {
   AggregateResult,
   Aggregated,

@@ -1,15 +1,9 @@
 /** What each broadcast machine promises, and what repair and order add to it, in crowds that lose messages and nodes. */
 import { describe, expect, test } from "vitest";
-import {
-  branchesOf,
-  Coordinated,
-  DirectMail,
-  Ordered,
-  Repaired,
-  RumorMongering,
-  SpanningTree,
-} from "../../broadcast/index.ts";
-import type { Broadcaster, Delivered, Skipped, TreeConfig } from "../../broadcast/index.ts";
+import { DirectMail, Ordered, Repaired, RumorMongering } from "../../broadcast/index.ts";
+import { branchesOf, Coordinated, SpanningTree } from "../../broadcast/research/index.ts";
+import type { Broadcaster, Delivered, Skipped } from "../../broadcast/index.ts";
+import type { TreeConfig } from "../../broadcast/research/index.ts";
 import { NO_PEER } from "../../kernel/index.ts";
 import type { Message, NodeEvent, PeerId, Tenant } from "../../kernel/index.ts";
 import { Crowd } from "./crowd.ts";

@@ -3,16 +3,16 @@ import { expect, test } from "vitest";
 import { Flood, Plumtree } from "../../broadcast/index.ts";
 import type { Delivered, PlumtreeConfig } from "../../broadcast/index.ts";
 import type { PeerId, Tenant } from "../../kernel/index.ts";
+import { HyParView } from "../../overlay/index.ts";
 import {
   asymmetry,
   clustering,
   components,
-  HyParView,
   inDegrees,
   paths,
   spread,
-} from "../../overlay/index.ts";
-import type { Graph } from "../../overlay/index.ts";
+} from "../../overlay/research/index.ts";
+import type { Graph } from "../../overlay/research/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext, CrowdOptions } from "./crowd.ts";
 

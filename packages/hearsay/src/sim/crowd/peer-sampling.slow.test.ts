@@ -3,19 +3,22 @@ import { describe, expect, test } from "vitest";
 import { NO_PEER, Sfc32 } from "../../kernel/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
 import {
+  PEER_SAMPLING,
+  PeerSampling,
+  resolvePeerSamplingConfig,
+  SAMPLING_PRESETS,
+} from "../../overlay/index.ts";
+import {
   clustering,
   components,
   deadLinks,
   inDegrees,
-  PEER_SAMPLING,
-  PeerSampling,
-  resolvePeerSamplingConfig,
   ring,
-  SAMPLING_PRESETS,
   spread,
   strongComponents,
-} from "../../overlay/index.ts";
-import type { Graph, PeerSamplingOptions, SamplingPreset } from "../../overlay/index.ts";
+} from "../../overlay/research/index.ts";
+import type { PeerSamplingOptions, SamplingPreset } from "../../overlay/index.ts";
+import type { Graph } from "../../overlay/research/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdOptions } from "./crowd.ts";
 

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { Plumtree } from "../../broadcast/index.ts";
 import type { PeerId } from "../../kernel/index.ts";
-import { components, RANDOM_LINKS, RandomLinks } from "../../overlay/index.ts";
+import { RANDOM_LINKS, RandomLinks } from "../../overlay/index.ts";
+import { components } from "../../overlay/research/index.ts";
 import { Crowd } from "./crowd.ts";
 
 const N = 200;

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import type { Incarnation, Tenant } from "../../kernel/index.ts";
 import { Membership } from "../../membership/index.ts";
-import { components, PEER_SAMPLING, PeerSampling } from "../../overlay/index.ts";
+import { PEER_SAMPLING, PeerSampling } from "../../overlay/index.ts";
+import { components } from "../../overlay/research/index.ts";
 import type { PeerSamplingOptions } from "../../overlay/index.ts";
 import type { NodeContext } from "./node-spec.ts";
 import { World } from "./world.ts";
