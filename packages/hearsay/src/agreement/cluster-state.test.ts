@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { PeerTable } from "../composition/index.ts";
-import { parseAddress } from "../kernel/index.ts";
-import type { Instant } from "../kernel/index.ts";
+import { NodeMachine, PeerTable } from "../composition/index.ts";
+import { formatChannels, HAS_DIRECTORY, NEVER, parseAddress, parseChannels } from "../kernel/index.ts";
+import type { Instant, Tenant } from "../kernel/index.ts";
+import { Messaging } from "../messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
 
 test("agreement names a member and a sender whose rows are freed, and no other peer", () => {
@@ -43,4 +44,33 @@ test("a notice that was overtaken changes no hint", () => {
   expect(take(2, 1, "f")).toBe("f");
   announce(2, true);
   expect(take(2, 2, "g")).toBeUndefined();
+});
+
+const ADDRESS = parseAddress("10.0.0.1:1");
+
+/** The capability tag of a node with `Messaging` and these other tenants. */
+function tagOf(...others: Tenant[]): string {
+  const [name, peers] = ["b", new PeerTable()];
+  const tenants = [new Messaging({ name, epoch: 1, peers }), ...others];
+  return formatChannels(new NodeMachine({ name, address: ADDRESS, peers, tenants }).channels);
+}
+
+function clusterWith(tag: string): ClusterState {
+  const peers = new PeerTable();
+  const peer = peers.intern("b", ADDRESS);
+  peers.setChannels(peer, parseChannels(tag));
+  const cluster = new ClusterState(peers);
+  cluster.handle({ type: "peerUp", peer }, "b", 0 as Instant);
+  return cluster;
+}
+
+test("a node composed with messaging alone is neither an old member nor a participant", () => {
+  expect(clusterWith("m").oldMembers).toEqual(["b"]);
+  const { oldMembers, participants } = clusterWith(tagOf());
+  expect([oldMembers, participants]).toEqual([[], []]);
+});
+
+test("a node with a directory spends no metadata on its version", () => {
+  const wire = { messages: [], capabilities: [HAS_DIRECTORY] };
+  expect(tagOf({ name: "directory", wire, deadline: NEVER, handle() {} })).toBe("mA");
 });

@@ -5,7 +5,7 @@
  * None of this removes a voter from a quorum, except an operator's `forceLeave`.
  * @module
  */
-import { CONVERGENCE_MS, HAS_DIRECTORY, NO_PEER } from "../kernel/index.ts";
+import { CONVERGENCE_MS, HAS_DIRECTORY, NO_PEER, OMITS_DIRECTORY } from "../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { MAX_DIRECT } from "../multicast/index.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
@@ -188,13 +188,14 @@ export class ClusterState {
   }
 
   /**
-   * Nodes of all versions advertise messaging, and those of 0.3 and later also the directory. No
-   * option turns off either one. Members of plain memberlist and Serf advertise nothing.
+   * Nodes of all versions advertise messaging, and those of 0.3 and later also the directory, unless
+   * they were composed without one. Members of plain memberlist and Serf advertise nothing.
    */
   #checkVersion(name: string): void {
     const peer = this.living.get(name);
     const isHearsay = peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
-    const isOld = isHearsay && !this.participates(name);
+    const isOld =
+      isHearsay && !this.participates(name) && !this.#peers.understands(peer, OMITS_DIRECTORY);
     if (isOld === this.oldMembers.includes(name)) return;
     const others = this.oldMembers.filter((other) => other !== name);
     this.oldMembers = isOld ? [...others, name].toSorted() : others;

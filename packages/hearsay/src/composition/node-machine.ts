@@ -15,8 +15,14 @@
  */
 import { assertNever, channelBit, earlier, HearsayError, invariant } from "../kernel/index.ts";
 import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
+import {
+  HAS_DIRECTORY,
+  includesChannels,
+  OMITS_DIRECTORY,
+  registeredChannel,
+} from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, PeerId, Rng, Saved, Tenant } from "../kernel/index.ts";
-import type { TenantInput } from "../kernel/index.ts";
+import type { Channel, TenantInput } from "../kernel/index.ts";
 import { BoundEffects } from "./bound-effects.ts";
 import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -85,8 +91,7 @@ export class NodeMachine {
     const registry = WireRegistry.of(tenants);
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
-    const ofTenants = registry.channels;
-    const channels = streamsOnly ? joinChannels(ofTenants, channelBit(STREAMS_ONLY)) : ofTenants;
+    const channels = advertisedChannels(registry.channels, streamsOnly);
     const call = new NodeCall(tenants, this.drops);
     const expectedLinks = (): number => Math.min(this.sessions.routes.members.size, maxLinks);
     const streams = new Streams(config, registry, call, expectedLinks);
@@ -343,4 +348,15 @@ function checkTenants(tenants: readonly Tenant[], saved: readonly string[]): voi
 function stateError(option: string, expected: string, received: string): HearsayError {
   const message = `a node cannot be saved or restored: ${option}: expected ${expected}, got ${received}`;
   return new HearsayError("ERR_STATE", message, { option, expected, received });
+}
+
+/** Adds the capabilities of the node itself to those of its tenants. */
+function advertisedChannels(ofTenants: ChannelSet, streamsOnly: boolean): ChannelSet {
+  const has = (letter: Channel): boolean => includesChannels(ofTenants, channelBit(letter));
+  let channels = ofTenants;
+  if (streamsOnly) channels = joinChannels(channels, channelBit(STREAMS_ONLY));
+  if (has(registeredChannel("messaging")) && !has(HAS_DIRECTORY)) {
+    channels = joinChannels(channels, channelBit(OMITS_DIRECTORY));
+  }
+  return channels;
 }

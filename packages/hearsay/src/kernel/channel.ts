@@ -22,6 +22,12 @@ export const HAS_DIRECTORY = "A" as Channel;
 /** Set by a node with discovery until it has found its cluster. @internal */
 export const IS_FORMING = "B" as Channel;
 
+/**
+ * Set by a node of 0.4 or later that has messaging but no directory. Without it, such a node would
+ * look like one of 0.1 or 0.2. Other nodes omit it, because it takes a byte from the tags. @internal
+ */
+export const OMITS_DIRECTORY = "C" as Channel;
+
 /** The bit of a letter in a set; -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;
