@@ -11,8 +11,10 @@ import { DecodeError, later } from "../kernel/index.ts";
 import type { Address, ExchangeId, Instant, TenantEffects } from "../kernel/index.ts";
 import { wholeDeltas } from "./delta-packing.ts";
 import type { PeerLag } from "./delta-packing.ts";
+import { ALL_OWNERS, compareWithTable, lagOf } from "./digest-comparison.ts";
 import { entryBytes } from "./owner-state.ts";
 import { framed, FrameInbox } from "./frames.ts";
+import type { StateTable } from "./state-table.ts";
 import { STATE_ACK2, PULL } from "./wire.ts";
 import type { StateAck2, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
 
@@ -35,17 +37,7 @@ const MAX_REQUEST_BYTES = 4 << 20;
 
 type Effects = TenantEffects<StateMessage>;
 
-/** What the streams need of the machine. */
-export interface StreamPorts {
-  digests(): StateDigest[];
-  /** What a node with these digests lacks. */
-  lags(digests: readonly StateDigest[]): PeerLag[];
-  /** The same of one owner, now. */
-  lag(digest: StateDigest): PeerLag | undefined;
-  take(deltas: readonly OwnerDelta[], now: Instant, effects: Effects): void;
-  /** Largest state of an owner. */
-  readonly maxOwnerBytes: number;
-}
+type DeltaHandler = (deltas: readonly OwnerDelta[], now: Instant, effects: Effects) => void;
 
 interface Answering {
   readonly inbox: FrameInbox;
@@ -61,14 +53,18 @@ interface Asking {
 }
 
 export class StateStreams {
-  readonly #ports: StreamPorts;
+  readonly #table: StateTable;
+  readonly #maxOwnerBytes: number;
+  readonly #take: DeltaHandler;
   private readonly answering = new Map<ExchangeId, Answering>();
   private asking: Asking | undefined;
   private count = 0;
   private notBefore: Instant = 0 as Instant;
 
-  constructor(ports: StreamPorts) {
-    this.#ports = ports;
+  constructor(table: StateTable, maxOwnerBytes: number, take: DeltaHandler) {
+    this.#table = table;
+    this.#maxOwnerBytes = maxOwnerBytes;
+    this.#take = take;
   }
 
   /** Asks for all that we lack, unless a stream is open or has just ended. */
@@ -81,7 +77,7 @@ export class StateStreams {
 
   opened(exchange: ExchangeId, effects: Effects): void {
     if (exchange !== this.asking?.exchange) return;
-    effects.write(exchange, framed(PULL, { type: "pull", digests: this.#ports.digests() }));
+    effects.write(exchange, framed(PULL, { type: "pull", digests: this.#table.allDigests() }));
     effects.finish(exchange);
   }
 
@@ -96,9 +92,9 @@ export class StateStreams {
   chunk(exchange: ExchangeId, bytes: Uint8Array, now: Instant, effects: Effects): void {
     try {
       if (exchange === this.asking?.exchange) {
-        const maxBytes = 2 * (this.#ports.maxOwnerBytes + PIECE_BYTES);
+        const maxBytes = 2 * (this.#maxOwnerBytes + PIECE_BYTES);
         for (const { deltas } of this.asking.inbox.push(bytes, STATE_ACK2, maxBytes)) {
-          this.#ports.take(deltas, now, effects);
+          this.#take(deltas, now, effects);
         }
         return;
       }
@@ -106,7 +102,9 @@ export class StateStreams {
       if (answering === undefined || answering.lags !== undefined) return;
       const [pull] = answering.inbox.push(bytes, PULL, MAX_REQUEST_BYTES);
       if (pull === undefined) return;
-      answering.lags = this.#ports.lags(pull.digests).map(peerDigestOf);
+      answering.lags = compareWithTable(this.#table, pull.digests, ALL_OWNERS).lags.map(
+        peerDigestOf,
+      );
       this.writable(exchange, now, effects);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -156,7 +154,7 @@ export class StateStreams {
       if (piece !== undefined) return piece;
       const digest = answering.lags?.pop();
       if (digest === undefined) return undefined;
-      const lag = this.#ports.lag(digest);
+      const lag = lagOf(this.#table, digest);
       if (lag !== undefined) answering.pieces = wholeDeltas(lag, PIECE_BYTES, now);
     }
   }

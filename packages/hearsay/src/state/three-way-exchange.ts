@@ -15,7 +15,15 @@
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
-import { earlier, later, NEVER, restoreState, saveState } from "../kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+} from "../kernel/index.ts";
 import type {
   Instant,
   NodeSignal,
@@ -31,15 +39,25 @@ import type {
 } from "../kernel/index.ts";
 import { resolveStateConfig } from "./config.ts";
 import type { StateConfig } from "./config.ts";
-import { DigestExchanges } from "./digest-exchanges.ts";
+import { packDeltas } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
+import { compareWithTable, lagsOf, wantOf } from "./digest-comparison.ts";
 import type { StateCommand } from "./events.ts";
 import { GossipTargets } from "./gossip-targets.ts";
 import { OwnState } from "./own-state.ts";
 import type { StateEntry } from "./owner-state.ts";
 import { digestOf, StateTable } from "./state-table.ts";
 import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
-import { STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
-import type { StateDigest, StateMessage } from "./wire.ts";
+import { StateStreams } from "./state-streams.ts";
+import { digestSize, STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
+import type {
+  OwnerDelta,
+  StateAck,
+  StateAck2,
+  StateDigest,
+  StateMessage,
+  StateSyn,
+} from "./wire.ts";
 
 /** Options of `ThreeWayExchange`. */
 export interface ThreeWayExchangeOptions {
@@ -60,6 +78,28 @@ export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: U
 
 type Effects = TenantEffects<StateMessage>;
 
+/** Makes a message of deltas; the first also carries the other fields. */
+type ReplyMaker = (
+  deltas: readonly OwnerDelta[],
+  stream: boolean,
+  isFirst: boolean,
+) => StateAck | StateAck2;
+
+/**
+ * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
+ * Far above the few that come on average.
+ */
+const MAX_ANSWERS = 256;
+/**
+ * Owners that each syn lists in rotation, and their bytes. This finds differences that a collision
+ * of sums hides. A tenth of a packet.
+ */
+const ROTATING_DIGESTS = 4;
+const ROTATING_BYTES = 128;
+/** Bytes of a syn or an ack without its contents. Rounded up from the wire format. */
+const SYN_BYTES = 24;
+const ACK_BYTES = 32;
+
 const WIRE: TenantWire<StateMessage> = {
   channel: STATE_CHANNEL,
   messages: [STATE_SYN, STATE_ACK, STATE_ACK2],
@@ -75,7 +115,9 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   private readonly reporter: StateReporter;
   private readonly own: OwnState;
   private readonly targets: GossipTargets;
-  private readonly exchanges: DigestExchanges;
+  private readonly streams: StateStreams;
+  /** Messages that were answered since this node last began a round. */
+  private answers = 0;
   private roundAt: Instant = NEVER;
 
   constructor({ name, epoch, peers, sampler, config }: ThreeWayExchangeOptions) {
@@ -95,13 +137,10 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
       reporter: this.reporter,
       config: this.#config,
     });
-    this.exchanges = new DigestExchanges(
-      name,
-      peers,
-      this.#config,
+    this.streams = new StateStreams(
       this.table,
-      this.own,
-      this.reporter,
+      this.#config.maxOwnerBytes,
+      (deltas, now, effects) => this.#take(deltas, now, effects),
     );
   }
 
@@ -163,14 +202,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     rng: Rng,
     effects: Effects,
   ): void {
-    const { streams } = this.exchanges;
+    const { streams } = this;
     // Also before a delta: after the owner's tombstone has replaced a key, a late timeout would not
     // find it.
     const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
     if (isRead && now >= this.reporter.expiryAt) this.own.expire(now, effects);
     switch (input.type) {
       case "message":
-        this.exchanges.onMessage(input.message, input.peer, now, effects);
+        this.#onMessage(input.message, input.peer, now, effects);
         break;
       case "timeout":
         if (now >= this.roundAt) this.#round(now, rng, effects);
@@ -232,14 +271,14 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     const { intervalMs, eagerMs, toDeadAndSeeds } = this.#config;
     const isEager = this.table.isHot;
     this.roundAt = later(now, isEager ? eagerMs : intervalMs);
-    this.exchanges.answers = 0;
+    this.answers = 0;
     this.own.collect(now);
     const first = this.targets.live(rng);
-    if (first !== undefined) this.exchanges.begin(first, effects);
+    if (first !== undefined) this.#begin(first, effects);
     else this.table.cool();
     // Eager rounds do not contact dead members and seeds more often.
     if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
-    for (const peer of this.targets.others(first, rng)) this.exchanges.begin(peer, effects);
+    for (const peer of this.targets.others(first, rng)) this.#begin(peer, effects);
   }
 
   #onSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
@@ -265,4 +304,156 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
     if (command.type === "seeds") this.targets.seeds = command.addresses;
     else this.own.onCommand(command, now, effects);
   }
+
+  #begin(peer: PeerId, effects: Effects): void {
+    const { digest, packetBytes } = this.#config;
+    if (digest === "full") {
+      for (const part of this.table.allParts(packetBytes - SYN_BYTES)) {
+        effects.send(peer, { type: "syn", sums: undefined, ...part });
+      }
+      return this.table.cool();
+    }
+    const sums = this.table.sums();
+    const hot = this.table.hotDigests(packetBytes - SYN_BYTES - sums.length - ROTATING_BYTES);
+    const { ranges, digests } = this.table.rotatingPart(ROTATING_BYTES, ROTATING_DIGESTS);
+    const named = new Set(hot.map(({ owner }) => owner));
+    const others = digests.filter(({ owner }) => !named.has(owner));
+    effects.send(peer, { type: "syn", sums, ranges, digests: [...hot, ...others] });
+  }
+
+  #onMessage(message: StateMessage, from: PeerId, now: Instant, effects: Effects): void {
+    if (from === NO_PEER) return effects.drop("stranger");
+    if (this.answers >= MAX_ANSWERS) return effects.drop("tooManyExchanges");
+    this.answers++;
+    switch (message.type) {
+      case "syn":
+        return this.#onSyn(message, from, now, effects);
+      case "ack":
+        return this.#onAck(message, from, now, effects);
+      case "ack2":
+        return this.#onAck2(message, from, now, effects);
+      case "pull":
+        return effects.drop("misplacedPull");
+      default:
+        assertNever(message);
+    }
+  }
+
+  #onSyn({ sums, ranges, digests }: StateSyn, from: PeerId, now: Instant, effects: Effects): void {
+    const { lags, ahead } = compareWithTable(this.table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
+    const room = this.#config.packetBytes - ACK_BYTES;
+    const { fitting, left } = fit(wants, room);
+    const elsewhere = sums && this.table.unexplained(sums, digests, left);
+    // The peer already has everything, so the hot owners cool down.
+    if (lags.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.table.cool();
+    this.#sendReplies(from, lags, now, effects, (deltas, stream, isFirst) => ({
+      type: "ack",
+      ranges: (isFirst && elsewhere?.ranges) || [],
+      digests: (isFirst && elsewhere?.digests) || [],
+      wants: isFirst ? fitting : [],
+      deltas,
+      stream,
+    }));
+  }
+
+  #onAck(message: StateAck, from: PeerId, now: Instant, effects: Effects): void {
+    this.#take(message.deltas, now, effects);
+    const { digests, ranges, wants: theirs } = message;
+    const { lags, ahead } = compareWithTable(this.table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
+    const { fitting } = fit(wants, this.#config.packetBytes - ACK_BYTES);
+    this.#sendAck2(from, [...lagsOf(this.table, theirs), ...lags], fitting, now, effects);
+    if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
+  }
+
+  #onAck2(message: StateAck2, from: PeerId, now: Instant, effects: Effects): void {
+    this.#take(message.deltas, now, effects);
+    this.#sendAck2(from, lagsOf(this.table, message.wants), [], now, effects);
+    if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
+  }
+
+  #sendAck2(
+    to: PeerId,
+    lags: readonly PeerLag[],
+    wants: readonly StateDigest[],
+    now: Instant,
+    effects: Effects,
+  ): void {
+    this.#sendReplies(to, lags, now, effects, (deltas, stream, isFirst) => {
+      return { type: "ack2", wants: isFirst ? wants : [], deltas, stream };
+    });
+  }
+
+  /** Sends the pending data, within the budget; nothing if there is none. */
+  #sendReplies(
+    to: PeerId,
+    lags: readonly PeerLag[],
+    now: Instant,
+    effects: Effects,
+    make: ReplyMaker,
+  ): void {
+    const config = this.#config;
+    const head = make([], false, true);
+    const size = head.type === "ack" ? STATE_ACK.sizeOf(head) : STATE_ACK2.sizeOf(head);
+    const isEmpty = head.wants.length === 0 && (head.type === "ack2" || head.ranges.length === 0);
+    const { packets, stream } = packDeltas(lags, config, config.packetBytes - size, now);
+    if (packets.length === 0 && (!isEmpty || stream)) packets.push([]);
+    for (const [i, deltas] of packets.entries()) {
+      // The first packet had no room for a delta, and there is nothing else in it.
+      if (i === 0 && deltas.length === 0 && isEmpty && packets.length > 1) continue;
+      const isLast = i === packets.length - 1;
+      effects.send(to, make(deltas, stream && isLast, i === 0));
+    }
+  }
+
+  /** What this node lacks and a peer has, as far as it is credible; not the own state. */
+  #credibleWants(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
+    const wants: StateDigest[] = [];
+    for (const digest of ahead) {
+      if (!this.own.isCredible(digest)) effects.drop("incredibleState");
+      else if (digest.owner === this.#self) this.own.defend(digest, now, effects);
+      else wants.push(wantOf(this.table, digest));
+    }
+    return wants;
+  }
+
+  #take(deltas: readonly OwnerDelta[], now: Instant, effects: Effects): void {
+    const { maxBytes } = this.#config;
+    for (const delta of deltas) {
+      const { owner, generation, upTo } = delta;
+      // Membership does not know it yet, or knows that it is gone.
+      if (owner === this.#self || !this.table.isLive(owner)) continue;
+      if (!this.own.isCredible({ owner, generation, version: upTo })) {
+        effects.drop("incredibleState");
+        continue;
+      }
+      if (this.table.bytes >= maxBytes) {
+        effects.drop("stateFull");
+        continue;
+      }
+      const isNewRun = (this.table.get(owner)?.generation ?? generation) < generation;
+      const outcome = this.table.change(owner, generation, (state) => {
+        return state.apply(delta, this.#config, now);
+      });
+      if (typeof outcome === "string") effects.drop(outcome);
+      else this.reporter.report(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
+    }
+  }
+}
+
+/** As many digests as there is room for, and what room is left. */
+function fit(
+  digests: readonly StateDigest[],
+  room: number,
+): { readonly fitting: StateDigest[]; readonly left: number } {
+  const fitting: StateDigest[] = [];
+  let left = room;
+  for (const digest of digests) {
+    const size = digestSize(digest);
+    if (size > left) break;
+    left -= size;
+    fitting.push(digest);
+  }
+  return { fitting, left };
 }
