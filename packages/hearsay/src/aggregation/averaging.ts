@@ -19,7 +19,15 @@
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
-import { assertNever, earlier, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+} from "../kernel/index.ts";
 import type {
   Instant,
   PeerId,
@@ -36,7 +44,7 @@ import { MAX_AGGREGATES, resolveAveragingConfig } from "./config.ts";
 import type { AveragingConfig } from "./config.ts";
 import type { AveragingCommand, Contribution } from "./contribution.ts";
 import { EpochState } from "./epoch-state.ts";
-import type { SavedEpochState } from "./epoch-state.ts";
+import { EpochTable } from "./epoch-table.ts";
 import { isValue } from "./limits.ts";
 import { AVERAGING_CHANNEL, AVERAGING_MESSAGES, MAX_AGGREGATE_NAME, MAX_WANTED } from "./wire.ts";
 import type { AveragingMessage, Elsewhere, Exchange } from "./wire.ts";
@@ -79,6 +87,7 @@ const WIRE: TenantWire<AveragingMessage> = {
 export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   readonly #config: AveragingConfig;
   readonly #sampler: PeerSampler;
+  private readonly table: EpochTable;
   readonly #state: EpochState;
   /** The index of this node in the table; 0 outside the simulator. */
   #node = 0;
@@ -88,7 +97,8 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   constructor({ sampler, config, nodes = 1 }: AveragingOptions) {
     this.#config = resolveAveragingConfig(config);
     this.#sampler = sampler;
-    this.#state = new EpochState(nodes);
+    this.table = new EpochTable(nodes);
+    this.#state = new EpochState(this.table);
   }
 
   get name(): string {
@@ -110,7 +120,10 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
 
   /** Names of the aggregates that this node takes part in. */
   get aggregates(): readonly string[] {
-    return this.#each((state) => state.aggregate);
+    const names: string[] = [];
+    const state = this.#state;
+    for (let is = state.first(this.#node); is; is = state.next()) names.push(state.aggregate);
+    return names;
   }
 
   /** For simulated crowds, which share one machine: selects the node that it acts as. */
@@ -120,7 +133,7 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
 
   /** For simulated crowds: prefetches the state of these nodes into the CPU's cache. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
-    this.#state.fetch(nodes, from, to);
+    this.table.fetch(nodes, from, to);
   }
 
   /** For simulated crowds: plain exchanges change both nodes directly, without messages. */
@@ -138,13 +151,12 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return this.#find(aggregate)?.mean;
   }
 
-  /** Saves only the rows of this node, because simulated nodes share the table. */
-  save(): readonly SavedEpochState[] {
-    return this.#each((state) => state.save()).toReversed();
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    for (const one of saved as readonly SavedEpochState[]) this.#state.restore(this.#node, one);
+    restoreState(this, saved);
   }
 
   handle(
@@ -184,13 +196,6 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   /** The application's answer goes into the next epoch. */
   #askForValue({ aggregate }: EpochState): void {
     this.#queueEvent({ type: "valueWanted", aggregate });
-  }
-
-  #each<T>(of: (state: EpochState) => T): T[] {
-    const all: T[] = [];
-    const state = this.#state;
-    for (let is = state.first(this.#node); is; is = state.next()) all.push(of(state));
-    return all;
   }
 
   #find(aggregate: string): EpochState | undefined {

@@ -121,18 +121,18 @@ export class EpochTable {
   readonly lists: Lists[] = [];
   readonly records: EpochRecord[] = [];
   /** The first row of each node, or -1. */
-  #firsts: Int32Array;
-  readonly #freeRows: number[] = [];
+  private firsts: Int32Array;
+  private readonly freeRows: number[] = [];
   /** Names by number, how many rows each has, and numbers by name. */
-  readonly #names: string[] = [];
-  readonly #uses: number[] = [];
-  readonly #numbers = new Map<string, number>();
-  readonly #freeNames: number[] = [];
+  private readonly names: string[] = [];
+  private readonly uses: number[] = [];
+  private readonly nameNumbers = new Map<string, number>();
+  private readonly freeNames: number[] = [];
 
   /** @param nodes that share it, each with a row at first */
   constructor(nodes: number) {
     this.numbers = rowsOf(nodes);
-    this.#firsts = new Int32Array(nodes).fill(-1);
+    this.firsts = new Int32Array(nodes).fill(-1);
   }
 
   /** The first row of a node, or -1. */
@@ -140,7 +140,7 @@ export class EpochTable {
     const has = node * COLUMNS + HAS;
     const { numbers } = this;
     if (has < numbers.length && ((numbers[has] as number) & HAS_OWN_ROW) !== 0) return node;
-    return this.#firsts[node] ?? -1;
+    return this.firsts[node] ?? -1;
   }
 
   /** Prefetches the first rows of some nodes: the CPU loads many cache lines in parallel. */
@@ -157,12 +157,12 @@ export class EpochTable {
   }
 
   nameOf(number: number): string {
-    return this.#names[number] as string;
+    return this.names[number] as string;
   }
 
   /** Adds a row for a new aggregate of the node, which starts asleep. */
   add(node: number, contribution: Contribution): number {
-    const row = this.#freeRows.pop() ?? this.records.length;
+    const row = this.freeRows.pop() ?? this.records.length;
     const first = row * COLUMNS;
     if (first >= this.numbers.length) this.#grow();
     const { numbers } = this;
@@ -211,22 +211,22 @@ export class EpochTable {
     }
     this.numbers[row * COLUMNS + HAS] = 0;
     const number = this.numbers[row * COLUMNS + NAME] as number;
-    const uses = (this.#uses[number] as number) - 1;
-    this.#uses[number] = uses;
+    const uses = (this.uses[number] as number) - 1;
+    this.uses[number] = uses;
     if (uses === 0) {
-      this.#numbers.delete(this.nameOf(number));
-      this.#freeNames.push(number);
+      this.nameNumbers.delete(this.nameOf(number));
+      this.freeNames.push(number);
     }
-    this.#freeRows.push(row);
+    this.freeRows.push(row);
   }
 
   #setFirst(node: number, row: number): void {
-    if (node >= this.#firsts.length) {
+    if (node >= this.firsts.length) {
       const larger = new Int32Array(2 * (node + 1)).fill(-1);
-      larger.set(this.#firsts);
-      this.#firsts = larger;
+      larger.set(this.firsts);
+      this.firsts = larger;
     }
-    this.#firsts[node] = row;
+    this.firsts[node] = row;
     if (row === node) this.#flag(row, HAS_OWN_ROW, true);
   }
 
@@ -237,10 +237,10 @@ export class EpochTable {
   }
 
   #use(name: string): number {
-    const number = this.#numbers.get(name) ?? this.#freeNames.pop() ?? this.#names.length;
-    this.#names[number] = name;
-    this.#numbers.set(name, number);
-    this.#uses[number] = (this.#uses[number] ?? 0) + 1;
+    const number = this.nameNumbers.get(name) ?? this.freeNames.pop() ?? this.names.length;
+    this.names[number] = name;
+    this.nameNumbers.set(name, number);
+    this.uses[number] = (this.uses[number] ?? 0) + 1;
     return number;
   }
 

@@ -73,6 +73,11 @@ class Lab {
 
 const MEAN = (N - 1) / 2;
 
+/** The columns of the only aggregate in a saved state. */
+function rowOf(saved: unknown): number[] {
+  return (saved as { table: { numbers: { numbers: number[] } } }).table.numbers.numbers;
+}
+
 describe("averaging", () => {
   test("comes to all that it promises, in rounds and running free", () => {
     const inRounds = new Lab({ quantiles: true }).all((i) => i).rounds(32);
@@ -244,7 +249,7 @@ describe("averaging", () => {
       machine.handle(input as never, kind === "an answer" ? now : later, rng, effects);
       expect(drops).toEqual(["outOfBounds"]);
       expect(sent).toHaveLength(1);
-      const listsOf = (saved: unknown) => (saved as [{ lists: unknown }])[0].lists;
+      const listsOf = (saved: unknown) => (saved as { table: { lists: unknown[] } }).table.lists[0];
       expect(listsOf(machine.save())).toEqual(listsOf(before));
     },
   );
@@ -253,8 +258,7 @@ describe("averaging", () => {
     const lab = new Lab().all(() => 1).rounds(5);
     const [liar] = lab.crowd.live as [PeerId];
     const saved = structuredClone(lab.machine(liar).save());
-    const [state] = saved as unknown as [{ numbers: number[] }];
-    state.numbers[EPOCH] = 4_000_000_000;
+    rowOf(saved)[EPOCH] = 4_000_000_000;
     const forged = lab.make(lab.contexts[liar] as CrowdContext);
     forged.restore(saved);
     const place = { type: "timeout" } as const;
@@ -278,12 +282,12 @@ describe("averaging", () => {
       for (let node = 0; node < ahead; node++) {
         const { rng } = lab.contexts[node] as CrowdContext;
         const machine = lab.machine(node);
-        const saved = structuredClone(machine.save()) as unknown as [{ numbers: number[] }];
+        const saved = structuredClone(machine.save());
         for (const column of [EPOCH, WANTED_UNTIL]) {
-          saved[0].numbers[column] = (saved[0].numbers[column] as number) + 5000;
+          rowOf(saved)[column] = (rowOf(saved)[column] as number) + 5000;
         }
         machine.handle({ type: "start" } as never, lab.crowd.now, rng, {} as never);
-        machine.restore(saved as never);
+        machine.restore(saved);
       }
       lab.crowd.run(8000);
       const epochs = lab.results().map(({ epoch }) => epoch);
@@ -300,13 +304,11 @@ describe("averaging", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const lab = new Lab({ replyMs: 60 }, { size: 2, seed, latencyMs: 20 }).all((i) => i);
       for (const node of [0, 1]) {
-        const saved = structuredClone(lab.machine(node).save()) as unknown as [
-          { numbers: number[] },
-        ];
-        saved[0].numbers[DEADLINE] = 50;
+        const saved = structuredClone(lab.machine(node).save());
+        rowOf(saved)[DEADLINE] = 50;
         const { rng } = lab.contexts[node] as CrowdContext;
         lab.machine(node).handle({ type: "start" } as never, lab.crowd.now, rng, {} as never);
-        lab.machine(node).restore(saved as never);
+        lab.machine(node).restore(saved);
       }
       lab.crowd.run(7000);
       for (const { mean, count } of lab.results()) {
