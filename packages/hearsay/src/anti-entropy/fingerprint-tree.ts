@@ -32,18 +32,18 @@ const FIRST_CAPACITY = 64;
 
 export class FingerprintTree {
   readonly #maxDepth: number;
-  #depth = MIN_DEPTH;
+  private levels = MIN_DEPTH;
   // Nodes as in a heap: the root is 1, the children of i are 2i and 2i + 1.
-  #counts = new Uint32Array(2 << MIN_DEPTH);
-  #highs = new Uint32Array(2 << MIN_DEPTH);
-  #lows = new Uint32Array(2 << MIN_DEPTH);
+  private counts = new Uint32Array(2 << MIN_DEPTH);
+  private highs = new Uint32Array(2 << MIN_DEPTH);
+  private lows = new Uint32Array(2 << MIN_DEPTH);
   /** First slot of each leaf. */
-  #heads = new Int32Array(1 << MIN_DEPTH).fill(NO_SLOT);
+  private heads = new Int32Array(1 << MIN_DEPTH).fill(NO_SLOT);
   // By slot.
-  #positions = new Uint32Array(FIRST_CAPACITY);
-  #slotHighs = new Uint32Array(FIRST_CAPACITY);
-  #slotLows = new Uint32Array(FIRST_CAPACITY);
-  #next = new Int32Array(FIRST_CAPACITY);
+  private positions = new Uint32Array(FIRST_CAPACITY);
+  private slotHighs = new Uint32Array(FIRST_CAPACITY);
+  private slotLows = new Uint32Array(FIRST_CAPACITY);
+  private next = new Int32Array(FIRST_CAPACITY);
 
   constructor(maxDepth: number) {
     this.#maxDepth = Math.max(MIN_DEPTH, maxDepth);
@@ -51,17 +51,17 @@ export class FingerprintTree {
 
   /** Levels of the tree. */
   get depth(): number {
-    return this.#depth;
+    return this.levels;
   }
 
   /** Positions that share a leaf. */
   get leafWidth(): number {
-    return POSITIONS / (1 << this.#depth);
+    return POSITIONS / (1 << this.levels);
   }
 
   /** Number of items. */
   get size(): number {
-    return this.#counts[1] as number;
+    return this.counts[1] as number;
   }
 
   /** The sum of all items. */
@@ -71,39 +71,39 @@ export class FingerprintTree {
 
   /** The position of the item in a slot. */
   positionOf(slot: number): number {
-    return this.#positions[slot] as number;
+    return this.positions[slot] as number;
   }
 
   /** The first 32 bits of the item's fingerprint. */
   highOf(slot: number): number {
-    return this.#slotHighs[slot] as number;
+    return this.slotHighs[slot] as number;
   }
 
   /** The last 32 bits of the item's fingerprint. */
   lowOf(slot: number): number {
-    return this.#slotLows[slot] as number;
+    return this.slotLows[slot] as number;
   }
 
   /** Adds an item. */
   add(slot: number, position: number, high: number, low: number): void {
-    if (slot >= this.#positions.length) this.#makeRoom(slot + 1);
-    if (this.size >= SLOTS_PER_LEAF << this.#depth && this.#depth < this.#maxDepth) this.#deepen();
-    this.#positions[slot] = position;
-    this.#slotHighs[slot] = high;
-    this.#slotLows[slot] = low;
+    if (slot >= this.positions.length) this.#makeRoom(slot + 1);
+    if (this.size >= SLOTS_PER_LEAF << this.levels && this.levels < this.#maxDepth) this.#deepen();
+    this.positions[slot] = position;
+    this.slotHighs[slot] = high;
+    this.slotLows[slot] = low;
     const leaf = this.#leafOf(position);
-    this.#next[slot] = this.#heads[leaf] as number;
-    this.#heads[leaf] = slot;
+    this.next[slot] = this.heads[leaf] as number;
+    this.heads[leaf] = slot;
     this.#climb(leaf, 1, high, low);
   }
 
   /** Removes an item. */
   delete(slot: number): void {
     const leaf = this.#leafOf(this.positionOf(slot));
-    const next = this.#next;
-    if (this.#heads[leaf] === slot) this.#heads[leaf] = next[slot] as number;
+    const next = this.next;
+    if (this.heads[leaf] === slot) this.heads[leaf] = next[slot] as number;
     else {
-      let before = this.#heads[leaf] as number;
+      let before = this.heads[leaf] as number;
       while (next[before] !== slot) before = next[before] as number;
       next[before] = next[slot] as number;
     }
@@ -113,19 +113,19 @@ export class FingerprintTree {
   /** An item has another fingerprint now, at the same position. */
   change(slot: number, high: number, low: number): void {
     const [highBefore, lowBefore] = [this.highOf(slot), this.lowOf(slot)];
-    this.#slotHighs[slot] = high;
-    this.#slotLows[slot] = low;
+    this.slotHighs[slot] = high;
+    this.slotLows[slot] = low;
     this.#climb(this.#leafOf(this.positionOf(slot)), 0, high - highBefore, low - lowBefore);
   }
 
   /** The first slot of the leaf that holds a position, or `NO_SLOT`. */
   firstNear(position: number): number {
-    return this.#heads[this.#leafOf(position)] as number;
+    return this.heads[this.#leafOf(position)] as number;
   }
 
   /** The next slot of the same leaf, or `NO_SLOT`. */
   nextNear(slot: number): number {
-    return this.#next[slot] as number;
+    return this.next[slot] as number;
   }
 
   /** Of the positions in `[from, to)`. */
@@ -148,11 +148,11 @@ export class FingerprintTree {
     if (from >= to) return;
     const last = this.#leafOf(to - 1);
     for (let leaf = this.#leafOf(from); leaf <= last; leaf++) {
-      let slot = this.#heads[leaf] as number;
+      let slot = this.heads[leaf] as number;
       while (slot !== NO_SLOT) {
-        const position = this.#positions[slot] as number;
+        const position = this.positions[slot] as number;
         if (position >= from && position < to) visit(slot);
-        slot = this.#next[slot] as number;
+        slot = this.next[slot] as number;
       }
     }
   }
@@ -166,19 +166,19 @@ export class FingerprintTree {
   positionOfRank(rank: number): number {
     let node = 1;
     let left = rank;
-    for (let depth = 0; depth < this.#depth; depth++) {
+    for (let depth = 0; depth < this.levels; depth++) {
       node *= 2;
-      const count = this.#counts[node] as number;
+      const count = this.counts[node] as number;
       if (left >= count) {
         left -= count;
         node++;
       }
     }
     const positions: number[] = [];
-    let slot = this.#heads[node - (1 << this.#depth)] as number;
+    let slot = this.heads[node - (1 << this.levels)] as number;
     while (slot !== NO_SLOT) {
-      positions.push(this.#positions[slot] as number);
-      slot = this.#next[slot] as number;
+      positions.push(this.positions[slot] as number);
+      slot = this.next[slot] as number;
     }
     positions.sort((a, b) => a - b);
     return positions[left] ?? POSITIONS;
@@ -190,21 +190,21 @@ export class FingerprintTree {
   }
 
   #leafOf(position: number): number {
-    return position >>> (32 - this.#depth);
+    return position >>> (32 - this.levels);
   }
 
   #node(node: number): Sum {
     return {
-      count: this.#counts[node] as number,
-      high: this.#highs[node] as number,
-      low: this.#lows[node] as number,
+      count: this.counts[node] as number,
+      high: this.highs[node] as number,
+      low: this.lows[node] as number,
     };
   }
 
   /** Adds along the path from a leaf to the root; the arrays keep 32 bits of each sum. */
   #climb(leaf: number, count: number, high: number, low: number): void {
-    const [counts, highs, lows] = [this.#counts, this.#highs, this.#lows];
-    for (let node = (1 << this.#depth) + leaf; node > 0; node >>>= 1) {
+    const [counts, highs, lows] = [this.counts, this.highs, this.lows];
+    for (let node = (1 << this.levels) + leaf; node > 0; node >>>= 1) {
       counts[node] = (counts[node] as number) + count;
       highs[node] = (highs[node] as number) + high;
       lows[node] = (lows[node] as number) + low;
@@ -219,12 +219,12 @@ export class FingerprintTree {
     to: number,
     sum: { count: number; high: number; low: number },
   ): void {
-    if (this.#counts[node] === 0 || to <= start || from >= start + width) return;
+    if (this.counts[node] === 0 || to <= start || from >= start + width) return;
     if (from <= start && to >= start + width) {
-      sum.count += this.#counts[node] as number;
-      sum.high = (sum.high + (this.#highs[node] as number)) | 0;
-      sum.low = (sum.low + (this.#lows[node] as number)) | 0;
-    } else if (node >= 1 << this.#depth) {
+      sum.count += this.counts[node] as number;
+      sum.high = (sum.high + (this.highs[node] as number)) | 0;
+      sum.low = (sum.low + (this.lows[node] as number)) | 0;
+    } else if (node >= 1 << this.levels) {
       for (const slot of this.slots(Math.max(from, start), Math.min(to, start + width))) {
         sum.count++;
         sum.high = (sum.high + this.highOf(slot)) | 0;
@@ -238,16 +238,16 @@ export class FingerprintTree {
 
   /** One level more: every leaf is divided. */
   #deepen(): void {
-    const [next, positions] = [this.#next, this.#positions];
-    const [slotHighs, slotLows] = [this.#slotHighs, this.#slotLows];
-    const depth = ++this.#depth;
+    const [next, positions] = [this.next, this.positions];
+    const [slotHighs, slotLows] = [this.slotHighs, this.slotLows];
+    const depth = ++this.levels;
     const first = 1 << depth;
     // The sums of the nodes above the new leaves stay as they are.
-    const counts = (this.#counts = grown(this.#counts, new Uint32Array(2 * first)));
-    const highs = (this.#highs = grown(this.#highs, new Uint32Array(2 * first)));
-    const lows = (this.#lows = grown(this.#lows, new Uint32Array(2 * first)));
+    const counts = (this.counts = grown(this.counts, new Uint32Array(2 * first)));
+    const highs = (this.highs = grown(this.highs, new Uint32Array(2 * first)));
+    const lows = (this.lows = grown(this.lows, new Uint32Array(2 * first)));
     const heads = new Int32Array(first).fill(NO_SLOT);
-    for (let head of this.#heads) {
+    for (let head of this.heads) {
       while (head !== NO_SLOT) {
         const slot = head;
         head = next[slot] as number;
@@ -260,15 +260,15 @@ export class FingerprintTree {
         lows[node] = (lows[node] as number) + (slotLows[slot] as number);
       }
     }
-    this.#heads = heads;
+    this.heads = heads;
   }
 
   #makeRoom(slots: number): void {
     const capacity = Math.ceil(1.5 * slots);
-    this.#positions = grown(this.#positions, new Uint32Array(capacity));
-    this.#slotHighs = grown(this.#slotHighs, new Uint32Array(capacity));
-    this.#slotLows = grown(this.#slotLows, new Uint32Array(capacity));
-    this.#next = grown(this.#next, new Int32Array(capacity));
+    this.positions = grown(this.positions, new Uint32Array(capacity));
+    this.slotHighs = grown(this.slotHighs, new Uint32Array(capacity));
+    this.slotLows = grown(this.slotLows, new Uint32Array(capacity));
+    this.next = grown(this.next, new Int32Array(capacity));
   }
 }
 

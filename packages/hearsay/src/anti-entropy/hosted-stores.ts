@@ -5,27 +5,34 @@
  * @module
  */
 import { utf8Size } from "../codec/index.ts";
-import { HearsayError, optionError } from "../kernel/index.ts";
+import { HearsayError, optionError, restoreState, saveState } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
-import type { HostedStore, StoreMaker, StoreSpec } from "./store.ts";
+import type { Comparison, HostedStore, Store, StoreMaker, StoreSpec } from "./store.ts";
 import { MAX_STORE_NAME } from "./wire.ts";
 
-export interface StoreRow extends HostedStore {
+export class StoreRow implements HostedStore {
   readonly spec: StoreSpec;
-}
+  readonly store: Store;
+  readonly #comparison: Comparison;
 
-interface SavedHostedStores {
-  readonly rows: readonly { readonly spec: StoreSpec; readonly saved: Saved }[];
-  readonly next: number;
+  constructor(spec: StoreSpec, { store, comparison }: HostedStore) {
+    this.spec = spec;
+    this.store = store;
+    this.#comparison = comparison;
+  }
+
+  get comparison(): Comparison {
+    return this.#comparison;
+  }
 }
 
 export class HostedStores {
   readonly #make: StoreMaker;
   readonly #maxStores: number;
   /** In the order in which they were opened. */
-  readonly #rows = new Map<string, StoreRow>();
+  private readonly rows = new Map<string, StoreRow>();
   /** The place of the one that is compared first in the next round. */
-  #next = 0;
+  private next = 0;
 
   constructor(make: StoreMaker, maxStores: number) {
     this.#make = make;
@@ -33,20 +40,20 @@ export class HostedStores {
   }
 
   get names(): readonly string[] {
-    return [...this.#rows.keys()];
+    return [...this.rows.keys()];
   }
 
   get size(): number {
-    return this.#rows.size;
+    return this.rows.size;
   }
 
   get(store: string): StoreRow | undefined {
-    return this.#rows.get(store);
+    return this.rows.get(store);
   }
 
   /** @throws HearsayError `ERR_OPTION` if there is none */
   find(store: string): StoreRow {
-    const row = this.#rows.get(store);
+    const row = this.rows.get(store);
     if (row === undefined) throw optionError("store", "the name of an open store", store);
     return row;
   }
@@ -56,42 +63,38 @@ export class HostedStores {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, and what the maker throws
    */
   open({ store, kind, options }: StoreSpec): void {
-    if (this.#rows.has(store)) return;
+    if (this.rows.has(store)) return;
     if (typeof store !== "string" || store === "" || utf8Size(store) > MAX_STORE_NAME) {
       throw optionError("store", `a name of 1..${MAX_STORE_NAME} bytes`, store);
     }
-    if (this.#rows.size >= this.#maxStores) {
+    if (this.rows.size >= this.#maxStores) {
       throw new HearsayError("ERR_QUEUE_FULL", `maxStores: there are ${this.#maxStores} stores`);
     }
     const spec: StoreSpec = { store, kind, options };
-    this.#rows.set(store, { ...this.#make(spec), spec });
+    this.rows.set(store, new StoreRow(spec, this.#make(spec)));
   }
 
   close(store: string): void {
-    this.#rows.get(store)?.store.close?.();
-    this.#rows.delete(store);
+    this.rows.get(store)?.store.close?.();
+    this.rows.delete(store);
   }
 
   /** The next stores to compare, at most `count`. */
   takeTurns(count: number): string[] {
     const { names } = this;
     const turns = Math.min(count, names.length);
-    const first = this.#next;
-    this.#next = (first + turns) % Math.max(1, names.length);
+    const first = this.next;
+    this.next = (first + turns) % Math.max(1, names.length);
     return Array.from({ length: turns }, (_, i) => names[(first + i) % names.length] as string);
   }
 
-  save(): SavedHostedStores {
-    const rows = [...this.#rows.values()].map(({ spec, store }) => ({ spec, saved: store.save() }));
-    return { rows, next: this.#next };
+  save(): Saved {
+    return [Array.from(this.rows.values(), ({ spec }) => spec), saveState(this)];
   }
 
-  restore({ rows, next }: SavedHostedStores): void {
-    for (const { spec, saved } of rows) {
-      const made = this.#make(spec);
-      made.store.restore(saved);
-      this.#rows.set(spec.store, { ...made, spec });
-    }
-    this.#next = next;
+  restore(saved: Saved): void {
+    const [specs, state] = saved as [StoreSpec[], Saved];
+    for (const spec of specs) this.open(spec);
+    restoreState(this, state);
   }
 }

@@ -9,21 +9,20 @@
  * stable mutations is then here, and what it writes later comes after them.
  * @module
  */
+import { restoreState, saveState } from "../kernel/index.ts";
+import type { Saved } from "../kernel/index.ts";
 import { DotSet } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
 
-/** The state of a `CausalStability`: each report that counts, and each that waits. */
-export interface SavedStability {
-  readonly counted: readonly (readonly [replica: string, context: DotRuns | undefined])[];
-  readonly waiting: readonly (readonly [replica: string, context: DotRuns])[];
-}
+/** The saved state of a `CausalStability`. */
+export type SavedStability = Saved;
 
 /** Finds out which writes all replicas have seen, so that their traces can be forgotten. */
 export class CausalStability {
   /** The last report of each replica that counts; `undefined` for those that have none. */
-  readonly #counted = new Map<string, DotSet | undefined>();
+  private readonly counted = new Map<string, DotRuns | undefined>();
   /** Newer ones, which have writes that are missing here. */
-  readonly #waiting = new Map<string, DotSet>();
+  private readonly waiting = new Map<string, DotRuns>();
 
   /**
    * The replicas that must have seen a stable mutation: all that may write, without this one. New
@@ -31,19 +30,19 @@ export class CausalStability {
    */
   setReplicas(replicas: Iterable<string>): void {
     const all = new Set(replicas);
-    for (const replica of this.#counted.keys()) {
+    for (const replica of this.counted.keys()) {
       if (all.has(replica)) continue;
-      this.#counted.delete(replica);
-      this.#waiting.delete(replica);
+      this.counted.delete(replica);
+      this.waiting.delete(replica);
     }
     for (const replica of all) {
-      if (!this.#counted.has(replica)) this.#counted.set(replica, undefined);
+      if (!this.counted.has(replica)) this.counted.set(replica, undefined);
     }
   }
 
   /** A replica has reported what it has seen. Reports of strangers are not kept. */
   report(replica: string, context: DotRuns): void {
-    if (this.#counted.has(replica)) this.#waiting.set(replica, DotSet.from(context));
+    if (this.counted.has(replica)) this.waiting.set(replica, DotSet.from(context).toRuns());
   }
 
   /**
@@ -53,32 +52,26 @@ export class CausalStability {
   stable(own: DotRuns): DotRuns {
     const seen = DotSet.from(own);
     let stable = seen;
-    for (const replica of this.#counted.keys()) {
-      const waiting = this.#waiting.get(replica);
-      if (waiting !== undefined && seen.covers(waiting)) {
-        this.#counted.set(replica, waiting);
-        this.#waiting.delete(replica);
+    for (const replica of this.counted.keys()) {
+      const waiting = this.waiting.get(replica);
+      if (waiting !== undefined && seen.covers(DotSet.from(waiting))) {
+        this.counted.set(replica, waiting);
+        this.waiting.delete(replica);
       }
-      const counted = this.#counted.get(replica);
+      const counted = this.counted.get(replica);
       if (counted === undefined) return [];
-      stable = stable.intersection(counted);
+      stable = stable.intersection(DotSet.from(counted));
     }
     return stable.toRuns();
   }
 
-  /** The state, to be written down. */
+  /** The state as plain data. */
   save(): SavedStability {
-    return {
-      counted: [...this.#counted].map(([replica, context]) => [replica, context?.toRuns()]),
-      waiting: [...this.#waiting].map(([replica, context]) => [replica, context.toRuns()]),
-    };
+    return saveState(this);
   }
 
-  /** Of a fresh one. */
-  restore({ counted, waiting }: SavedStability): void {
-    for (const [replica, context] of counted) {
-      this.#counted.set(replica, context && DotSet.from(context));
-    }
-    for (const [replica, context] of waiting) this.#waiting.set(replica, DotSet.from(context));
+  /** Restores a saved state. */
+  restore(saved: SavedStability): void {
+    restoreState(this, saved);
   }
 }

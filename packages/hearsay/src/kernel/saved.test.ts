@@ -119,3 +119,12 @@ test("state that the machine cannot hold is refused", () => {
     expect(() => copyOf(machine)).toThrow(refusal);
   }
 });
+
+test("an object literal with save and restore keeps the state of its closure", () => {
+  const make = (count: number) => ({
+    counter: { save: () => count, restore: (saved: number) => void (count = saved) },
+  });
+  const copy = make(0);
+  restoreState(copy, saveState(make(7)));
+  expect(copy.counter.save()).toBe(7);
+});

@@ -75,6 +75,10 @@ export function saveState(machine: object): Saved {
     }
     if (Array.isArray(value)) return Array.from(value, save);
     const prototype: unknown = Object.getPrototypeOf(value);
+    const name = classNames.get(prototype);
+    if (name === undefined && value !== machine && isPlugIn(value)) {
+      return { [TAG]: "plug-in", state: value.save() };
+    }
     if (prototype === Object.prototype || prototype === null) {
       if (prototype !== null && !Object.hasOwn(value, TAG) && !Object.hasOwn(value, "__proto__")) {
         return saveFields(value, {});
@@ -90,10 +94,6 @@ export function saveState(machine: object): Saved {
       const type = (value as Uint32Array)[Symbol.toStringTag];
       invariant(type in NUMBER_ARRAYS, `a ${type} cannot be saved`);
       return { [TAG]: type, numbers: Array.from(value as Uint32Array) };
-    }
-    const name = classNames.get(prototype);
-    if (name === undefined && value !== machine && isPlugIn(value)) {
-      return { [TAG]: "plug-in", state: value.save() };
     }
     return saveFields(value, { [TAG]: name ?? "part" });
   }

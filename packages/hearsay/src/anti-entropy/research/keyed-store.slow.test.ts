@@ -161,7 +161,8 @@ describe("deletions", () => {
     for (let i = 0; i < 5; i++) store.delete(`k${i}`, 1000 * (i + 1), new Sfc32(1));
     store.tend(turn(2 * DAY, new Sfc32(1)));
     expect(store.certificates).toEqual({ active: 0, dormant: 2 });
-    expect(store.save().dormant.map(({ key }) => key)).toEqual(["k3", "k4"]);
+    const { dormant } = store.save() as { dormant: Map<string, unknown> };
+    expect([...dormant.keys()]).toEqual(["k3", "k4"]);
   });
 });
 

@@ -17,7 +17,14 @@
  */
 import { bytes, utf8Size } from "../../codec/index.ts";
 import type { Field } from "../../codec/index.ts";
-import { Deadlines, HearsayError, optionError } from "../../kernel/index.ts";
+import {
+  Deadlines,
+  HearsayError,
+  optionError,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
 import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
@@ -39,13 +46,6 @@ export interface EntryChanged<V> extends NodeEvent {
   readonly value: V | undefined;
 }
 
-interface SavedKeyedStore<V> {
-  readonly entries: readonly Entry<V>[];
-  readonly dormant: readonly Entry<V>[];
-  readonly vector: ReadonlyMap<string, number>;
-  readonly last: number;
-}
-
 /** Certificates that are looked at in one round. It keeps a round short. */
 const EXPIRED_PER_ROUND = 4096;
 
@@ -57,15 +57,15 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   readonly field: Field<readonly Entry<V>[]>;
   readonly #config: KeyedStoreConfig;
   readonly #value: Field<V>;
-  readonly #dormant = new Map<string, Entry<V>>();
+  private readonly dormant = new Map<string, Entry<V>>();
   /** When each certificate, young or dormant, is to be looked at: on the wall clock. */
-  readonly #expiries = new Deadlines<string>();
+  private readonly expiries = new Deadlines<string>();
   /**
    * The time up to which this node has everything that an origin made news. It decides which of the
    * origin's younger entries are missing.
    */
-  readonly #vector = new Map<string, number>();
-  #last = 0;
+  private readonly knownUntil = new Map<string, number>();
+  private last = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: KeyedStoreOptions<V>) {
@@ -73,7 +73,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const { limits } = this.#config;
     this.origin = options.origin;
     this.#value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
-    this.field = entriesField(this.#value);
+    this.field = wiring(entriesField(this.#value));
     this.table = new EntryTable<V>(limits.maxDepth);
   }
 
@@ -84,7 +84,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** Deletions that are remembered: by all, and by this node as a retention site. */
   get certificates(): { readonly active: number; readonly dormant: number } {
-    return { active: this.table.certificateCount, dormant: this.#dormant.size };
+    return { active: this.table.certificateCount, dormant: this.dormant.size };
   }
 
   /** The value of a key; `undefined` if there is none. */
@@ -155,13 +155,13 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const { key, certificate } = entry;
     const known = this.table.get(key);
     if (known !== undefined && !isNewer(entry, known)) return false;
-    const dormant = this.#dormant.get(key);
+    const dormant = this.dormant.get(key);
     if (dormant !== undefined && !isNewer(entry, dormant)) {
       if (certificate === undefined) this.#awaken(dormant, turn);
       return false;
     }
-    this.#last = Math.max(this.#last, newsTimeOf(entry));
-    this.#dormant.delete(key);
+    this.last = Math.max(this.last, newsTimeOf(entry));
+    this.dormant.delete(key);
     if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
       // All nodes forget the certificate by now; the old entry is removed all the same, without
       // news.
@@ -177,7 +177,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   tend(turn: StoreTurn): void {
     const wall = turn.wallMs as Instant;
     for (let i = 0; i < EXPIRED_PER_ROUND; i++) {
-      const key = this.#expiries.takeDue(wall);
+      const key = this.expiries.takeDue(wall);
       if (key === undefined) return;
       this.#expire(key, turn.wallMs);
     }
@@ -185,28 +185,23 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** Up to which time everything that an origin made news is here. */
   get vector(): ReadonlyMap<string, number> {
-    return this.#vector;
+    return this.knownUntil;
   }
 
   /** All that an origin made news until then is here now. */
   raise(origin: string, time: number): void {
-    if (time <= (this.#vector.get(origin) ?? 0)) return;
-    if (this.#vector.has(origin) || this.#vector.size < this.#config.limits.maxOrigins) {
-      this.#vector.set(origin, time);
+    if (time <= (this.knownUntil.get(origin) ?? 0)) return;
+    if (this.knownUntil.has(origin) || this.knownUntil.size < this.#config.limits.maxOrigins) {
+      this.knownUntil.set(origin, time);
     }
   }
 
-  save(): SavedKeyedStore<V> {
-    const [entries, dormant] = [[...this.table.entries()], [...this.#dormant.values()]];
-    return { entries, dormant, vector: new Map(this.#vector), last: this.#last };
+  save(): Saved {
+    return saveState(this);
   }
 
   restore(saved: Saved): void {
-    const { entries, dormant, vector, last } = saved as SavedKeyedStore<V>;
-    for (const entry of entries) this.#put(entry);
-    for (const entry of dormant) this.#sleep(entry);
-    for (const [origin, time] of vector) this.#vector.set(origin, time);
-    this.#last = last;
+    restoreState(this, saved);
   }
 
   #checkKey(key: unknown): void {
@@ -227,23 +222,23 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const stamp = this.#tick(wallMs);
     const certificate = written.certificate && { ...written.certificate, activation: stamp };
     const entry: Entry<V> = { key, stamp, origin: this.origin, value, certificate };
-    this.#dormant.delete(key);
+    this.dormant.delete(key);
     this.#put(entry);
     return entry;
   }
 
   /** Later than all that it has seen, and than the wall clock. */
   #tick(wallMs: number): number {
-    this.#last = Math.max(this.#last + 1, Math.floor(wallMs) * TICKS_PER_MS);
-    this.#vector.set(this.origin, this.#last);
-    return this.#last;
+    this.last = Math.max(this.last + 1, Math.floor(wallMs) * TICKS_PER_MS);
+    this.knownUntil.set(this.origin, this.last);
+    return this.last;
   }
 
   #put(entry: Entry<V>): void {
     this.table.put(entry);
     const { key, certificate } = entry;
-    if (certificate === undefined) this.#expiries.delete(key);
-    else this.#expiries.set(key, this.#expiryOf(entry));
+    if (certificate === undefined) this.expiries.delete(key);
+    else this.expiries.set(key, this.#expiryOf(entry));
   }
 
   #expiryOf(entry: Entry<V>): Instant {
@@ -252,24 +247,24 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   /** A certificate's time has come: to sleep, or to be forgotten. */
   #expire(key: string, wallMs: number): void {
-    if (this.#dormant.delete(key)) return;
+    if (this.dormant.delete(key)) return;
     const entry = this.table.get(key);
     if (entry?.certificate === undefined) return;
     this.table.delete(this.table.slotOf(key) as number);
-    this.#expiries.delete(key);
+    this.expiries.delete(key);
     const isSite = entry.certificate.sites.includes(this.origin);
     if (isSite && wallMs < this.#expiryOf(entry) + this.#config.dormantMs) this.#sleep(entry);
   }
 
   #sleep(entry: Entry<V>): void {
-    if (this.#dormant.size >= this.#config.limits.maxDormant) {
+    if (this.dormant.size >= this.#config.limits.maxDormant) {
       // The one that has slept longest is nearest to its end.
-      const [longest] = this.#dormant.keys();
-      this.#dormant.delete(longest as string);
-      this.#expiries.delete(longest as string);
+      const [longest] = this.dormant.keys();
+      this.dormant.delete(longest as string);
+      this.expiries.delete(longest as string);
     }
-    this.#dormant.set(entry.key, entry);
-    this.#expiries.set(entry.key, (this.#expiryOf(entry) + this.#config.dormantMs) as Instant);
+    this.dormant.set(entry.key, entry);
+    this.expiries.set(entry.key, (this.#expiryOf(entry) + this.#config.dormantMs) as Instant);
   }
 
   /**
@@ -280,7 +275,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     const { sites } = dormant.certificate as { readonly sites: readonly string[] };
     const certificate = { activation: this.#tick(turn.wallMs), by: this.origin, sites };
     const awakened = { ...dormant, certificate };
-    this.#dormant.delete(dormant.key);
+    this.dormant.delete(dormant.key);
     this.#put(awakened);
     turn.spread(writeField(this.field, [awakened]));
   }

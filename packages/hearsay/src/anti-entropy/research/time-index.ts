@@ -7,11 +7,16 @@
  * @see Demers et al. 1987, section 1.3
  * @module
  */
+import { stateClass } from "../../kernel/index.ts";
 
 /** Slots of a chunk; one that is full is halved. An insertion moves at most 2 KiB. */
 const CHUNK = 512;
 
 class Chunk {
+  static {
+    stateClass("TimeIndexChunk", this);
+  }
+
   slots: Uint32Array = new Uint32Array(16);
   length = 0;
 
@@ -46,25 +51,25 @@ class Chunk {
 export class TimeIndex {
   /** The time of a slot; it must not change while the slot is in here. */
   readonly #timeOf: (slot: number) => number;
-  readonly #chunks: Chunk[] = [];
+  private readonly chunks: Chunk[] = [];
 
   constructor(timeOf: (slot: number) => number) {
     this.#timeOf = timeOf;
   }
 
   add(slot: number): void {
-    const last = this.#chunks.at(-1);
+    const last = this.chunks.at(-1);
     if (last === undefined || (last.length === CHUNK && this.#isAfter(slot, last))) {
       // Most come in order: full chunks stay full.
       const chunk = new Chunk();
       chunk.insert(0, slot);
-      this.#chunks.push(chunk);
+      this.chunks.push(chunk);
       return;
     }
     const at = this.#chunkOf(slot);
-    const chunk = this.#chunks[at] as Chunk;
+    const chunk = this.chunks[at] as Chunk;
     if (chunk.length === CHUNK) {
-      this.#chunks.splice(at + 1, 0, chunk.halve());
+      this.chunks.splice(at + 1, 0, chunk.halve());
       return this.add(slot);
     }
     chunk.insert(this.#indexIn(chunk, slot), slot);
@@ -72,15 +77,15 @@ export class TimeIndex {
 
   delete(slot: number): void {
     const at = this.#chunkOf(slot);
-    const chunk = this.#chunks[at] as Chunk;
+    const chunk = this.chunks[at] as Chunk;
     chunk.remove(this.#indexIn(chunk, slot));
-    if (chunk.length === 0) this.#chunks.splice(at, 1);
+    if (chunk.length === 0) this.chunks.splice(at, 1);
   }
 
   /** From the newest that is older than `before` to the oldest. */
   *newest(before: number): IterableIterator<number> {
-    for (let at = this.#chunks.length - 1; at >= 0; at--) {
-      const chunk = this.#chunks[at] as Chunk;
+    for (let at = this.chunks.length - 1; at >= 0; at--) {
+      const chunk = this.chunks[at] as Chunk;
       if (this.#timeOf(chunk.slots[0] as number) >= before) continue;
       for (let i = chunk.length - 1; i >= 0; i--) {
         const slot = chunk.slots[i] as number;
@@ -91,7 +96,7 @@ export class TimeIndex {
 
   /** From the oldest that is newer than `after` to the newest. */
   *oldest(after: number): IterableIterator<number> {
-    for (const chunk of this.#chunks) {
+    for (const chunk of this.chunks) {
       if (this.#timeOf(chunk.slots[chunk.length - 1] as number) <= after) continue;
       for (let i = 0; i < chunk.length; i++) {
         const slot = chunk.slots[i] as number;
@@ -111,10 +116,10 @@ export class TimeIndex {
 
   /** The chunk that a slot is in, or belongs into: the last one that does not begin after it. */
   #chunkOf(slot: number): number {
-    let [low, high] = [0, this.#chunks.length - 1];
+    let [low, high] = [0, this.chunks.length - 1];
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      const first = (this.#chunks[middle] as Chunk).slots[0] as number;
+      const first = (this.chunks[middle] as Chunk).slots[0] as number;
       if (this.#isBefore(slot, first)) high = middle - 1;
       else low = middle;
     }
