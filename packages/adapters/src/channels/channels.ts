@@ -25,9 +25,12 @@ export interface ChannelsOptions {
 
 export const CHANNELS_OPTIONS: OptionTable<Required<ChannelsOptions>> = optionTable<
   Required<ChannelsOptions>
->({
-  name: stringOption("cache"),
-});
+>(
+  {
+    name: stringOption("cache"),
+  },
+  { needsObject: true },
+);
 
 /** A message with its channel. */
 export type Envelope = readonly [channel: string, message: unknown];

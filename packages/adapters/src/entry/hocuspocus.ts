@@ -35,10 +35,13 @@ export interface ExtensionOptions {
 
 type Settings = { [K in keyof ExtensionOptions]-?: NonNullable<ExtensionOptions[K]> };
 
-const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
-  key: topicKeyOption("hocuspocus"),
-  policy: passedOption("the policy of a ring", "all"),
-});
+const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
+  {
+    key: topicKeyOption("hocuspocus"),
+    policy: passedOption("the policy of a ring", "all"),
+  },
+  { needsObject: true },
+);
 
 /** An extension of Hocuspocus. */
 export interface HearsayExtension {

@@ -27,9 +27,12 @@ export interface TransporterOptions {
 
 const TRANSPORTER_OPTIONS: OptionTable<Required<TransporterOptions>> = optionTable<
   Required<TransporterOptions>
->({
-  key: stringOption("moleculer"),
-});
+>(
+  {
+    key: stringOption("moleculer"),
+  },
+  { needsObject: true },
+);
 
 /**
  * The value for the option `transporter` of a broker. Each broker needs its own.

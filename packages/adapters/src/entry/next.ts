@@ -41,15 +41,18 @@ export interface CacheHandlerOptions {
 
 const CACHE_HANDLER_OPTIONS: OptionTable<Required<CacheHandlerOptions>> = optionTable<
   Required<CacheHandlerOptions>
->({
-  key: stringOption("next"),
-  // The default of `cacheMaxMemorySize` in Next.js.
-  maxMemoryBytes: option.rule(
-    "a number of bytes, 0 or more",
-    (value) => typeof value === "number" && value >= 0,
-    50 << 20,
-  ),
-});
+>(
+  {
+    key: stringOption("next"),
+    // The default of `cacheMaxMemorySize` in Next.js.
+    maxMemoryBytes: option.rule(
+      "a number of bytes, 0 or more",
+      (value) => typeof value === "number" && value >= 0,
+      50 << 20,
+    ),
+  },
+  { needsObject: true },
+);
 
 requireVersion("next", installedVersion("next"), "16.0.0");
 

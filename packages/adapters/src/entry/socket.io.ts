@@ -46,9 +46,12 @@ export interface AdapterFactory {
 
 const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
   Required<AdapterOptions>
->({
-  key: stringOption("socket.io"),
-});
+>(
+  {
+    key: stringOption("socket.io"),
+  },
+  { needsObject: true },
+);
 
 /**
  * The value for the option `adapter` of a socket.io server.

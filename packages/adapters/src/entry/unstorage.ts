@@ -73,10 +73,13 @@ export interface HearsayDriver {
 type Settings = ResolvedStoreOptions & { readonly ttl: ReturnType<typeof ttlMsOf> };
 
 /** It converts `ttl` to milliseconds. */
-const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
-  ...STORE_OPTIONS.rows,
-  ttl: option.parsed("0 or more seconds", (_, ttl) => ttlMsOf((ttl ?? 0) as number), ttlMsOf(0)),
-});
+const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
+  {
+    ...STORE_OPTIONS.rows,
+    ttl: option.parsed("0 or more seconds", (_, ttl) => ttlMsOf((ttl ?? 0) as number), ttlMsOf(0)),
+  },
+  { needsObject: true },
+);
 
 /**
  * Makes the value for the option `driver` of `createStorage`, or for `mount`.

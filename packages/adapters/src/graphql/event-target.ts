@@ -28,14 +28,17 @@ export type YogaListener = ((event: any) => void) | { handleEvent(event: any): v
 
 export const EVENT_TARGET_OPTIONS: OptionTable<Required<EventTargetOptions>> = optionTable<
   Required<EventTargetOptions>
->({
-  key: TRIGGER_KEY,
-  serializer: option.rule(
-    "an object with the functions stringify and parse",
-    (value: any) => typeof value?.stringify === "function" && typeof value.parse === "function",
-    JSON,
-  ),
-});
+>(
+  {
+    key: TRIGGER_KEY,
+    serializer: option.rule(
+      "an object with the functions stringify and parse",
+      (value: any) => typeof value?.stringify === "function" && typeof value.parse === "function",
+      JSON,
+    ),
+  },
+  { needsObject: true },
+);
 
 /** Sends events to the listeners of all instances. */
 export class HearsayEventTarget {

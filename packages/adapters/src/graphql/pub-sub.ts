@@ -30,17 +30,20 @@ type Settings = { readonly key: string; readonly maxQueuedBytes: number } & {
   readonly [K in Exclude<keyof PubSubOptions, "key" | "maxQueuedBytes">]: PubSubOptions[K];
 };
 
-export const PUB_SUB_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
-  key: TRIGGER_KEY,
-  serializer: option.function(undefined),
-  deserializer: option.function(undefined),
-  reviver: option.function(undefined),
-  maxQueuedBytes: option.rule(
-    "a whole number above 0",
-    (value) => Number.isSafeInteger(value) && (value as number) > 0,
-    16 << 20,
-  ),
-});
+export const PUB_SUB_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
+  {
+    key: TRIGGER_KEY,
+    serializer: option.function(undefined),
+    deserializer: option.function(undefined),
+    reviver: option.function(undefined),
+    maxQueuedBytes: option.rule(
+      "a whole number above 0",
+      (value) => Number.isSafeInteger(value) && (value as number) > 0,
+      16 << 20,
+    ),
+  },
+  { needsObject: true },
+);
 
 /** Sends events to the subscribers of all instances. */
 export class HearsayPubSub {

@@ -20,11 +20,14 @@ export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy">
 }
 
 export const COORDINATOR_OPTIONS: OptionTable<Partial<Record<keyof CoordinatorOptions, unknown>>> =
-  optionTable<Partial<Record<keyof CoordinatorOptions, unknown>>>({
-    key: stringOption("node-cron"),
-    tags: passedOption("the tags of a ring", undefined),
-    policy: passedOption("the policy of a ring", undefined),
-  });
+  optionTable<Partial<Record<keyof CoordinatorOptions, unknown>>>(
+    {
+      key: stringOption("node-cron"),
+      tags: passedOption("the tags of a ring", undefined),
+      policy: passedOption("the policy of a ring", undefined),
+    },
+    { needsObject: true },
+  );
 
 /**
  * How long the instances remember a run: far longer than their clocks differ. The default of

@@ -24,12 +24,16 @@ export interface ResolvedStoreOptions {
 /** With the name of its adapter, it fits into the name of a map. */
 const MAX_NAME_BYTES = 48;
 
-export const STORE_OPTIONS: OptionTable<ResolvedStoreOptions> = optionTable<ResolvedStoreOptions>({
-  name: option.rule(
-    `text of 1 to ${MAX_NAME_BYTES} bytes`,
-    (name) => typeof name === "string" && name !== "" && Buffer.byteLength(name) <= MAX_NAME_BYTES,
-    "cache",
-  ),
-  // Half of what the maps of a node may take in a container of 512 MiB.
-  maxBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
-});
+export const STORE_OPTIONS: OptionTable<ResolvedStoreOptions> = optionTable<ResolvedStoreOptions>(
+  {
+    name: option.rule(
+      `text of 1 to ${MAX_NAME_BYTES} bytes`,
+      (name) =>
+        typeof name === "string" && name !== "" && Buffer.byteLength(name) <= MAX_NAME_BYTES,
+      "cache",
+    ),
+    // Half of what the maps of a node may take in a container of 512 MiB.
+    maxBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
+  },
+  { needsObject: true },
+);

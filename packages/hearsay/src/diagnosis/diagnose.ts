@@ -10,7 +10,8 @@
  * direction unless that end knows it.
  * @module
  */
-import { HOUR_MS } from "../kernel/index.ts";
+import { HOUR_MS, option, optionTable } from "../kernel/index.ts";
+import type { OptionTable } from "../kernel/index.ts";
 import { deaths } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
@@ -29,11 +30,16 @@ export interface DiagnoseOptions {
   readonly noteAfterMs?: number;
 }
 
+export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTable<
+  Required<DiagnoseOptions>
+>({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
+
 /** The findings, notes last; none if everything observed is well. */
 export function diagnose(
   observations: Observations,
-  { noteAfterMs = HOUR_MS }: DiagnoseOptions = {},
+  options: DiagnoseOptions = {},
 ): readonly Finding[] {
+  const { noteAfterMs } = DIAGNOSE_OPTIONS.resolve(options);
   const { silent } = observations;
   // Trials from or to a node that mostly stands still show nothing about the network.
   const stalled = new Set(observations.reports.filter(isStalled).map(({ name }) => name));

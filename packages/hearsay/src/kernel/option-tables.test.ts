@@ -40,7 +40,7 @@ test.each([
   [{ limit: 2 }, "limit: expected at least size, got 2"],
   [{ order: null }, "order: expected a, b or c, got null"],
   [{ inner: { isOn: 1 } }, "inner.isOn: expected true or false, got 1"],
-  [{ inner: 4 }, "inner: expected an object, got 4"],
+  [{ inner: null }, "inner: expected an object, got null"],
   [{ sise: 1 }, "sise: there is no such option; did you mean size?"],
 ])("%o is refused", (given, message) => {
   expect(() => resolve(given as never)).toThrow(

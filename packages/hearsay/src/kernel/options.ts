@@ -42,6 +42,13 @@ export interface OptionTableSettings<T> {
   readonly isQualified?: boolean;
   /** Whether `resolve` returns its own results unchanged, so that simulated nodes share one object. */
   readonly isShared?: boolean;
+  /**
+   * Whether a boolean, a number or `""` in place of the object is an error. Otherwise it stands for
+   * no options, as in `limits: isSmall && { maxEntries: 100 }`.
+   */
+  readonly needsObject?: boolean;
+  /** Whether unknown names are ignored, because an earlier version ignored them. */
+  readonly ignoresUnknown?: boolean;
   /** Checks the rules that involve several options. @throws HearsayError `ERR_OPTION` */
   readonly check?: (options: T) => void;
 }
@@ -52,7 +59,7 @@ export interface OptionTableSettings<T> {
  */
 export function optionTable<T extends object>(
   rows: OptionRows<T>,
-  { group, isQualified, isShared, check }: OptionTableSettings<T> = {},
+  { group, isQualified, isShared, needsObject, ignoresUnknown, check }: OptionTableSettings<T> = {},
 ): OptionTable<T> {
   const entries = Object.entries<OptionRow<unknown>>(rows);
   const defaults = Object.fromEntries(entries.map(([name, row]) => [name, row.default])) as T;
@@ -60,9 +67,10 @@ export function optionTable<T extends object>(
   const resolve = (given: object = defaults): T => {
     if (given === defaults || resolved?.has(given)) return given as T;
     if (typeof given !== "object" || given === null) {
+      if (!needsObject && isPlaceholder(given)) return defaults;
       throw optionError(group ?? "options", "an object", given);
     }
-    checkNames(given, rows, group);
+    if (!ignoresUnknown) checkNames(given, rows, group);
     const options = { ...defaults };
     for (const [name, row] of entries) {
       const value = (given as Record<string, unknown>)[name];
@@ -88,6 +96,19 @@ export const option = {
     return { expected, default: byDefault, parse };
   },
 
+  /** A value that its user checks, or that an earlier version accepted without a check. */
+  unchecked<T>(expected: string, byDefault: T): OptionRow<T> {
+    return option.rule(expected, () => true, byDefault);
+  },
+
+  /** Treats `null` as a missing value. */
+  orNull<T>(row: OptionRow<T>): OptionRow<T> {
+    const parse: typeof row.parse = (name, value) => {
+      return value === null ? row.default : row.parse(name, value);
+    };
+    return { ...row, parse };
+  },
+
   /** A value that `parse` checks, and may convert. */
   parsed<T>(expected: string, parse: OptionRow<T>["parse"], byDefault: NoInfer<T>): OptionRow<T> {
     return { expected, default: byDefault, parse };
@@ -98,11 +119,15 @@ export const option = {
     return option.rule(`a whole number in ${low}..${high}`, accepts, byDefault);
   },
 
+  /** Converts other primitive values, such as a string from an environment variable. */
   number<T extends number | undefined>(low: number, high: number, byDefault: T): OptionRow<T> {
-    const accepts = (value: unknown): boolean => {
-      return typeof value === "number" && value >= low && value <= high;
+    const expected = `a number in ${low}..${high}`;
+    const parse = (name: string, value: unknown): T => {
+      const number = Number(value);
+      if (number >= low && number <= high) return number as T;
+      throw optionError(name, expected, value);
     };
-    return option.rule(`a number in ${low}..${high}`, accepts, byDefault);
+    return { expected, default: byDefault, parse };
   },
 
   boolean<T extends boolean | undefined>(byDefault: T): OptionRow<T> {
@@ -123,6 +148,10 @@ export const option = {
     return option.parsed("an object", (_, value) => resolve(value as object), defaults);
   },
 };
+
+function isPlaceholder(value: unknown): boolean {
+  return typeof value === "boolean" || typeof value === "number" || value === "";
+}
 
 function isInteger(value: unknown, low: number, high: number): boolean {
   return Number.isInteger(value) && (value as number) >= low && (value as number) <= high;

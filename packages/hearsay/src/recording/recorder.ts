@@ -12,7 +12,16 @@
  */
 import { NO_BYTES } from "../codec/index.ts";
 import type { NodeEffects, NodeInput, NodeMachine, PeerTable } from "../composition/index.ts";
-import type { Address, Instant, Rng, Saved, Sfc32, StreamId } from "../kernel/index.ts";
+import { option, optionError, optionTable } from "../kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  OptionTable,
+  Rng,
+  Saved,
+  Sfc32,
+  StreamId,
+} from "../kernel/index.ts";
 import type { Answers } from "./answers.ts";
 import { lineOf, RECORDING_VERSION, shapeOf } from "./format.ts";
 import type { HeadRecord, InputRecord, StateRecord } from "./format.ts";
@@ -48,6 +57,25 @@ export interface RecordingOptions {
   /** Facts for readers of the recording. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
+
+export const RECORDING_OPTIONS: OptionTable<RecordingOptions> = optionTable<RecordingOptions>(
+  {
+    sink: option.unchecked("an object with methods begin and write", undefined as never),
+    maxBytes: option.integer(0x1_0000, 0x4000_0000, DEFAULT_RECORDING_BYTES),
+    payloads: option.unchecked("true or false", false),
+    about: option.unchecked("an object of strings", undefined),
+  },
+  {
+    group: "recording",
+    isQualified: true,
+    needsObject: true,
+    // `sink` has no default, so the check also runs if it is missing.
+    check({ sink }) {
+      if (typeof sink?.begin === "function" && typeof sink.write === "function") return;
+      throw optionError("recording.sink", RECORDING_OPTIONS.rows.sink.expected, sink);
+    },
+  },
+);
 
 /** The node to record. */
 export interface RecordedNode {

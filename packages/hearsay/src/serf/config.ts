@@ -2,7 +2,8 @@
  * Options of Serf's layer.
  * @module
  */
-import type { Address, Peers, PeerSampler } from "../kernel/index.ts";
+import { option, optionTable } from "../kernel/index.ts";
+import type { Address, OptionTable, Peers, PeerSampler } from "../kernel/index.ts";
 import type { PatternMatcher } from "./filters.ts";
 import type { SerfMembers } from "./intents.ts";
 
@@ -43,12 +44,18 @@ export interface SerfConfig {
 
 // Serf's `UserEventSizeLimit`, `QuerySizeLimit` and `BroadcastTimeout`; memberlist's
 // `RetransmitMult`, `GossipInterval`, and `UDPBufferSize` less 16 bytes of margin.
-export const SERF_DEFAULTS: SerfConfig = {
-  maxEventBytes: 512,
-  maxQueryBytes: 1024,
-  datagramBytes: 1384,
-  retransmitMult: 4,
-  gossipIntervalMs: 200,
-  announceTimeoutMs: 5000,
-  coordinates: false,
-};
+export const SERF_LAYER_OPTIONS: OptionTable<SerfConfig> = optionTable<SerfConfig>(
+  {
+    maxEventBytes: option.number(0, Infinity, 512),
+    maxQueryBytes: option.number(0, Infinity, 1024),
+    datagramBytes: option.number(0, Infinity, 1384),
+    retransmitMult: option.number(0, Infinity, 4),
+    gossipIntervalMs: option.number(0, Infinity, 200),
+    announceTimeoutMs: option.number(0, Infinity, 5000),
+    coordinates: option.unchecked("true or false", false),
+  },
+  { group: "config", isQualified: true, ignoresUnknown: true },
+);
+
+/** The defaults of `SerfConfig`. */
+export const SERF_DEFAULTS: SerfConfig = SERF_LAYER_OPTIONS.defaults;

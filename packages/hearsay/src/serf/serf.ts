@@ -27,7 +27,7 @@ import type {
   TenantWire,
 } from "../kernel/index.ts";
 import type { SerfCommand } from "./commands.ts";
-import { SERF_DEFAULTS } from "./config.ts";
+import { SERF_LAYER_OPTIONS } from "./config.ts";
 import type { SerfLayerOptions } from "./config.ts";
 import { MULTICAST_MESSAGES, SERF_MULTICAST, unpack } from "./multicast-wire.ts";
 import type { LayerMessage, Multicast } from "./multicast-wire.ts";
@@ -65,7 +65,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
   private hasJoined = false;
 
   constructor(options: SerfLayerOptions) {
-    const config = { ...SERF_DEFAULTS, ...options.config };
+    const config = SERF_LAYER_OPTIONS.resolve(options.config ?? undefined);
     const spreader = new Spreader(config, options);
     this.#options = options;
     this.spreader = spreader;

@@ -40,7 +40,7 @@ export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
       maxDormant: option.integer(1, 1 << 24, 65_536),
       maxDepth: option.integer(4, 24, 20),
     },
-    { group: "limits", isQualified: true },
+    { ignoresUnknown: true, group: "limits", isQualified: true },
   );
 
 /** The defaults of `KeyedStoreLimits`. */
@@ -75,32 +75,28 @@ export type KeyedStoreConfig = Required<
 };
 
 /** Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. */
-export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>({
-  activeMs: option.integer(1, LONGEST_MS, DAY_MS),
-  dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
-  retentionSites: option.integer(0, MAX_SITES, 4),
-  drawSites: option.function<KeyedStoreConfig["drawSites"]>(() => []),
-  maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
-  limits: option.table(KEYED_STORE_LIMIT_OPTIONS),
-});
+export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>(
+  {
+    activeMs: option.integer(1, LONGEST_MS, DAY_MS),
+    dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
+    retentionSites: option.integer(0, MAX_SITES, 4),
+    drawSites: option.unchecked<KeyedStoreConfig["drawSites"]>("a function", () => []),
+    maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
+    limits: option.orNull(option.table(KEYED_STORE_LIMIT_OPTIONS)),
+  },
+  { ignoresUnknown: true },
+);
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveKeyedStoreOptions<V>(options: KeyedStoreOptions<V>): KeyedStoreConfig {
-  const { origin, activeMs, dormantMs, retentionSites, drawSites, maxAheadMs, limits } = options;
+  const { origin } = options;
   if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {
     throw optionError("origin", `a name of 1..${MAX_ORIGIN_BYTES} bytes`, origin);
   }
-  return KEYED_STORE_OPTIONS.resolve({
-    activeMs,
-    dormantMs,
-    retentionSites,
-    drawSites,
-    maxAheadMs,
-    limits,
-  });
+  return KEYED_STORE_OPTIONS.resolve(options);
 }
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveKeyedStoreLimits(partial?: Partial<KeyedStoreLimits>): KeyedStoreLimits {
-  return KEYED_STORE_LIMIT_OPTIONS.resolve(partial);
+  return KEYED_STORE_LIMIT_OPTIONS.resolve(partial ?? undefined);
 }

@@ -33,7 +33,7 @@ export const ORDER_OPTIONS: OptionTable<Required<OrderOptions>> = optionTable<
   maxHeld: option.integer(1, 1 << 20, 4096),
   maxHeldBytes: option.integer(1024, 1 << 30, 16 << 20),
   maxOrigins: option.integer(1, 1 << 20, 4096),
-  topics: option.oneOf(["all", "named"], "all"),
+  topics: option.unchecked<"all" | "named">("all or named", "all"),
 });
 
 /**

@@ -36,17 +36,20 @@ interface ApiObject {
 }
 
 export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOptions> =
-  optionTable<KubernetesDiscoveryOptions>({
-    selector: option.rule(
-      "a label selector, such as app=shop",
-      (value) => typeof value === "string" && value.trim() !== "",
-      undefined,
-    ),
-    namespace: KUBERNETES_ARBITER_OPTIONS.rows.namespace,
-    port: option.integer(1, 65_535, undefined),
-    server: KUBERNETES_ARBITER_OPTIONS.rows.server,
-    serviceAccountDirectory: KUBERNETES_ARBITER_OPTIONS.rows.serviceAccountDirectory,
-  });
+  optionTable<KubernetesDiscoveryOptions>(
+    {
+      selector: option.rule(
+        "a label selector, such as app=shop",
+        (value) => typeof value === "string" && value.trim() !== "",
+        undefined,
+      ),
+      namespace: KUBERNETES_ARBITER_OPTIONS.rows.namespace,
+      port: option.integer(1, 65_535, undefined),
+      server: KUBERNETES_ARBITER_OPTIONS.rows.server,
+      serviceAccountDirectory: KUBERNETES_ARBITER_OPTIONS.rows.serviceAccountDirectory,
+    },
+    { needsObject: true },
+  );
 
 /**
  * Pods in one answer. Each has up to some ten kilobytes. A page stays well below

@@ -18,10 +18,13 @@ export interface PostgresDiscoveryOptions {
   readonly schema?: string | undefined;
 }
 
-export const POSTGRES_DISCOVERY_OPTIONS: OptionTable<PostgresTable> = optionTable<PostgresTable>({
-  table: identifier("hearsay_nodes"),
-  schema: identifier(undefined),
-});
+export const POSTGRES_DISCOVERY_OPTIONS: OptionTable<PostgresTable> = optionTable<PostgresTable>(
+  {
+    table: identifier("hearsay_nodes"),
+    schema: identifier(undefined),
+  },
+  { needsObject: true },
+);
 
 /**
  * Finds the instances in a table of your database, and creates the table if it is missing. Nodes with different `cluster` names can

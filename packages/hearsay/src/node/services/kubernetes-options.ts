@@ -34,23 +34,26 @@ export interface KubernetesTarget {
 type FromPod = "server" | "namespace";
 type Settings = Omit<KubernetesTarget, FromPod> & Record<FromPod, string | undefined>;
 
-export const KUBERNETES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
-  cluster: CLUSTER_OPTION,
-  // These two are checked below, because their defaults come from the pod.
-  namespace: option.rule("the name of a namespace", () => true, undefined),
-  server: option.rule("https://host:port", () => true, undefined),
-  serviceAccountDirectory: option.rule(
-    "a path",
-    (value) => typeof value === "string" && value !== "",
-    "/var/run/secrets/kubernetes.io/serviceaccount",
-  ),
-  // A last resort, since callers abort slow calls themselves.
-  timeoutMs: option.integer(1, HOUR_MS, 10_000),
-});
+export const KUBERNETES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
+  {
+    cluster: CLUSTER_OPTION,
+    // These two are checked below, because their defaults come from the pod.
+    namespace: option.unchecked("the name of a namespace", undefined),
+    server: option.unchecked("https://host:port", undefined),
+    serviceAccountDirectory: option.rule(
+      "a path",
+      (value) => typeof value === "string" && value !== "",
+      "/var/run/secrets/kubernetes.io/serviceaccount",
+    ),
+    // A last resort, since callers abort slow calls themselves.
+    timeoutMs: option.integer(1, HOUR_MS, 10_000),
+  },
+  { needsObject: true },
+);
 
 /** @throws HearsayError `ERR_OPTION`; ServiceFailure if a default is needed outside of a pod */
 export function resolveKubernetesOptions(given: KubernetesArbiterOptions): KubernetesTarget {
-  const options = KUBERNETES_ARBITER_OPTIONS.resolve(given);
+  const options = KUBERNETES_ARBITER_OPTIONS.resolve(given ?? null);
   const { serviceAccountDirectory } = options;
   const server = originOf(options.server ?? serverOfPod());
   const namespace = options.namespace ?? readAccountFile(serviceAccountDirectory, "namespace");

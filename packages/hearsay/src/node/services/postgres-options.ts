@@ -26,11 +26,14 @@ type Settings = PostgresTable & { readonly cluster: string };
 /** PostgreSQL cuts longer identifiers, so two names could mean one table. */
 const IDENTIFIER_BYTES = 63;
 
-export const POSTGRES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>({
-  cluster: CLUSTER_OPTION,
-  table: identifier("hearsay_arbiter"),
-  schema: identifier(undefined),
-});
+export const POSTGRES_ARBITER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
+  {
+    cluster: CLUSTER_OPTION,
+    table: identifier("hearsay_arbiter"),
+    schema: identifier(undefined),
+  },
+  { needsObject: true },
+);
 
 export function identifier<T extends string | undefined>(byDefault: T): OptionRow<T> {
   const expected = `a name of 1..${IDENTIFIER_BYTES} bytes without control characters or lone surrogates`;

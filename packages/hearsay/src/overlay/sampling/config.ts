@@ -83,14 +83,15 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
       propagation: option.oneOf(["push", "pull", "pushpull"], "pushpull"),
       healing: option.integer(0, MAX_EXCHANGED, 15),
       swapping: option.integer(0, MAX_EXCHANGED, 0),
-      replacesTarget: option.boolean(false),
-      answersWithSelf: option.boolean(true),
-      agesWhenAsked: option.boolean(true),
-      removesSilent: option.boolean(true),
+      replacesTarget: option.unchecked("true or false", false),
+      answersWithSelf: option.unchecked("true or false", true),
+      agesWhenAsked: option.unchecked("true or false", true),
+      removesSilent: option.unchecked("true or false", true),
       intervalMs: option.integer(10, HOUR_MS, 10_000),
       timeoutMs: option.integer(1, HOUR_MS, 2 * RESPONSE_MS),
     },
     {
+      ignoresUnknown: true,
       isShared: true,
       check: ({ viewSize, exchangeSize, healing, swapping, intervalMs, timeoutMs }) => {
         checkInteger("exchangeSize", exchangeSize, 1, viewSize + 1);
@@ -107,10 +108,15 @@ const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
 export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): PeerSamplingConfig {
   const { defaults, resolve } = PEER_SAMPLING_OPTIONS;
   // A complete configuration is not copied, so that the nodes of an experiment share one.
-  if (!("preset" in options) && Object.keys(defaults).every((name) => name in options)) {
+  const names = Object.keys(defaults) as (keyof PeerSamplingConfig)[];
+  if (options.preset === undefined && names.every((name) => options[name] !== undefined)) {
     return resolve(options);
   }
-  const { preset: named = PRESET.default, ...given } = options;
+  const { preset: named = PRESET.default } = options;
+  // An option that is `undefined` gets the value of the preset.
+  const given: Partial<PeerSamplingConfig> = Object.fromEntries(
+    Object.entries(options).filter(([, value]) => value !== undefined),
+  );
   const preset = PRESET.parse("preset", named);
   // Cyclon's 35, of which it exchanges 14, are from the evaluation of HyParView (section 5.1).
   const { viewSize = preset === "cyclon" ? 35 : defaults.viewSize } = given;

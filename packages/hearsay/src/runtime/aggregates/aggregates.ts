@@ -11,8 +11,8 @@ import type {
   ValueWanted,
 } from "../../aggregation/index.ts";
 import { utf8Size } from "../../codec/index.ts";
-import { HearsayError, optionError } from "../../kernel/index.ts";
-import type { NodeEvent } from "../../kernel/index.ts";
+import { HearsayError, option, optionError, optionTable } from "../../kernel/index.ts";
+import type { NodeEvent, OptionTable } from "../../kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
@@ -40,6 +40,14 @@ export interface AggregateOptions {
    */
   readonly onDemand?: boolean;
 }
+
+export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = optionTable<AggregateOptions>(
+  {
+    bounds: option.rule("two numbers, the lesser first", isRange, undefined),
+    onDemand: option.unchecked("true or false", false),
+  },
+  { ignoresUnknown: true },
+);
 
 /** Returns this node's value, or `undefined` if it only reads the results. */
 export type AggregateValue = () => number | undefined;
@@ -69,10 +77,10 @@ export class Aggregates implements Subsystem {
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
-  define(name: string, value: AggregateValue, options: AggregateOptions): Aggregate {
+  define(name: string, value: AggregateValue, given: AggregateOptions): Aggregate {
     checkName(name);
     if (typeof value !== "function") throw optionError("value", "a function", value);
-    checkBounds(options.bounds);
+    const options = AGGREGATE_OPTIONS.resolve(given);
     if (this.#defined.has(name)) {
       throw optionError("aggregate", "a name that this node has not defined yet", name);
     }
@@ -176,11 +184,7 @@ function checkName(name: unknown): void {
   if (utf8Size(name) > MAX_AGGREGATE_NAME) throw optionError("aggregate", expected, name);
 }
 
-/** @throws HearsayError `ERR_OPTION` */
-function checkBounds(bounds: AggregateOptions["bounds"]): void {
-  if (bounds === undefined) return;
+function isRange(bounds: unknown): boolean {
   const [least, most] = Array.isArray(bounds) ? bounds : [];
-  if (!isValue(least) || !isValue(most) || least > most) {
-    throw optionError("bounds", "two numbers, the lesser first", bounds);
-  }
+  return isValue(least) && isValue(most) && least <= most;
 }

@@ -3,7 +3,7 @@
  * @see docs/guides/types.md
  * @module
  */
-import { checkNames, optionError } from "../../kernel/index.ts";
+import { option, optionError, optionTable } from "../../kernel/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { checkOf } from "./schema.ts";
@@ -38,6 +38,10 @@ export interface RequestSchemas<Value, Answer> {
   readonly answer?: Schema<Answer>;
 }
 
+// `checkOf` checks a schema, because its error names the definition.
+const SCHEMA = option.unchecked("a Standard Schema", undefined);
+const SCHEMAS_OPTIONS = optionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
+
 /**
  * Defines a request, by type arguments or by schemas.
  * @example const price = defineRequest("price", { value: z.string(), answer: z.number() });
@@ -49,7 +53,7 @@ export function defineRequest<Value = unknown, Answer = unknown>(
 ): RequestDefinition<Value, Answer> {
   if ("~standard" in Object(schemas))
     throw optionError("schemas", "{ value, answer }", "one schema");
-  checkNames(schemas, { value: true, answer: true }, "schemas");
+  SCHEMAS_OPTIONS.resolve(schemas);
   const of = `request ${JSON.stringify(name)}`;
   const checkValue = checkOf(schemas.value, "value", of);
   return { kind: "request", name, checkValue, checkAnswer: checkOf(schemas.answer, "answer", of) };

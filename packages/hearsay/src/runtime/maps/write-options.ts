@@ -99,11 +99,11 @@ export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs
 
 export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = optionTable<
   Resolved<ReadOptions, "timeoutMs">
->({ timeoutMs, signal }, { group: "options" });
+>({ timeoutMs: option.orNull(timeoutMs), signal }, { group: "options" });
 
 export const UPDATE_OPTIONS: OptionTable<Resolved<UpdateOptions, "timeoutMs">> = optionTable<
   Resolved<UpdateOptions, "timeoutMs">
->({ timeoutMs, signal, ttlMs }, { group: "options" });
+>({ timeoutMs: option.orNull(timeoutMs), signal, ttlMs }, { group: "options" });
 
 export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = optionTable<Required<KeyOptions>>(
   { prefix },
@@ -118,4 +118,4 @@ export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copie
 
 export const CLOSE_OPTIONS: OptionTable<Resolved<CloseOptions>> = optionTable<
   Resolved<CloseOptions>
->({ keepSnapshot: option.boolean(undefined) }, { group: "options" });
+>({ keepSnapshot: option.unchecked("true or false", undefined) }, { group: "options" });

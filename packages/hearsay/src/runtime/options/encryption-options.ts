@@ -97,7 +97,7 @@ export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = opti
 >(
   {
     // The option has no default, and its error must not show the value.
-    keys: option.rule(KEYS, () => true, undefined as never),
+    keys: option.unchecked(KEYS, undefined as never),
     verifyIncoming: option.boolean(true),
     verifyOutgoing: option.boolean(true),
     // memberlist's default, `ProtocolVersion2Compatible`.
@@ -115,9 +115,9 @@ export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = opti
 
 export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWireOptions>({
   // `resolveWireOptions` checks the first three while it converts them.
-  secret: option.rule("a string of at least 24 characters, or false", () => true, undefined),
-  encryption: option.rule("an object with keys", () => true, undefined),
-  label: option.rule("a string of 1 to 255 bytes", () => true, undefined),
+  secret: option.unchecked("a string of at least 24 characters, or false", undefined),
+  encryption: option.unchecked("an object with keys", undefined),
+  label: option.unchecked("a string of 1 to 255 bytes", undefined),
   skipInboundLabelCheck: option.boolean(false),
   compression: option.boolean(false),
   allow: option.rule(

@@ -212,58 +212,63 @@ const GROUP = "an object, or false for none";
 /** @internal */
 export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionTable<
   Filled<NodeOptions, Defaulted>
->({
-  name: checkedLater("a string of 1 to 128 bytes"),
-  bind: orNull(option.rule("ip:port", () => true, `0.0.0.0:${DEFAULT_PORT}`)),
-  advertise: checkedLater("ip:port"),
-  seeds: orNull(option.rule<readonly string[]>("an array of host[:port]", Array.isArray, [])),
-  discovery: checkedLater("a string, a list, a function, or a provider"),
-  cluster: option.rule(
-    `text of 1 to ${MAX_CLUSTER_BYTES} bytes`,
-    (value) => isName(value) && utf8Size(value) <= MAX_CLUSTER_BYTES,
-    undefined,
-  ),
-  tags: checkedLater("an object of strings"),
-  metadata: checkedLater("a value that its codec encodes"),
-  metadataCodec: orNull(withMethods(["encode", "decode"], jsonCodec())),
-  preset: checkedLater("lan, wan or local"),
-  membership: checkedLater("an object"),
-  messaging: checkedLater("an object"),
-  composition: checkedLater("an object"),
-  topics: checkedLater(GROUP),
-  aggregates: option.rule(GROUP, isGroup, undefined),
-  state: checkedLater(GROUP),
-  maps: checkedLater(GROUP),
-  requests: option.rule(GROUP, isGroup, undefined),
-  detection: option.rule(GROUP, isGroup, undefined),
-  applicationVersions: checkedLater("an object"),
-  serf: checkedLater("an object"),
-  tenants: option.function<NonNullable<NodeOptions["tenants"]>>(() => []),
-  tcpOnly: option.boolean(undefined),
-  transport: withMethods(["bind", "send", "open", "close"], undefined),
-  logger: orNull(withMethods(["debug", "info", "warn", "error"], SILENT)),
-  tracing: checkedLater("the module @opentelemetry/api"),
-  eventBuffer: checkedLater("an object"),
-  recording: checkedLater("an object"),
-  // Seeds that start at the same time answer within seconds.
-  seedRetryMs: orNull(option.integer<number>(10, HOUR_MS, RESPONSE_MS)),
-  zoneTag: option.rule(
-    "the name of a tag, or false for no zones",
-    (value) => value === false || isName(value),
-    undefined,
-  ),
-  // A shorter wait risks a split brain, and a longer one delays the first node.
-  aloneAfterMs: orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
-  closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
-  closeOnSignals: option.boolean(false),
-  ...WIRE_OPTIONS.rows,
-  admit: option.function(undefined),
-  admitMerge: option.function(undefined),
-});
+>(
+  {
+    name: checkedLater("a string of 1 to 128 bytes"),
+    bind: option.orNull(option.unchecked("ip:port", `0.0.0.0:${DEFAULT_PORT}`)),
+    advertise: checkedLater("ip:port"),
+    seeds: option.orNull(
+      option.rule<readonly string[]>("an array of host[:port]", Array.isArray, []),
+    ),
+    discovery: checkedLater("a string, a list, a function, or a provider"),
+    cluster: option.rule(
+      `text of 1 to ${MAX_CLUSTER_BYTES} bytes`,
+      (value) => isName(value) && utf8Size(value) <= MAX_CLUSTER_BYTES,
+      undefined,
+    ),
+    tags: checkedLater("an object of strings"),
+    metadata: checkedLater("a value that its codec encodes"),
+    metadataCodec: option.orNull(withMethods(["encode", "decode"], jsonCodec())),
+    preset: checkedLater("lan, wan or local"),
+    membership: checkedLater("an object"),
+    messaging: checkedLater("an object"),
+    composition: checkedLater("an object"),
+    topics: checkedLater(GROUP),
+    aggregates: option.rule(GROUP, isGroup, undefined),
+    state: checkedLater(GROUP),
+    maps: checkedLater(GROUP),
+    requests: option.rule(GROUP, isGroup, undefined),
+    detection: option.rule(GROUP, isGroup, undefined),
+    applicationVersions: checkedLater("an object"),
+    serf: checkedLater("an object"),
+    tenants: option.function<NonNullable<NodeOptions["tenants"]>>(() => []),
+    tcpOnly: option.boolean(undefined),
+    transport: withMethods(["bind", "send", "open", "close"], undefined),
+    logger: option.orNull(withMethods(["debug", "info", "warn", "error"], SILENT)),
+    tracing: checkedLater("the module @opentelemetry/api"),
+    eventBuffer: checkedLater("an object"),
+    recording: checkedLater("an object"),
+    // Seeds that start at the same time answer within seconds.
+    seedRetryMs: option.orNull(option.integer<number>(10, HOUR_MS, RESPONSE_MS)),
+    zoneTag: option.rule(
+      "the name of a tag, or false for no zones",
+      (value) => value === false || isName(value),
+      undefined,
+    ),
+    // A shorter wait risks a split brain, and a longer one delays the first node.
+    aloneAfterMs: option.orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
+    closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
+    closeOnSignals: option.boolean(false),
+    ...WIRE_OPTIONS.rows,
+    admit: option.function(undefined),
+    admitMerge: option.function(undefined),
+  },
+  { needsObject: true },
+);
 
 /** An option that has a table of its own, or that `checkNodeOptions` checks while it converts the value. */
 function checkedLater(expected: string): OptionRow<undefined> {
-  return option.rule(expected, () => true, undefined);
+  return option.unchecked(expected, undefined);
 }
 
 function withMethods<T>(names: readonly string[], byDefault: T): OptionRow<T> {
@@ -275,11 +280,6 @@ function withMethods<T>(names: readonly string[], byDefault: T): OptionRow<T> {
     return value as T;
   };
   return option.parsed<T>(`an object with the methods ${names.join(", ")}`, parse, byDefault);
-}
-
-/** Treats `null` as a missing value. */
-function orNull<T>(row: OptionRow<T>): OptionRow<T> {
-  return { ...row, parse: (name, value) => row.parse(name, value ?? row.default) };
 }
 
 function orInfinity(row: OptionRow<number>): OptionRow<number> {

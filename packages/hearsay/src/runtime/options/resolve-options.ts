@@ -8,7 +8,6 @@ import type { CompositionConfig } from "../../composition/index.ts";
 import { resolveDetectionConfig } from "../../detection/index.ts";
 import type { DetectionOptions } from "../../detection/index.ts";
 import {
-  checkInteger,
   HearsayError,
   optionError,
   parseAddress,
@@ -31,7 +30,7 @@ import type {
   MembershipOptions,
 } from "../../membership/index.ts";
 import type { MessagingConfig } from "../../messaging/index.ts";
-import { DEFAULT_RECORDING_BYTES } from "../../recording/index.ts";
+import { RECORDING_OPTIONS } from "../../recording/index.ts";
 import { resolveRequestsConfig } from "../../requests/index.ts";
 import type { RequestsConfig } from "../../requests/index.ts";
 import type { RecordingOptions } from "../../recording/index.ts";
@@ -50,7 +49,6 @@ import { encodeMetadata, METADATA_TAG } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
 import { DEFAULT_PORT, NODE_OPTIONS } from "./node-options.ts";
 import type { NodeOptions } from "./node-options.ts";
-import { checkOptionNames } from "./option-names.ts";
 import { checkStateOptions } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";
 import { checkTracing } from "../requests/tracing.ts";
@@ -114,7 +112,6 @@ export function checkNodeOptions<Metadata = unknown>(
   given: NodeOptions<Metadata>,
 ): CheckedNodeOptions<Metadata> {
   const options = NODE_OPTIONS.resolve(given ?? null);
-  checkOptionNames(given);
   const { cluster, transport, discovery, detection, aggregates, requests } = options;
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
   const { maxNameBytes } = resolveMembershipConfig(membership);
@@ -155,7 +152,8 @@ export function checkNodeOptions<Metadata = unknown>(
     admit: options.admit,
     admitMerge: options.admitMerge,
     eventBuffer: EVENT_BUFFER_OPTIONS.resolve({ ...options.eventBuffer }),
-    recording: options.recording === undefined ? undefined : checkRecording(options.recording),
+    recording:
+      options.recording === undefined ? undefined : RECORDING_OPTIONS.resolve(options.recording),
     seedRetryMs: options.seedRetryMs,
     zoneTag: options.zoneTag,
     aloneAfterMs: options.aloneAfterMs,
@@ -243,15 +241,6 @@ function checkSeeds(seeds: readonly string[]): readonly string[] {
     if (port === 0) throw optionError(`seeds[${i}]`, "a port other than 0", seed);
   }
   return [...seeds];
-}
-
-function checkRecording(recording: RecordingOptions): RecordingOptions {
-  const { sink, maxBytes = DEFAULT_RECORDING_BYTES } = recording;
-  if (typeof sink?.begin !== "function" || typeof sink.write !== "function") {
-    throw optionError("recording.sink", "an object with methods begin and write", sink);
-  }
-  checkInteger("recording.maxBytes", maxBytes, 0x1_0000, 0x4000_0000);
-  return recording;
 }
 
 /**

@@ -50,12 +50,15 @@ export interface ResolvedRequestOptions {
 }
 
 export const REQUEST_OPTIONS: OptionTable<ResolvedRequestOptions> =
-  optionTable<ResolvedRequestOptions>({
-    // The default leaves time for a new owner to take over after a crash.
-    timeoutMs: option.integer(1, DAY_MS, 2 * CONVERGENCE_MS),
-    signal: option.rule<AbortSignalLike | undefined>("an AbortSignal", isSignal, undefined),
-    retry: option.boolean<boolean>(false),
-  });
+  optionTable<ResolvedRequestOptions>(
+    {
+      // The default leaves time for a new owner to take over after a crash.
+      timeoutMs: option.integer(1, DAY_MS, 2 * CONVERGENCE_MS),
+      signal: option.rule<AbortSignalLike | undefined>("an AbortSignal", isSignal, undefined),
+      retry: option.boolean<boolean>(false),
+    },
+    { needsObject: true },
+  );
 
 function isSignal(value: unknown): boolean {
   return typeof (value as Partial<AbortSignalLike> | null)?.addEventListener === "function";

@@ -39,13 +39,14 @@ interface CheckedQueryOptions extends AbortOptions {
 
 export const SERF_QUERY_OPTIONS: OptionTable<CheckedQueryOptions> =
   optionTable<CheckedQueryOptions>({
-    filter: option.rule("an object", (value) => typeof value === "object" && value !== null, {}),
+    // `checkFilter` checks its contents.
+    filter: option.rule("an object", (value) => value !== null, {}),
     timeoutMs: option.integer(1, DAY_MS, undefined),
     acks: option.boolean(false),
     // Serf has one byte for it.
     relayFactor: option.integer(0, 255, 0),
     // The wait checks it.
-    signal: option.rule("an AbortSignal", () => true, undefined),
+    signal: option.unchecked("an AbortSignal", undefined),
   });
 
 export const SERF_EVENT_OPTIONS: OptionTable<{ coalesce: boolean }> = optionTable<{

@@ -70,7 +70,7 @@ export const SERF_OPTIONS: OptionTable<AllSerfOptions> = optionTable<AllSerfOpti
     reapDeadMs: LISTED_MS,
     reapLeftMs: LISTED_MS,
   },
-  { group: "serf", isQualified: true },
+  { needsObject: true, group: "serf", isQualified: true },
 );
 
 /** @throws HearsayError `ERR_OPTION` */

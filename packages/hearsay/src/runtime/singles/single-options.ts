@@ -52,7 +52,7 @@ export const STOP_WITHIN_MS: number = 10 * SECOND_MS;
 export const SINGLE_OPTIONS: OptionTable<ResolvedSingleOptions> =
   optionTable<ResolvedSingleOptions>(
     {
-      ring: RING_NAME_OPTION,
+      ring: option.orNull(RING_NAME_OPTION),
       tags: TAGS_OPTION,
       policy: POLICY_OPTION,
       stopWithinMs: option.integer(0, HOUR_MS, STOP_WITHIN_MS),

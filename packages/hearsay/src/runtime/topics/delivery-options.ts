@@ -64,7 +64,7 @@ export interface TopicsOptions {
 
 /** The protocol's own table checks the contents, when the size of a packet is known. */
 function nested(): OptionRow<undefined> {
-  return option.rule("an object", (value) => typeof value === "object", undefined);
+  return option.unchecked("an object", undefined);
 }
 
 export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOptions>(
