@@ -47,7 +47,7 @@ export interface OptionTableSettings<T> {
    * no options, as in `limits: isSmall && { maxEntries: 100 }`.
    */
   readonly needsObject?: boolean;
-  /** Whether unknown names are ignored, because an earlier version ignored them. */
+  /** Whether unknown names, and a string in place of the object, are ignored as in version 0.3. */
   readonly ignoresUnknown?: boolean;
   /** Checks the rules that involve several options. @throws HearsayError `ERR_OPTION` */
   readonly check?: (options: T) => void;
@@ -67,7 +67,8 @@ export function optionTable<T extends object>(
   const resolve = (given: object = defaults): T => {
     if (given === defaults || resolved?.has(given)) return given as T;
     if (typeof given !== "object" || given === null) {
-      if (!needsObject && isPlaceholder(given)) return defaults;
+      const isIgnored = isPlaceholder(given) || (ignoresUnknown && typeof given === "string");
+      if (isIgnored && !needsObject) return defaults;
       throw optionError(group ?? "options", "an object", given);
     }
     if (!ignoresUnknown) checkNames(given, rows, group);

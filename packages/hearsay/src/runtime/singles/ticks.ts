@@ -33,7 +33,7 @@ export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = optionT
     ttlMs: option.integer(SECOND_MS, DAY_MS, 5 * MINUTE_MS),
     signal: SIGNAL_OPTION,
   },
-  { needsObject: true, group: "options" },
+  { group: "options" },
 );
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
