@@ -6,8 +6,10 @@ import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { waitFor } from "hearsay/kernel";
 import type { ReadyLine } from "../agent/agent.ts";
 import { PACKAGE_FOLDER } from "../package-folder.ts";
+import { deadlineIn } from "../timeouts.ts";
 import type { Environment } from "@hearsay/terminal";
 
 export interface AgentOptions {
@@ -89,28 +91,21 @@ export class AgentProcess {
     });
   }
 
-  async #watchReady(): Promise<ReadyLine> {
-    const output = this.#child.stdout;
-    if (output === null) throw new Error("BUG: no pipe to the agent");
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => {
-        reject(new Error(`not up within ${READY_TIMEOUT_MS / 1000} s`));
-      }, READY_TIMEOUT_MS);
+  #watchReady(): Promise<ReadyLine> {
+    const deadline = deadlineIn(READY_TIMEOUT_MS, () => {
+      throw new Error(`not up within ${READY_TIMEOUT_MS / 1000} s`);
     });
-    const ended = this.ended.then(({ stderrTail }): never => {
-      throw new Error(stderrTail || "ended before it was up");
-    });
-    const line = new Promise<ReadyLine>((resolve) => {
-      createInterface({ input: output }).once("line", (text) => {
-        resolve(JSON.parse(text) as ReadyLine);
-      });
-    });
-    try {
-      return await Promise.race([line, ended, late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    return waitFor<ReadyLine>(
+      ({ resolve, reject }) => {
+        const input = this.#child.stdout;
+        if (input === null) throw new Error("BUG: no pipe to the agent");
+        createInterface({ input }).once("line", (text) => resolve(JSON.parse(text) as ReadyLine));
+        void this.ended.then(({ stderrTail }) => {
+          reject(new Error(stderrTail || "ended before it was up"));
+        });
+      },
+      { deadline },
+    );
   }
 }
 

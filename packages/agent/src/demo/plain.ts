@@ -9,6 +9,8 @@
  */
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Output } from "@hearsay/terminal";
+import { waitFor, within } from "hearsay/kernel";
+import { deadlineIn } from "../timeouts.ts";
 import { Cluster } from "./cluster.ts";
 import { DEMO_TOPIC, greetingText } from "./greetings.ts";
 import type { Greeting } from "./greetings.ts";
@@ -230,23 +232,25 @@ class Story {
     timeoutMs: number,
     what: string | (() => string),
   ): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
-        const text = typeof what === "string" ? what : what();
-        reject(new CommandError(`${text} within ${timeoutMs / 1000} s`));
-      }, timeoutMs);
-      const before = this.#check;
-      this.#check = () => {
-        before();
-        const failed = this.#model.nodes.find((node) => node.process === "failed");
-        if (failed === undefined && !condition()) return;
-        clearTimeout(timer);
-        this.#check = before;
-        if (failed === undefined) resolve();
-        else reject(new CommandError(`${failed.name} ended by itself: ${failed.stderrTail}`));
-      };
-      this.#check();
+    const deadline = deadlineIn(timeoutMs, () => {
+      const text = typeof what === "string" ? what : what();
+      throw new CommandError(`${text} within ${timeoutMs / 1000} s`);
     });
+    return waitFor<void>(
+      ({ resolve, reject }) => {
+        const before = this.#check;
+        this.#check = () => {
+          before();
+          const failed = this.#model.nodes.find((node) => node.process === "failed");
+          if (failed !== undefined) {
+            reject(new CommandError(`${failed.name} ended by itself: ${failed.stderrTail}`));
+          } else if (condition()) resolve();
+        };
+        this.#check();
+        return () => (this.#check = before);
+      },
+      { deadline },
+    );
   }
 
   #line(text: string): void {
@@ -264,18 +268,13 @@ class Story {
 
 /** @throws CommandError if it is not done in time, or with what went wrong */
 async function withTimeout(work: Promise<void>, timeoutMs: number, what: string): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => {
-      reject(new CommandError(`${what} within ${timeoutMs / 1000} s`));
-    }, timeoutMs);
+  const deadline = deadlineIn(timeoutMs, () => {
+    throw new CommandError(`${what} within ${timeoutMs / 1000} s`);
   });
   try {
-    await Promise.race([work, late]);
+    await within(work, { deadline });
   } catch (error) {
     if (error instanceof CommandError) throw error;
     throw new CommandError(`${what}: ${(error as Error).message}`);
-  } finally {
-    clearTimeout(timer);
   }
 }

@@ -6,6 +6,7 @@
  * gone has been forgotten.
  * @module
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { isAggregateEvent } from "../answers/aggregates.ts";
 import { isEvent } from "../answers/events.ts";
 import { parsed } from "../answers/type-guards.ts";
@@ -72,7 +73,7 @@ export class Watcher {
       } catch {
         // The agent is gone or ends; the code that started it knows and stops the watcher.
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await sleep(RETRY_MS);
     }
   }
 

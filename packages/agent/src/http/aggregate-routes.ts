@@ -20,7 +20,7 @@ import { mapped } from "./mapped.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { deadlineIn } from "./timeouts.ts";
+import { deadlineIn } from "../timeouts.ts";
 
 /** What aggregates need of a node. */
 export type AggregateNode = Pick<HearsayNode, "aggregates">;

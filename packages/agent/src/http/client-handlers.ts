@@ -7,6 +7,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { HearsayNode, ReceivedRequest } from "hearsay";
+import { waitFor } from "hearsay/kernel";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import type { Feed } from "./feed.ts";
@@ -100,14 +101,17 @@ export class ClientHandlers {
     const id = randomUUID();
     client.open.add(id);
     try {
-      return await new Promise((resolve, reject) => {
-        this.#open.set(id, { resolve, reject });
-        client.feed.push({ type: "request", id, from, key, isRetry, ...valueJson(value) });
-        signal.addEventListener("abort", () => {
-          client.feed.push({ type: "cancelled", id });
-          resolve(undefined);
-        });
-      });
+      return await waitFor(
+        (waiter) => {
+          this.#open.set(id, waiter);
+          client.feed.push({ type: "request", id, from, key, isRetry, ...valueJson(value) });
+        },
+        { signal },
+      );
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      client.feed.push({ type: "cancelled", id });
+      return undefined;
     } finally {
       client.open.delete(id);
       this.#open.delete(id);

@@ -11,7 +11,7 @@
 import { within } from "hearsay/kernel";
 import { jsonParts, textOf } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
-import { deadlineIn } from "./timeouts.ts";
+import { deadlineIn } from "../timeouts.ts";
 
 /** What goes out as one event: its `type` is the event's name. */
 interface Typed {

@@ -4,12 +4,14 @@
  * @module
  */
 import type { MapChange, ReplicatedMap } from "hearsay";
+import { Waiters } from "hearsay/kernel";
 import { frame, longFrame } from "./event-stream.ts";
 import { Listing } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
 import { entriesOf, severalOf } from "./map-json.ts";
 import type { EntryJson, MapChangeJson } from "./map-json.ts";
 import type { OpenedNode } from "./opened-maps.ts";
+import { deadlineIn } from "../timeouts.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
@@ -30,7 +32,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
   #found: Iterator<EntryJson | undefined> | undefined;
   #changes: AsyncIterator<Item, void> | undefined;
   #hasEnded = false;
-  #wake: () => void = () => {};
+  readonly #returned = new Waiters();
 
   /**
    * @param find returns the map if it is open
@@ -55,7 +57,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     if (entries !== undefined)
       return { done: false, value: longFrame({ type: "open", map, entries }) };
     while (this.#changes === undefined && !this.#hasEnded) {
-      await this.#pause();
+      await this.#returned.wait({ deadline: deadlineIn(POLL_MS, () => {}) });
       if (isTurnOver()) await nextTurn();
       if (!this.#hasEnded) this.#poll();
     }
@@ -68,7 +70,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
 
   async return(): Promise<IteratorResult<LongText, void>> {
     this.#hasEnded = true;
-    this.#wake();
+    this.#returned.resolve();
     this.#found?.return?.();
     await this.#changes?.return?.();
     return { done: true, value: undefined };
@@ -112,16 +114,6 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     if (map === undefined) return undefined;
     this.#changes = map.changes({ maxEvents: CHANGE_BUFFER });
     return entriesOf(this.#node, map, { prefix: this.#prefix }).items;
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, POLL_MS);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }
 

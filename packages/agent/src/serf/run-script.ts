@@ -10,6 +10,9 @@
 import { spawn } from "node:child_process";
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
+import { within } from "hearsay/kernel";
+import { deadlineIn } from "../timeouts.ts";
 import type { Socket } from "node:net";
 
 /** Bytes of a script's output that are kept, from its end, as in Serf's agent. */
@@ -157,12 +160,13 @@ function watch(
   child.stdin?.on("error", () => {}).end(input);
 }
 
-function atLatest(event: Promise<void>, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    // After a long turn, timers run before the output that has come meanwhile is read.
-    const timer = setTimeout(() => setImmediate(resolve), ms);
-    void event.then(resolve).then(() => clearTimeout(timer));
-  });
+async function atLatest(event: Promise<void>, ms: number): Promise<void> {
+  // After a long event-loop iteration, timers run before the pending output is read.
+  const isLate = await within(
+    event.then(() => false),
+    { deadline: deadlineIn(ms, () => true) },
+  );
+  if (isLate) await setImmediate();
 }
 
 /** The end of a script's output, without the mark. */

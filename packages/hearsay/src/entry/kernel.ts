@@ -147,4 +147,4 @@ export {
   waitFor,
   within,
 } from "../kernel/index.ts";
-export type { OptionRow, OptionTable, WaitDeadline } from "../kernel/index.ts";
+export type { OptionRow, OptionTable, PendingWait, WaitDeadline } from "../kernel/index.ts";

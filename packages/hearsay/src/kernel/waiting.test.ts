@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { expect, test, vi } from "vitest";
 import type { Instant } from "./time.ts";
 import { Latch, Waiters, waitFor, within } from "./waiting.ts";
-import type { Waiter } from "./waiting.ts";
+import type { PendingWait, Waiter } from "./waiting.ts";
 
 function setUp(onTimeout = () => "late") {
   const timers = new Set<() => void>();
@@ -33,6 +33,19 @@ test.each(["value", "error", "aborted", "late"])(
     expect([timers.size, getEventListeners(controller.signal, "abort")]).toEqual([0, []]);
   },
 );
+
+test("a new deadline replaces the old deadline, but sets no timer after the wait", async () => {
+  const { timers, fire, options } = setUp();
+  const moved = { ...options.deadline, onTimeout: () => "moved" };
+  let wait!: PendingWait<string>;
+  const waiting = waitFor<string>((given) => void (wait = given), options);
+  wait.setDeadline(moved);
+  expect(timers.size).toBe(1);
+  fire();
+  expect(await waiting).toBe("moved");
+  wait.setDeadline(moved);
+  expect(timers.size).toBe(0);
+});
 
 test("a wait that ends while it starts is cleaned up", async () => {
   const cleanUp = vi.fn<() => void>();

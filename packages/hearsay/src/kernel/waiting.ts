@@ -1,5 +1,6 @@
 /**
- * Waiting with a deadline and an `AbortSignal`. Every such wait in the library goes through `waitFor`.
+ * Waiting with a deadline and an `AbortSignal`. Such waits go through `waitFor`, except those of map
+ * writes and requests, which share their timers because a timer for each call costs too much.
  * @module
  */
 import { optionError } from "./errors.ts";
@@ -29,6 +30,12 @@ export interface Waiter<T> {
   readonly reject: (error: unknown) => void;
 }
 
+/** A wait that has begun. */
+export interface PendingWait<T> extends Waiter<T> {
+  /** Replaces the deadline. It has no effect after the wait has ended. */
+  setDeadline(deadline: WaitDeadline<T>): void;
+}
+
 /** When a wait times out, and with which result. */
 export interface WaitDeadline<T> {
   readonly clock: { wake(at: Instant, callback: () => void): () => void };
@@ -48,44 +55,68 @@ export interface WaitLimits<T> extends AbortOptions {
  * aborted, `start` is not called.
  */
 export function waitFor<T>(
-  start: (waiter: Waiter<T>) => (() => void) | void,
+  start: (wait: PendingWait<T>) => (() => void) | void,
   { signal, deadline }: WaitLimits<T> = {},
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     checkSignal(signal);
     if (signal?.aborted) throw signal.reason;
-    let isOver = false;
-    let cancelTimer: (() => void) | undefined;
-    let cleanUp: (() => void) | void;
-    const end = (): void => {
-      if (isOver) return;
-      isOver = true;
-      cancelTimer?.();
-      signal?.removeEventListener("abort", abort);
-      cleanUp?.();
-    };
-    const waiter: Waiter<T> = {
-      resolve: (value) => (end(), resolve(value)),
-      reject: (error) => (end(), reject(error as Error)),
-    };
-    const abort = (): void => waiter.reject(signal?.reason);
-    signal?.addEventListener("abort", abort);
-    if (deadline !== undefined && deadline.at !== Infinity) {
-      cancelTimer = deadline.clock.wake(deadline.at, () => {
-        try {
-          waiter.resolve(deadline.onTimeout());
-        } catch (error) {
-          waiter.reject(error);
-        }
-      });
-    }
-    try {
-      cleanUp = start(waiter);
-      if (isOver) cleanUp?.();
-    } catch (error) {
-      waiter.reject(error);
-    }
+    const wait = new Wait(resolve, reject, signal);
+    if (deadline !== undefined) wait.setDeadline(deadline);
+    wait.begin(start);
   });
+}
+
+class Wait<T> implements PendingWait<T> {
+  readonly resolve: (value: T) => void;
+  readonly reject: (error: unknown) => void;
+  readonly #signal: AbortSignalLike | undefined;
+  readonly #abort = (): void => this.reject(this.#signal?.reason);
+  #isOver = false;
+  #cancelTimer: (() => void) | undefined;
+  #cleanUp: (() => void) | void = undefined;
+
+  constructor(
+    resolve: (value: T) => void,
+    reject: (error: unknown) => void,
+    signal: AbortSignalLike | undefined,
+  ) {
+    this.resolve = (value) => (this.#end(), resolve(value));
+    this.reject = (error) => (this.#end(), reject(error));
+    this.#signal = signal;
+    signal?.addEventListener("abort", this.#abort);
+  }
+
+  begin(start: (wait: PendingWait<T>) => (() => void) | void): void {
+    try {
+      this.#cleanUp = start(this);
+      if (this.#isOver) this.#cleanUp?.();
+    } catch (error) {
+      this.reject(error);
+    }
+  }
+
+  setDeadline(deadline: WaitDeadline<T>): void {
+    if (this.#isOver) return;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    if (deadline.at === Infinity) return;
+    this.#cancelTimer = deadline.clock.wake(deadline.at, () => {
+      try {
+        this.resolve(deadline.onTimeout());
+      } catch (error) {
+        this.reject(error);
+      }
+    });
+  }
+
+  #end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#cancelTimer?.();
+    this.#signal?.removeEventListener("abort", this.#abort);
+    this.#cleanUp?.();
+  }
 }
 
 /** Settles as `promise` does, unless the signal aborts or the deadline passes first. */

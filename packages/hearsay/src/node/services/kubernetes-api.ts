@@ -4,9 +4,10 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Agent } from "node:https";
-import { abortable, describeThrown } from "../../kernel/index.ts";
-import type { AbortOptions } from "../../kernel/index.ts";
+import { describeThrown, later, waitFor } from "../../kernel/index.ts";
+import type { AbortOptions, Waiter } from "../../kernel/index.ts";
 import { https } from "../builtins.ts";
+import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import type { KubernetesTarget } from "./kubernetes-options.ts";
 import { readAccountFile } from "./service-account.ts";
@@ -44,24 +45,31 @@ export class KubernetesApi {
   }
 
   /** @throws ServiceFailure if no answer comes; the reason of the signal */
-  send(request: ApiRequest, options: AbortOptions): Promise<ApiAnswer> {
-    return abortable(() => this.#exchange(request, options), options);
+  send(request: ApiRequest, { signal }: AbortOptions): Promise<ApiAnswer> {
+    const { server, timeoutMs } = this.#target;
+    const clock = new NodeClock();
+    const onTimeout = (): never => {
+      throw connectionError(new Error(`no answer in ${timeoutMs} ms`), server);
+    };
+    const start = ({ resolve, reject }: Waiter<ApiAnswer>): (() => void) => {
+      const sent = this.#begin(request);
+      let isPending = true;
+      answerTo(sent)
+        .finally(() => (isPending = false))
+        .then(resolve, (cause) => reject(connectionError(cause, server)));
+      return () => void (isPending && sent.destroy());
+    };
+    const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
+    return waitFor(start, { signal, deadline });
   }
 
-  async #exchange(
-    { method, path, body }: ApiRequest,
-    { signal }: AbortOptions,
-  ): Promise<ApiAnswer> {
-    const { server, serviceAccountDirectory, timeoutMs } = this.#target;
+  #begin({ method, path, body }: ApiRequest): ClientRequest {
+    const { server, serviceAccountDirectory } = this.#target;
     // Kubernetes replaces both files while the pod runs.
     const token = readAccountFile(serviceAccountDirectory, "token");
     const ca = readAccountFile(serviceAccountDirectory, "ca.crt");
-    let request: ClientRequest | undefined;
-    const giveUp = (): void => void request?.destroy(new Error(`no answer in ${timeoutMs} ms`));
-    const timer = setTimeout(giveUp, timeoutMs);
-    signal?.addEventListener("abort", giveUp);
     try {
-      request = https().request(server + path, {
+      const request = https().request(server + path, {
         method,
         agent: this.#agent,
         ca,
@@ -74,12 +82,9 @@ export class KubernetesApi {
           "user-agent": "hearsay",
         },
       });
-      return await answerTo(request.end(body && JSON.stringify(body)));
+      return request.end(body && JSON.stringify(body));
     } catch (cause) {
       throw connectionError(cause, server);
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", giveUp);
     }
   }
 }

@@ -3,9 +3,8 @@
  * @module
  */
 import { later, NEVER, waitFor } from "../../kernel/index.ts";
-import type { Instant } from "../../kernel/index.ts";
+import type { Instant, PendingWait, WaitDeadline } from "../../kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
-import { noop } from "../noop.ts";
 
 /** When a wait ends at the latest: whichever comes first. */
 export interface Limit {
@@ -15,14 +14,9 @@ export interface Limit {
   readonly share: number;
 }
 
-interface Wait {
-  arm(): void;
-  fail(error: unknown): void;
-}
-
 export class Deadline {
   readonly #clock: Clock;
-  readonly #waits = new Set<Wait>();
+  readonly #waits = new Map<PendingWait<boolean>, Limit>();
   #span: { readonly from: Instant; readonly ms: number } | undefined;
 
   constructor(clock: Clock) {
@@ -37,7 +31,7 @@ export class Deadline {
   /** The first call counts. */
   set(timeoutMs: number): void {
     this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
-    for (const wait of this.#waits) wait.arm();
+    for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
   }
 
   limit(share: number, ownMs: number = Infinity): Limit {
@@ -50,27 +44,23 @@ export class Deadline {
 
   /** Resolves with `true` when the promise does, and with `false` at the limit. */
   wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
-    return waitFor<boolean>(({ resolve, reject }) => {
-      // `set` moves the deadline of a wait that has begun, so the wait has its own timer.
-      let cancel = noop;
-      const arm = (): void => {
-        cancel();
-        cancel = this.#clock.wake(this.#endOf(limit), () => resolve(false));
-      };
-      const wait = { arm, fail: reject };
-      this.#waits.add(wait);
-      arm();
-      promise.then(() => resolve(true), reject);
-      return () => {
-        cancel();
-        this.#waits.delete(wait);
-      };
-    });
+    return waitFor<boolean>(
+      (wait) => {
+        this.#waits.set(wait, limit);
+        promise.then(() => wait.resolve(true), wait.reject);
+        return () => this.#waits.delete(wait);
+      },
+      { deadline: this.#deadlineOf(limit) },
+    );
   }
 
   /** Rejects all present waits. */
   interrupt(error: Error): void {
-    for (const wait of this.#waits) wait.fail(error);
+    for (const wait of this.#waits.keys()) wait.reject(error);
+  }
+
+  #deadlineOf(limit: Limit): WaitDeadline<boolean> {
+    return { clock: this.#clock, at: this.#endOf(limit), onTimeout: () => false };
   }
 
   #endOf({ at, share }: Limit): Instant {

@@ -3,9 +3,11 @@
  * @see replication/last-keys.ts, anti-entropy/hand-overs.ts
  * @module
  */
-import type { HearsayError } from "../../kernel/index.ts";
+import { later, waitFor } from "../../kernel/index.ts";
+import type { HearsayError, WaitDeadline } from "../../kernel/index.ts";
 import { mutationOf } from "../../replication/index.ts";
 import type { HandedOn, MapMutation, NodeMapHost } from "../../replication/index.ts";
+import { noop } from "../noop.ts";
 import type { MapWrites } from "./map-writes.ts";
 import { WorkSlices } from "./work-slices.ts";
 
@@ -15,7 +17,7 @@ export interface LastWritesPorts {
   readonly firstJoin: () => Promise<void> | undefined;
 }
 
-type Waiter = (outcome: HandedOn, isLate?: boolean) => void;
+type Waiter = (outcome: HandedOn) => void;
 
 /**
  * The longest wait for keys that have probably spread, or that no other node is known to want. Members that hang do not decline. As long
@@ -68,7 +70,7 @@ export class LastWrites {
     this.setEnding(name, true);
     if (!needsHolder && !this.hasAny(name)) return Promise.resolve(NOT_ASKED);
     return new Promise((resolve) => {
-      this.#slices.add(SHARES.slice, () => this.#begin(name, limitMs, needsHolder, resolve));
+      this.#slices.add(SHARES.slice, () => resolve(this.#begin(name, limitMs, needsHolder)));
     });
   }
 
@@ -108,15 +110,10 @@ export class LastWrites {
   }
 
   /** The time limit counts from here, so each map sends at least its first slice. */
-  #begin(
-    name: string,
-    limitMs: number,
-    needsHolder: boolean,
-    resolve: (outcome: HandedOn) => void,
-  ): void {
+  #begin(name: string, limitMs: number, needsHolder: boolean): Promise<HandedOn> | HandedOn {
     const { host, firstJoin } = this.#ports;
     const store = host.store(name);
-    if (store === undefined) return resolve(NOT_ASKED);
+    if (store === undefined) return NOT_ASKED;
     const { search, copies } = store;
     const wasShared = this.isShared(name);
     const isShared = wasShared || search.isOn || copies.last.copied.hasAny;
@@ -126,13 +123,18 @@ export class LastWrites {
     const waiters = this.#waiters.get(name) ?? new Set();
     this.#waiters.set(name, waiters);
     let isLastMember = false;
-    const waiter: Waiter = (outcome, isLate = false) => {
-      cancel();
-      waiters.delete(waiter);
-      if (waiters.size === 0) this.#waiters.delete(name);
-      // A map that only this node holds is no trouble, and neither is the end of the last member.
+    const resultOf = (outcome: HandedOn, isLate: boolean): HandedOn => {
+      // Neither a map without other replicas nor the last member causes a `trouble` event.
       const mayBeShared = wasShared || this.isShared(name) || (isLate && search.isOn);
-      resolve(mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 });
+      return mayBeShared && !isLastMember ? outcome : { ...outcome, unconfirmed: 0 };
+    };
+    let end: Waiter = noop;
+    const waiter: Waiter = (outcome) => end(resultOf(outcome, false));
+    const giveUp = (): HandedOn => {
+      const result = resultOf({ ...copies.last.outcome, isComplete: false }, true);
+      end(result);
+      if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
+      return result;
     };
     const send = (isFirst: boolean): void => {
       if (!waiters.has(waiter)) return;
@@ -147,24 +149,40 @@ export class LastWrites {
         this.#slices.add(SHARES.slice, () => send(false));
       });
     };
-    const ms = isUrgent || joined !== undefined ? limitMs : Math.min(limitMs, SHORT_WAIT_MS);
-    const giveUp = (): void => {
-      waiter({ ...copies.last.outcome, isComplete: false }, true);
-      if (waiters.size === 0) this.#mutate(name, { type: "giveUp" });
-    };
-    let cancel = host.after(ms, () => {
-      // A holder may have appeared meanwhile.
-      if (ms < limitMs && hasRecent && this.isShared(name))
-        cancel = host.after(limitMs - ms, giveUp);
-      else giveUp();
-    });
-    waiters.add(waiter);
+    const isShort = !isUrgent && joined === undefined && limitMs > SHORT_WAIT_MS;
+    const handedOn = waitFor<HandedOn>(
+      ({ resolve }) => {
+        end = resolve;
+        waiters.add(waiter);
+        const giveUpUnlessShared = (): void => {
+          if (!hasRecent || !this.isShared(name)) giveUp();
+        };
+        const cancel = isShort ? host.after(SHORT_WAIT_MS, giveUpUnlessShared) : noop;
+        return () => {
+          cancel();
+          waiters.delete(waiter);
+          if (waiters.size === 0) this.#waiters.delete(name);
+        };
+      },
+      { deadline: deadlineAfter(host, limitMs, giveUp) },
+    );
     if (joined === undefined) send(true);
     else void joined.then(() => this.#slices.add(SHARES.slice, () => send(true)));
+    return handedOn;
   }
 
   #mutate(store: string, mutation: MapMutation, done?: (error?: Error) => void): void {
     const { host } = this.#ports;
     host.command(mutationOf(host, store, mutation), done);
   }
+}
+
+/** A deadline `ms` from now, on the timers of the maps' host. */
+export function deadlineAfter<T>(
+  host: NodeMapHost,
+  ms: number,
+  onTimeout: () => T,
+): WaitDeadline<T> {
+  const clock = { wake: (_: unknown, callback: () => void) => host.after(ms, callback) };
+  return { clock, at: later(host.now(), ms), onTimeout };
 }

@@ -6,7 +6,7 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import { HearsayError, Latch, later, OUTAGE_MS, SECOND_MS, Waiters } from "../../kernel/index.ts";
+import { HearsayError, Latch, OUTAGE_MS, SECOND_MS, Waiters } from "../../kernel/index.ts";
 import type { NodeEvent, Rng } from "../../kernel/index.ts";
 import {
   readStoreName,
@@ -24,7 +24,7 @@ import { resolveRingOptions } from "../ownership/ring-options.ts";
 import type { ResolvedRingOptions } from "../ownership/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { ClosingMaps } from "./closing-maps.ts";
-import { LastWrites } from "./last-writes.ts";
+import { deadlineAfter, LastWrites } from "./last-writes.ts";
 import type { LastWritesPorts } from "./last-writes.ts";
 import { describeKind, MapReports, unconfirmedParts } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
@@ -400,13 +400,8 @@ export class Maps implements Subsystem {
     const stores = Object.values(KIND_NAMES).map((kind) => storeNameOf(kind, name));
     const saved = (await snapshots?.maps())?.find((store) => stores.includes(store));
     if (saved !== undefined) return saved;
-    const clock = {
-      wake: (at: number, callback: () => void) => host.after(at - host.now(), callback),
-    };
     while (!this.#hosted.knowsMembers || this.#closed.isSettled) {
-      await this.#closed.wait({
-        deadline: { clock, at: later(host.now(), POLL_MS), onTimeout: noop },
-      });
+      await this.#closed.wait({ deadline: deadlineAfter(host, POLL_MS, noop) });
     }
     const listed = this.#listed.wait();
     host.command({ type: "list" });

@@ -3,7 +3,7 @@
  * @module
  */
 import type { ClaimEnd } from "../../agreement/index.ts";
-import { HearsayError, later } from "../../kernel/index.ts";
+import { HearsayError, later, waitFor } from "../../kernel/index.ts";
 import { noop } from "../noop.ts";
 import type { Rings } from "../ownership/rings.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
@@ -27,19 +27,16 @@ export class JobCall {
   run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
     const { signal } = run;
     const { clock } = this.#rings;
-    return new Promise((resolve) => {
-      let cancel = noop;
+    return waitFor<boolean>((wait) => {
       const onAbort = (): void => {
-        cancel = clock.wake(later(clock.now(), this.#stopWithinMs), () => this.#onOverdue());
+        const at = later(clock.now(), this.#stopWithinMs);
+        wait.setDeadline({ clock, at, onTimeout: () => this.#onOverdue() });
       };
-      this.#end = (hasThrown) => {
-        signal.removeEventListener("abort", onAbort);
-        cancel();
-        resolve(hasThrown);
-      };
-      // Before the call: the function may end the node at once.
+      this.#end = wait.resolve;
+      // Listen before the call, because the function may close the node at once.
       signal.addEventListener("abort", onAbort);
       this.promise = this.#call(fn, run);
+      return () => signal.removeEventListener("abort", onAbort);
     });
   }
 
@@ -57,10 +54,10 @@ export class JobCall {
     }
   }
 
-  #onOverdue(): void {
-    this.#end(false);
+  #onOverdue(): false {
     const message = `${this.#name} has not ended ${this.#stopWithinMs} ms after its signal was aborted: another member can start it now`;
     this.#rings.host.trouble(new HearsayError("ERR_TIMEOUT", message));
+    return false;
   }
 }
 
