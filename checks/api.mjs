@@ -93,7 +93,7 @@ function struckMembersOfNode([main]) {
   const { tree, names } = main;
   const node = names.filter(({ name }) => name === "HearsayNode").map((one) => one.declaration);
   return [...tree.shownWith(node)]
-    .filter(({ name }) => ["HearsayNode", "ClusterMember", "NodeEmitter"].includes(name))
+    .filter(({ name }) => name === "HearsayNode")
     .flatMap(({ statements }) => statements)
     .flatMap(({ text }) => Array.from(text.matchAll(NOT_FOR_PROGRAMS), ([, member]) => member));
 }

@@ -20,11 +20,7 @@ const GROUPS: readonly Group[] = [
   {
     title: "Node",
     intro: "`createNode(options)` returns a `HearsayNode`.",
-    from: [
-      ["runtime/cluster-member.ts", "ClusterMember"],
-      ["runtime/node-emitter.ts", "NodeEmitter"],
-      ["runtime/node.ts", "HearsayNode"],
-    ],
+    from: [["runtime/node.ts", "HearsayNode"]],
   },
   {
     title: "Keys",

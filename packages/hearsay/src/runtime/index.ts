@@ -1,8 +1,7 @@
 /**
  * From machine to running node: the driver, the contracts of transport and platform, the application's view.
  *
- *     node.ts  cluster-member.ts  node-emitter.ts
- *                                     HearsayNode: all its methods, with their documentation
+ *     node.ts                         HearsayNode: all its methods, with their documentation
  *     methods                         the work behind these methods
  *     topics  maps  aggregates  serf  ownership  singles
  *                                     parts of a node that start and stop with it; subsystems/ connects them
@@ -49,7 +48,6 @@ export type {
   TroubleEvent,
 } from "./events/node-events.ts";
 export type { NodeKeys } from "./methods/node-keys.ts";
-export type { PingResult, SendOptions } from "./cluster-member.ts";
 export * from "./options/discovery-options.ts";
 export * from "./options/node-options.ts";
 export * from "./options/secret.ts";
