@@ -1,6 +1,12 @@
 import { expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../composition/index.ts";
-import { formatChannels, HAS_DIRECTORY, NEVER, parseAddress, parseChannels } from "../kernel/index.ts";
+import {
+  formatChannels,
+  HAS_DIRECTORY,
+  NEVER,
+  parseAddress,
+  parseChannels,
+} from "../kernel/index.ts";
 import type { Instant, Tenant } from "../kernel/index.ts";
 import { Messaging } from "../messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
