@@ -51,7 +51,7 @@ const quick: TestProjectInlineConfiguration[] = [
 ];
 
 /** Slow tests in `packages/` with real sockets and processes. */
-const PROCESSES = ["agent/src", "adapters/src", "hearsay/src/node"].map((folder) => {
+const PROCESSES = ["agent/src", "adapters/src", "hearsay/src/platform"].map((folder) => {
   return `packages/${folder}/${SLOW}`;
 });
 
@@ -60,7 +60,7 @@ const COMPUTING = ["browser", "playground", "queue"].map((name) => `interop/${na
 
 /** They count the traffic of every simulated network in their process, so each gets a process of its own. */
 const METERED = ["map-scale", "subscribers"].map((name) => {
-  return `packages/hearsay/src/sim/programs/${name}.slow.test.ts`;
+  return `packages/simulator/src/programs/${name}.slow.test.ts`;
 });
 
 /** No clock decides their results, so CI runs them at a low priority beside those that wait. */
@@ -143,7 +143,7 @@ export default defineConfig(({ mode }) => ({
     // For `npm run coverage`.
     coverage: {
       provider: "v8",
-      include: ["packages/hearsay/src/**/*.ts"],
+      include: ["packages/{hearsay,simulator}/src/**/*.ts"],
       exclude: ["**/test/**"],
       reporter: ["json", "html", "text-summary"],
       reportOnFailure: true,

@@ -16,9 +16,9 @@ import { encode, Sfc32 } from "hearsay/kernel";
 import { ACK, ALIVE, Membership, PING, resolveMembershipConfig } from "hearsay/membership";
 import { Messaging } from "hearsay/messaging";
 import { interleave, perCall, printMachine, spread, table, variantAsked } from "./measure.mjs";
-import { Gossiper } from "../packages/hearsay/build/membership/claims/gossiper.js";
-import { LocalHealth } from "../packages/hearsay/build/membership/probing/local-health.js";
-import { Prober } from "../packages/hearsay/build/membership/probing/prober.js";
+import { Gossiper } from "../packages/hearsay/build/hearsay/src/protocols/membership/swim/claims/gossiper.js";
+import { LocalHealth } from "../packages/hearsay/build/hearsay/src/protocols/membership/swim/probing/local-health.js";
+import { Prober } from "../packages/hearsay/build/hearsay/src/protocols/membership/swim/probing/prober.js";
 
 const MEMBERS = 100;
 const NOTHING = () => {};

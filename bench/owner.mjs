@@ -6,7 +6,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { Rendezvous } from "../packages/hearsay/build/ownership/rendezvous.js";
+import { Rendezvous } from "../packages/hearsay/build/hearsay/src/protocols/locks/ownership/rendezvous.js";
 import { interleave, perCall, printMachine, spread, table, variantAsked } from "./measure.mjs";
 
 const SIZES = ["10", "100", "1000"];

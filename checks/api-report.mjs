@@ -49,6 +49,8 @@ export function entryPointsOf(root) {
   return PACKAGES.flatMap(({ folder, name, entries, tier }) => {
     const sources = `packages/${folder}/src`;
     const tree = new DeclarationTree(join(root, "packages", folder, "build"));
+    // The library and the simulator compile into one folder.
+    const built = folder === "hearsay" ? "hearsay/src/" : "";
     const files = entries.endsWith(".ts")
       ? [entries]
       : readdirSync(join(root, sources, entries))
@@ -62,7 +64,7 @@ export function entryPointsOf(root) {
         source: `${sources}/${file}`,
         report: `${folder}/${subpath}.txt`,
         tree,
-        names: namesOf(tree, file.replace(/\.ts$/u, ".d.ts"), tier),
+        names: namesOf(tree, built + file.replace(/\.ts$/u, ".d.ts"), tier),
       };
     });
   });

@@ -3,9 +3,8 @@
  * hides a global from the linter. .oxlintrc.json lists the banned globals. Run it: `node checks/banned.mjs`.
  * @module
  */
-import { join } from "node:path";
 import { reportFindings, runsAs } from "./report.mjs";
-import { isTest, librarySources, readTree, folderOf, root, visit } from "./sources.mjs";
+import { isTest, readLibrary, visit } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
@@ -29,11 +28,11 @@ export function checkBanned(tree) {
 }
 
 /**
- * The folders that compile without a host: all but node/ and the entry that uses it.
+ * The folders that compile without a host: all but platform/ and the entry that uses it.
  * @param {string} file
  */
 function isCore(file) {
-  return !isTest(file) && folderOf(file) !== "node" && file !== "entry/index.ts";
+  return !isTest(file) && !/^hearsay\/src\/(?:platform\/|entry\/index\.ts$)/u.test(file);
 }
 
 /**
@@ -44,7 +43,7 @@ function isCore(file) {
  */
 function judge({ type, operator, name, id, declare }, parent, file) {
   if (operator === "**" || operator === "**=")
-    return "`**` is inexact; use the functions in kernel/";
+    return "`**` is inexact; use the functions in core/kernel/";
   if (type === "Identifier" && name === "Math") {
     const isByName = parent.type === "MemberExpression" && !parent.computed;
     return isByName ? null : "Math is used as a value; call its members by name";
@@ -53,11 +52,11 @@ function judge({ type, operator, name, id, declare }, parent, file) {
     type === "VariableDeclarator" ? parent.declare : type === "TSDeclareFunction" && declare;
   // A brand is only a type. And only the host can tell when the promises of a simulated program have settled.
   if (!isDeclared || id.name === "brand" || file.endsWith("/host-turns.ts")) return null;
-  return `declares the global ${id.name}; only node/ touches the host`;
+  return `declares the global ${id.name}; only platform/ touches the host`;
 }
 
 if (runsAs(import.meta.url)) {
-  const tree = readTree(join(root, librarySources));
+  const tree = readLibrary();
   const cores = [...tree.keys()].filter(isCore).length;
-  reportFindings("banned tokens", cores, checkBanned(tree), librarySources);
+  reportFindings("banned tokens", cores, checkBanned(tree), "packages");
 }

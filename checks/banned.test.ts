@@ -13,7 +13,12 @@ test.each([
   "declare function setTimeout(): void;",
 ])("%s is refused in the core, and only there", (text) => {
   expect(lines(`\n${text}`)).toEqual([2]);
-  for (const file of ["node/a.ts", "entry/index.ts", "codec/a.test.ts", "codec/test/a.ts"]) {
+  for (const file of [
+    "hearsay/src/platform/a.ts",
+    "hearsay/src/entry/index.ts",
+    "codec/a.test.ts",
+    "codec/test/a.ts",
+  ]) {
     expect(lines(text, file), file).toEqual([]);
   }
 });

@@ -11,7 +11,7 @@ import { posix } from "node:path";
 import { parseSync } from "oxc-parser";
 import { headerOf } from "./headers.mjs";
 import { reportFindings, runsAs } from "./report.mjs";
-import { librarySources, readTree, root } from "./sources.mjs";
+import { readLibrary } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
@@ -43,7 +43,7 @@ export function checkDocumented(tree) {
   /** @type {Map<string, Set<string>>} */
   const wanted = new Map();
   for (const file of tree.keys()) {
-    if (file.startsWith("entry/") && !file.endsWith(".test.ts"))
+    if (/(?:^|\/)entry\//u.test(file) && !file.endsWith(".test.ts"))
       collect(file, undefined, parse, wanted);
   }
   return [...wanted].flatMap(([file, names]) => undocumented(file, names, parse(file)));
@@ -173,6 +173,6 @@ function commentOf({ start }, { text, comments }) {
 }
 
 if (runsAs(import.meta.url)) {
-  const tree = readTree(`${root}/${librarySources}`);
-  reportFindings("documentation", tree.size, checkDocumented(tree), librarySources);
+  const tree = readLibrary();
+  reportFindings("documentation", tree.size, checkDocumented(tree), "packages");
 }

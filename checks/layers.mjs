@@ -2,16 +2,15 @@
  * The import check: which folder may import which, in every package.
  *
  * A file imports from its own folder and from the layers below it. Folders of one layer do not import each other.
- * Every file is reachable from an entry, and production code uses no research code (research.mjs). Run it: `node checks/layers.mjs`.
+ * Every file is reachable from an entry. Run it: `node checks/layers.mjs`.
  *
- * oxlint refuses circles, and imports of packages, test support and research code (.oxlintrc.json). It cannot judge layers,
- * because it matches the text of an import: `../requests/` is a protocol in one place, and a part of `runtime/` in another.
+ * oxlint refuses circles, and imports of packages, test support and the simulator (.oxlintrc.json). It cannot judge layers,
+ * because it matches the text of an import: `../requests/` is a protocol in one place, and a part of `api/` in another.
  * @module
  */
 import { join, posix } from "node:path";
 import { reportFindings, runsAs } from "./report.mjs";
-import { checkResearch } from "./research.mjs";
-import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./sources.mjs";
+import { importsOf, isTest, readTree, root } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
@@ -26,55 +25,49 @@ import { folderOf, importsOf, isTest, librarySources, readTree, root } from "./s
  *   else they import as types, or by `import()` when they need it.
  */
 
+/** @type {(group: string, ...names: string[]) => string[]} */
+const protocols = (group, ...names) => names.map((name) => `protocols/${group}/${name}`);
+
 /**
  *     entry                                  one file for each subpath that a program may import
- *     conformance                            suites that implementations of our contracts must pass
- *     sim  node                              sim never meets node: one world per program
- *     runtime
- *     recording
- *     composition  replication  agreement
- *     membership messaging overlay ...       siblings meet only through contracts in kernel
- *     codec  multicast
- *     kernel
+ *     platform                               sockets, files and services of Node
+ *     api                                    what programs call
+ *     core/recording
+ *     core/composition  replication  agreement
+ *     the other protocols, core/directory    siblings meet only through contracts in the kernel
+ *     core/codec  core/multicast
+ *     core/kernel
  * @type {Plan}
  */
 export const library = {
-  sources: librarySources,
+  sources: "packages/hearsay/src",
   layers: [
-    ["kernel"],
-    ["codec", "multicast"],
+    ["core/kernel"],
+    ["core/codec", "core/multicast"],
     [
-      "membership",
-      "discovery",
-      "directory",
-      "pubsub",
-      "messaging",
-      "requests",
-      "channels",
-      "overlay",
-      "broadcast",
-      "state",
-      "aggregation",
-      "crdt",
-      "anti-entropy",
-      "detection",
-      "serf",
-      "diagnosis",
-      "ownership",
+      "core/directory",
+      ...protocols("membership", "swim", "detection", "discovery", "diagnosis"),
+      ...protocols("topics", "pubsub", "broadcast", "overlay"),
+      ...protocols("maps", "crdt", "anti-entropy"),
+      ...protocols("locks", "ownership"),
+      ...protocols("messages", "requests", "channels", "messaging"),
+      ...protocols("state", "scuttlebutt", "aggregation"),
+      "protocols/serf",
     ],
-    ["composition", "replication", "agreement"],
-    ["recording"],
-    ["runtime"],
-    ["sim", "node"],
-    ["conformance"],
+    ["core/composition", "protocols/maps/replication", "protocols/locks/agreement"],
+    ["core/recording"],
+    ["api"],
+    ["platform"],
     ["entry"],
   ],
-  entries: /^(?:entry\/(?:loading\/)?[^/]+|[^/]+\/index)\.ts$/u,
-  // Programs that open no socket do not wait for Node's sockets: node/builtins.ts loads them later.
-  light: { folder: "node", imports: /^(?!node:(?!module$|path$))/u },
+  entries:
+    /^(?:entry\/(?:loading\/)?[^/]+|(?:api|platform|core\/[^/]+|protocols\/(?:serf|[^/]+\/[^/]+))\/index)\.ts$/u,
+  // Programs that open no socket do not wait for Node's sockets: platform/builtins.ts loads them later.
+  light: { folder: "platform", imports: /^(?!node:(?!module$|path$))/u },
 };
 
 /**
+ *     conformance                            suites that implementations of our contracts must pass
  *     index.ts
  *     campaign                               random faults, and the fewest that make a cluster or a program fail
  *     programs                               ordinary programs in virtual time
@@ -85,13 +78,13 @@ export const library = {
  *     secrets                                keys and labels, and a cipher for virtual time
  *     world                                  hosts, and what happens to them
  *     network  crowd                         UDP and TCP between hosts; crowd: a million small nodes
- *     time                                   the order of events
+ *     time  research                         the order of events; protocols that only the lab runs
  * @type {Plan}
  */
 export const simulator = {
-  sources: `${librarySources}/sim`,
+  sources: "packages/simulator/src",
   layers: [
-    ["time"],
+    ["time", "research"],
     ["network", "crowd"],
     ["world"],
     ["secrets"],
@@ -102,8 +95,9 @@ export const simulator = {
     ["programs"],
     ["campaign"],
     ["index.ts"],
+    ["conformance"],
   ],
-  entries: /^index\.ts$/u,
+  entries: /^(?:conformance\/|research\/[^/]+\/)?index\.ts$/u,
 };
 
 /**
@@ -230,6 +224,9 @@ const plans = [library, simulator, terminal, lab, agent, adapters];
  */
 export function checkLayers(tree, { layers, entries, light }) {
   const heights = new Map(layers.flatMap((names, height) => names.map((name) => [name, height])));
+  /** @type {(path: string) => string} */
+  const folderOf = (path) =>
+    [...heights.keys()].find((name) => `${path}/`.startsWith(`${name}/`)) ?? posix.dirname(path);
   const files = [...tree].filter(([file]) => !isTest(file));
   const imports = files.flatMap(([file, text]) =>
     importsOf(file, text).map(({ specifier, line, isEager, isCall }) => {
@@ -292,12 +289,10 @@ if (runsAs(import.meta.url)) {
   let files = 0;
   /** @type {Finding[]} */
   const findings = [];
-  const libraryTree = readTree(join(root, library.sources));
   for (const plan of plans) {
-    const tree = plan === library ? libraryTree : readTree(join(root, plan.sources));
+    const tree = readTree(join(root, plan.sources));
     files += tree.size;
-    const research = plan === simulator || plan === lab ? [] : checkResearch(libraryTree, tree);
-    for (const finding of [...checkLayers(tree, plan), ...research]) {
+    for (const finding of checkLayers(tree, plan)) {
       findings.push({ ...finding, file: `${plan.sources}/${finding.file}` });
     }
   }

@@ -1,6 +1,21 @@
 import { expect, test } from "vitest";
 import { agent, checkLayers, library, simulator } from "./layers.mjs";
 
+/** The library's rules, for a tree with fewer and flatter folders. */
+const plan = {
+  ...library,
+  layers: [
+    ["kernel"],
+    ["codec"],
+    ["membership", "messaging"],
+    ["composition"],
+    ["runtime"],
+    ["sim", "platform"],
+    ["entry"],
+  ],
+  entries: /^[^/]+\/index\.ts$/u,
+};
+
 /** A library that keeps every rule; each test breaks one. */
 const sound = {
   "kernel/index.ts": `export * from "./time.ts";`,
@@ -11,12 +26,12 @@ const sound = {
   "composition/index.ts": `export * from "../membership/index.ts";`,
   "runtime/index.ts": `export * from "../composition/index.ts";`,
   "sim/index.ts": `export * from "../runtime/index.ts";`,
-  "node/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
-  "entry/index.ts": `export * from "../node/index.ts"; export * from "../sim/index.ts";`,
+  "platform/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
+  "entry/index.ts": `export * from "../platform/index.ts"; export * from "../sim/index.ts";`,
 };
 
 const findings = (changes: Record<string, string>) =>
-  checkLayers(new Map(Object.entries({ ...sound, ...changes })), library).map(
+  checkLayers(new Map(Object.entries({ ...sound, ...changes })), plan).map(
     ({ file, line, rule }) => `${file}:${line} ${rule}`,
   );
 
@@ -48,11 +63,11 @@ test("types, re-exports and import() count as well", () => {
   }
 });
 
-test("folders of one layer do not import each other, and sim never imports node", () => {
+test("folders of one layer do not import each other", () => {
   expect(findings({ "membership/index.ts": `import "../messaging/index.ts";` })).toEqual([
     "membership/index.ts:1 sibling",
   ]);
-  expect(findings({ "sim/index.ts": `import "../node/index.ts";` })).toEqual([
+  expect(findings({ "sim/index.ts": `import "../platform/index.ts";` })).toEqual([
     "sim/index.ts:1 sibling",
   ]);
 });
@@ -65,8 +80,8 @@ test("a folder without a layer is a finding, once", () => {
 
 test("the modules of Node that take long are loaded by those who use them", () => {
   const node = (text: string) =>
-    findings({ "node/index.ts": `export * from "../runtime/index.ts"; ${text}` });
-  expect(node(`import "node:dgram";`)).toEqual(["node/index.ts:1 eager"]);
+    findings({ "platform/index.ts": `export * from "../runtime/index.ts"; ${text}` });
+  expect(node(`import "node:dgram";`)).toEqual(["platform/index.ts:1 eager"]);
   expect(node(`import type { Socket } from "node:dgram"; void import("node:net");`)).toEqual([]);
 });
 
@@ -84,7 +99,7 @@ test("a file that no entry leads to is dead, and so is what only it uses", () =>
 test("tests keep nothing alive and may import anything", () => {
   const tests = {
     "codec/a.test.ts": `import "node:fs"; import "vitest"; import "../sim/index.ts"; import "./old.ts";`,
-    "codec/test/support.ts": `import "../../node/index.ts";`,
+    "codec/test/support.ts": `import "../../platform/index.ts";`,
   };
   expect(findings(tests)).toEqual([]);
   expect(findings({ ...tests, "codec/old.ts": "export {};" })).toEqual([
@@ -130,5 +145,16 @@ test("a part of a package has layers of its own, and leaves all other imports to
   ]);
   expect(checkLayers(tree, simulator).map(({ file, rule }) => `${file} ${rule}`)).toEqual([
     "time/timeline.ts layer",
+  ]);
+});
+
+test("protocols of one group are folders of their own", () => {
+  const tree = new Map([
+    ["protocols/maps/replication/index.ts", `import "../crdt/index.ts";`],
+    ["protocols/maps/crdt/index.ts", `import "../anti-entropy/index.ts";`],
+    ["protocols/maps/anti-entropy/index.ts", "export {};"],
+  ]);
+  expect(checkLayers(tree, library).map(({ file, rule }) => `${file} ${rule}`)).toEqual([
+    "protocols/maps/crdt/index.ts sibling",
   ]);
 });

@@ -8,7 +8,7 @@ import { root } from "./sources.mjs";
 
 const GLOBALS =
   "Date performance setTimeout setInterval setImmediate queueMicrotask console process Buffer globalThis fetch MessageChannel";
-const RESEARCH = `export * from "../broadcast/research/a.ts";`;
+const SIMULATOR = `export * from "../../../simulator/src/a.ts";`;
 
 type Planted = readonly [file: string, text: string, rule?: string];
 
@@ -16,39 +16,44 @@ type Planted = readonly [file: string, text: string, rule?: string];
 const planted: readonly Planted[] = [
   ["pages/src/a.tsx", `export * from "./b.ts";`, "no-cycle"],
   ["pages/src/b.ts", `export * from "./a.tsx";`, "no-cycle"],
-  ["~/kernel/type-a.ts", `import type { B } from "./type-b.ts"; export type A = B[];`, "no-cycle"],
-  ["~/kernel/type-b.ts", `import type { A } from "./type-a.ts"; export type B = A[];`, "no-cycle"],
+  [
+    "~/core/kernel/type-a.ts",
+    `import type { B } from "./type-b.ts"; export type A = B[];`,
+    "no-cycle",
+  ],
+  [
+    "~/core/kernel/type-b.ts",
+    `import type { A } from "./type-a.ts"; export type B = A[];`,
+    "no-cycle",
+  ],
   ["lab/src/self.ts", `import "./self.ts";`, "no-cycle"],
   ["lab/src/self.ts", `import "./self.ts";`, "no-self-import"],
 
-  ["~/kernel/builtin.ts", `import "node:net";`, "no-restricted-imports"],
+  ["~/core/kernel/builtin.ts", `import "node:net";`, "no-restricted-imports"],
   ["~/entry/later.ts", `void import("node:net");`, "no-restricted-imports"],
-  ["~/sim/package.ts", `import "left-pad";`, "no-restricted-imports"],
-  ["~/node/package.ts", `import "fs";`, "no-restricted-imports"],
-  ["~/node/builtin.ts", `import "node:fs/promises";`],
-  ["~/codec/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
-  ["~/node/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
+  ["simulator/src/package.ts", `import "left-pad";`, "no-restricted-imports"],
+  ["~/platform/package.ts", `import "fs";`, "no-restricted-imports"],
+  ["~/platform/builtin.ts", `import "node:fs/promises";`],
+  ["~/core/codec/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
+  ["~/platform/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
   ["agent/src/support.ts", `import "@hearsay/terminal/test/processes";`, "no-restricted-imports"],
-  ["~/codec/test/free.ts", `import "node:fs"; import "../test/bytes.ts"; Date.now();`],
+  ["~/core/codec/test/free.ts", `import "node:fs"; import "../test/bytes.ts"; Date.now();`],
 
-  ["~/broadcast/production.ts", `export * from "./research/a.ts";`, "no-restricted-imports"],
-  ["~/runtime/maps/index.ts", RESEARCH, "no-restricted-imports"],
-  ["~/node/research.ts", RESEARCH, "no-restricted-imports"],
-  ["~/broadcast/index.ts", RESEARCH],
-  ["~/overlay/research/b.ts", RESEARCH],
-  ["~/sim/research.ts", RESEARCH],
-  ["~/broadcast/a.test.ts", RESEARCH],
+  ["~/api/simulated.ts", SIMULATOR, "no-restricted-imports"],
+  ["~/platform/simulated.ts", SIMULATOR, "no-restricted-imports"],
+  ["~/entry/sim.ts", SIMULATOR],
+  ["~/api/a.test.ts", SIMULATOR],
 
   ...GLOBALS.split(" ").map((name): Planted => [
-    `~/sim/${name}.ts`,
+    `simulator/src/${name}.ts`,
     `export const a = ${name};`,
     "no-restricted-globals",
   ]),
-  ["~/kernel/random.ts", "Math.random();", "no-restricted-properties"],
-  ["~/kernel/log.ts", "export const { log } = Math;", "no-restricted-properties"],
-  ["~/kernel/locale.ts", `"a".localeCompare("b");`, "no-restricted-properties"],
-  ["~/kernel/exact.ts", "export const a = { process: Math.sqrt(2) };"],
-  ["~/node/clock.ts", "export const a = Date.now() + Math.random();"],
+  ["~/core/kernel/random.ts", "Math.random();", "no-restricted-properties"],
+  ["~/core/kernel/log.ts", "export const { log } = Math;", "no-restricted-properties"],
+  ["~/core/kernel/locale.ts", `"a".localeCompare("b");`, "no-restricted-properties"],
+  ["~/core/kernel/exact.ts", "export const a = { process: Math.sqrt(2) };"],
+  ["~/platform/clock.ts", "export const a = Date.now() + Math.random();"],
 ];
 
 const pathOf = (file: string) => `packages/${file.replace("~", "hearsay/src")}`;

@@ -8,13 +8,13 @@
  */
 import { join } from "node:path";
 import { reportFindings, runsAs } from "./report.mjs";
-import { isTest, readTree, root, visit } from "./sources.mjs";
+import { isTest, readLibrary, readTree, root, visit } from "./sources.mjs";
 
 /** @typedef {import("./sources.mjs").Tree} Tree */
 /** @typedef {import("./sources.mjs").Finding} Finding */
 /** @typedef {import("./sources.mjs").Node} Node */
 
-const packages = ["hearsay", "terminal", "lab", "agent", "adapters"];
+const packages = ["terminal", "lab", "agent", "adapters"];
 
 /**
  * @param {Tree} tree
@@ -54,9 +54,11 @@ function declared({ type, id, declarations }) {
 }
 
 if (runsAs(import.meta.url)) {
-  let files = 0;
-  /** @type {Finding[]} */
-  const findings = [];
+  const library = readLibrary();
+  let files = library.size;
+  const findings = checkNames(library).map((finding) => {
+    return Object.assign(finding, { file: `packages/${finding.file}` });
+  });
   for (const name of packages) {
     const sources = `packages/${name}/src`;
     const tree = readTree(join(root, sources));

@@ -20,8 +20,18 @@ import { parseSync, visitorKeys } from "oxc-parser";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** The sources of the library, which the banned tokens are about. */
-export const librarySources = "packages/hearsay/src";
+/**
+ * Everything that the package `hearsay` publishes, with paths that start at `packages/`.
+ * @returns {Tree}
+ */
+export function readLibrary() {
+  return new Map(
+    ["hearsay/src", "simulator/src"].flatMap((sources) => {
+      const tree = readTree(join(root, "packages", sources));
+      return Array.from(tree, ([path, text]) => [`${sources}/${path}`, text]);
+    }),
+  );
+}
 
 /**
  * @param {string} folder
@@ -45,15 +55,6 @@ export function readTree(folder) {
  */
 export function isTest(path) {
   return path.endsWith(".test.ts") || path.split("/").slice(0, -1).includes("test");
-}
-
-/**
- * The first folder of a path; a file beside the folders is its own.
- * @param {string} path
- * @returns {string}
- */
-export function folderOf(path) {
-  return path.split("/", 1)[0] ?? path;
 }
 
 /**

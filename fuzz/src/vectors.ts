@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 
-const FOLDER = new URL("../../packages/hearsay/src/codec/test/vectors/", import.meta.url);
+const FOLDER = new URL("../../packages/hearsay/src/core/codec/test/vectors/", import.meta.url);
 
 interface Vector {
   readonly transport: "udp" | "tcp";

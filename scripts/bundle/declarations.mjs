@@ -61,7 +61,7 @@ export type { ${lists.types.join(", ")} } from "../hearsay.js";
  * @param {string} subpath
  */
 function publishedBy(tree, subpath) {
-  const exported = [...tree.exportsOf(`entry/${subpath}.d.ts`)];
+  const exported = [...tree.exportsOf(`hearsay/src/entry/${subpath}.d.ts`)];
   const [lacking] = exported.find(([, { tier }]) => tier === undefined) ?? [];
   if (lacking !== undefined) {
     throw new Error(`entry/${subpath}.ts: ${lacking} has no tier; export it below a comment @tier`);

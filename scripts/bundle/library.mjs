@@ -22,6 +22,7 @@ import { isFresh } from "./freshness.mjs";
 import { minified } from "./minified.mjs";
 
 const library = join(root, "packages", "hearsay");
+/** The compiler's output: `hearsay/src/` and `simulator/src/`. */
 const built = join(library, "build");
 const dist = join(library, "dist");
 /** Written last. */
@@ -30,7 +31,9 @@ const stamp = join(dist, "cjs", "package.json");
 const DEFERRED = "loading/deferred";
 
 /** What the compiler writes whenever a source has changed. */
-export const compilerStamps = ["core", "node"].map((name) => join(built, `${name}.tsbuildinfo`));
+export const compilerStamps = ["core", "simulator", "node"].map((name) =>
+  join(built, `${name}.tsbuildinfo`),
+);
 
 /** The subpaths of the library: `index` is `hearsay` itself, `sim` is `hearsay/sim`. */
 function subpaths() {
@@ -118,12 +121,12 @@ function withoutGetters(code) {
 
 /** @param {string} name */
 function entry(name) {
-  return join(built, "entry", `${name}.js`);
+  return join(built, "hearsay", "src", "entry", `${name}.js`);
 }
 
 /**
  * Which shared file a module goes to. What `import "hearsay"` runs is in `main` and `main-node`, what `start()` adds is in
- * `protocols`, and nothing else is in them: each further file or module would make them slower to load. `node` stands alone,
+ * `protocols`, and nothing else is in them: each further file or module would make them slower to load. `platform` stands alone,
  * because a page may import all other subpaths.
  * @returns {Promise<(module: string) => string | null>}
  */
@@ -133,11 +136,23 @@ async function sharedFiles() {
     withAllExports([entry("index")]),
   ]);
   return (module) => {
-    const [layer = ""] = relative(built, module).split(sep);
+    const layer = layerOf(relative(built, module).split(sep));
     if (layer === "entry") return null;
-    if (atImport.has(module)) return layer === "node" ? "main-node" : "main";
+    if (atImport.has(module)) return layer === "platform" ? "main-node" : "main";
     return atStart.has(module) ? "protocols" : layer;
   };
+}
+
+/**
+ * The folder that a module is bundled with.
+ * @param {readonly string[]} path Its path in `build/`.
+ */
+function layerOf([workspace, , top = "", second = "", third = ""]) {
+  if (workspace === "simulator") {
+    return top === "research" ? `research-${second}` : top === "conformance" ? top : "sim";
+  }
+  if (top === "protocols") return second === "serf" ? second : third;
+  return top === "core" ? second : top;
 }
 
 /**

@@ -85,7 +85,7 @@ function withChecksums(text: string): string {
   return lines.join("");
 }
 
-const SCENARIOS = new URL("../../../packages/hearsay/src/sim/test/scenarios/", import.meta.url);
+const SCENARIOS = new URL("../../../packages/simulator/src/test/scenarios/", import.meta.url);
 
 const scenario: Target = {
   name: "scenario",

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 
-const FOLDER = new URL("../../../hearsay/src/codec/test/vectors/", import.meta.url);
+const FOLDER = new URL("../../../hearsay/src/core/codec/test/vectors/", import.meta.url);
 
 export interface Vector {
   readonly name: string;

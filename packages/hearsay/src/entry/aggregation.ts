@@ -4,8 +4,12 @@
  */
 
 /** @tier stable */
-export { quantileOf } from "../aggregation/index.ts";
-export type { Aggregated, AggregateResult, SketchData } from "../aggregation/index.ts";
+export { quantileOf } from "../protocols/state/aggregation/index.ts";
+export type {
+  Aggregated,
+  AggregateResult,
+  SketchData,
+} from "../protocols/state/aggregation/index.ts";
 
 /** @tier building-block */
 export {
@@ -15,8 +19,12 @@ export {
   relativeErrorOf,
   resolveAveragingConfig,
   sketchOf,
-} from "../aggregation/index.ts";
-export { PUSH_SUM_DEFAULTS, PushSum, resolvePushSumConfig } from "../aggregation/research/index.ts";
+} from "../protocols/state/aggregation/index.ts";
+export {
+  PUSH_SUM_DEFAULTS,
+  PushSum,
+  resolvePushSumConfig,
+} from "../../../simulator/src/research/aggregation/index.ts";
 export type {
   AveragingCommand,
   AveragingConfig,
@@ -26,14 +34,14 @@ export type {
   ValueWanted,
   Wish,
   Withdrawal,
-} from "../aggregation/index.ts";
+} from "../protocols/state/aggregation/index.ts";
 export type {
   PushSumConfig,
   PushSumContribution,
   PushSumEstimate,
   PushSumOptions,
   Summed,
-} from "../aggregation/research/index.ts";
+} from "../../../simulator/src/research/aggregation/index.ts";
 
 /** @tier internal */
 export {
@@ -44,13 +52,16 @@ export {
   MAX_AGGREGATE_NAME,
   MAX_AGGREGATES,
   MAX_BUCKETS,
-} from "../aggregation/index.ts";
-export { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "../aggregation/research/index.ts";
+} from "../protocols/state/aggregation/index.ts";
+export {
+  PUSH_SUM_CHANNEL,
+  PUSH_SUM_MESSAGES,
+} from "../../../simulator/src/research/aggregation/index.ts";
 export type {
   Absent,
   AveragingMessage,
   Elsewhere,
   Exchange,
   Holding,
-} from "../aggregation/index.ts";
-export type { Half } from "../aggregation/research/index.ts";
+} from "../protocols/state/aggregation/index.ts";
+export type { Half } from "../../../simulator/src/research/aggregation/index.ts";

@@ -10,14 +10,14 @@ export {
   ByDigest,
   converse,
   resolveAntiEntropyConfig,
-} from "../anti-entropy/index.ts";
+} from "../protocols/maps/anti-entropy/index.ts";
 export {
   KEYED_STORE_LIMITS,
   KeyedComparison,
   KeyedStore,
   resolveKeyedStoreLimits,
   STRATEGIES,
-} from "../anti-entropy/research/index.ts";
+} from "../../../simulator/src/research/anti-entropy/index.ts";
 export type {
   AntiEntropyCommand,
   AntiEntropyConfig,
@@ -36,7 +36,7 @@ export type {
   StoreSummary,
   StoreTurn,
   WantedCopies,
-} from "../anti-entropy/index.ts";
+} from "../protocols/maps/anti-entropy/index.ts";
 export type {
   Certificate,
   Entry,
@@ -46,7 +46,7 @@ export type {
   KeyedStoreLimits,
   KeyedStoreOptions,
   Strategy,
-} from "../anti-entropy/research/index.ts";
+} from "../../../simulator/src/research/anti-entropy/index.ts";
 
 /** @tier internal */
 export {
@@ -61,7 +61,7 @@ export {
   ROW_RANGES,
   sameFingerprint,
   turnOf,
-} from "../anti-entropy/index.ts";
+} from "../protocols/maps/anti-entropy/index.ts";
 export type {
   AntiEntropyMessage,
   Confirmed,
@@ -76,4 +76,4 @@ export type {
   Talk,
   TalkPart,
   WordCounts,
-} from "../anti-entropy/index.ts";
+} from "../protocols/maps/anti-entropy/index.ts";

@@ -5,9 +5,9 @@
  */
 
 /** @tier stable */
-export type { Arbiter, ArbiterRecord } from "../kernel/index.ts";
-export { kubernetesArbiter } from "../node/arbiters/kubernetes.ts";
-export type { KubernetesArbiterOptions } from "../node/services/kubernetes-options.ts";
-export { postgresArbiter } from "../node/arbiters/postgres.ts";
-export type { PostgresQuery } from "../node/services/postgres-database.ts";
-export type { PostgresArbiterOptions } from "../node/services/postgres-options.ts";
+export type { Arbiter, ArbiterRecord } from "../core/kernel/index.ts";
+export { kubernetesArbiter } from "../platform/arbiters/kubernetes.ts";
+export type { KubernetesArbiterOptions } from "../platform/services/kubernetes-options.ts";
+export { postgresArbiter } from "../platform/arbiters/postgres.ts";
+export type { PostgresQuery } from "../platform/services/postgres-database.ts";
+export type { PostgresArbiterOptions } from "../platform/services/postgres-options.ts";

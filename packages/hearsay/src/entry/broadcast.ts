@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export type { Skipped } from "../broadcast/index.ts";
+export type { Skipped } from "../protocols/topics/broadcast/index.ts";
 
 /** @tier building-block */
 export {
@@ -21,14 +21,14 @@ export {
   resolveRumorConfig,
   RUMOR_DEFAULTS,
   RumorMongering,
-} from "../broadcast/index.ts";
+} from "../protocols/topics/broadcast/index.ts";
 export {
   branchesOf,
   Coordinated,
   resolveTreeConfig,
   SpanningTree,
   TREE_DEFAULTS,
-} from "../broadcast/research/index.ts";
+} from "../../../simulator/src/research/broadcast/index.ts";
 export type {
   Broadcaster,
   Delivered,
@@ -49,12 +49,12 @@ export type {
   RumorConfig,
   RumorExpiry,
   RumorOptions,
-} from "../broadcast/index.ts";
+} from "../protocols/topics/broadcast/index.ts";
 export type {
   CoordinatedOptions,
   SpanningTreeOptions,
   TreeConfig,
-} from "../broadcast/research/index.ts";
+} from "../../../simulator/src/research/broadcast/index.ts";
 
 /** @tier internal */
 export {
@@ -64,5 +64,9 @@ export {
   resolveOrderOptions,
   resolveRepairConfig,
   RUMOR_CHANNEL,
-} from "../broadcast/index.ts";
-export type { HeldPublication, LogDigest, RumorMessage } from "../broadcast/index.ts";
+} from "../protocols/topics/broadcast/index.ts";
+export type {
+  HeldPublication,
+  LogDigest,
+  RumorMessage,
+} from "../protocols/topics/broadcast/index.ts";

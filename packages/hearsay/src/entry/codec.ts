@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export type { KeyInput, KeyView } from "../codec/index.ts";
+export type { KeyInput, KeyView } from "../core/codec/index.ts";
 
 /** @tier building-block */
 export {
@@ -45,7 +45,7 @@ export {
   uint32,
   uint8,
   Writer,
-} from "../codec/index.ts";
+} from "../core/codec/index.ts";
 export type {
   Aead,
   AeadKey,
@@ -64,7 +64,7 @@ export type {
   StructTable,
   TagsOf,
   WireMessage,
-} from "../codec/index.ts";
+} from "../core/codec/index.ts";
 
 /** @tier internal */
 export {
@@ -102,7 +102,7 @@ export {
   WrappedStream,
   writeCompoundHeader,
   writeUtf8,
-} from "../codec/index.ts";
+} from "../core/codec/index.ts";
 export type {
   FastBody,
   LayerLimits,
@@ -110,4 +110,4 @@ export type {
   PayloadVersion,
   SavedStreamInflater,
   StreamRole,
-} from "../codec/index.ts";
+} from "../core/codec/index.ts";

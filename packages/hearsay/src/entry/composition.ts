@@ -10,7 +10,7 @@ export {
   PeerTable,
   RecordedNodeEffects,
   resolveCompositionConfig,
-} from "../composition/index.ts";
+} from "../core/composition/index.ts";
 export type {
   BrokenLink,
   CompositionConfig,
@@ -22,7 +22,7 @@ export type {
   NodeStats,
   QueueStats,
   StreamInput,
-} from "../composition/index.ts";
+} from "../core/composition/index.ts";
 
 /** @tier internal */
 export {
@@ -31,5 +31,5 @@ export {
   LINK_OPENER,
   MAX_PEERS,
   Outgoing,
-} from "../composition/index.ts";
-export type { SavedNode, SavedPeers } from "../composition/index.ts";
+} from "../core/composition/index.ts";
+export type { SavedNode, SavedPeers } from "../core/composition/index.ts";

@@ -13,7 +13,7 @@ export {
   streamConformance,
   tenantConformance,
   transportConformance,
-} from "../conformance/index.ts";
+} from "../../../simulator/src/conformance/index.ts";
 export type {
   ArbiterCase,
   ArbiterStage,
@@ -31,7 +31,7 @@ export type {
   TenantSubject,
   TransportCase,
   TransportSubject,
-} from "../conformance/index.ts";
+} from "../../../simulator/src/conformance/index.ts";
 
 /** @tier private For the fuzzer. */
-export { AgreementProtocol } from "../agreement/index.ts";
+export { AgreementProtocol } from "../protocols/locks/agreement/index.ts";

@@ -25,7 +25,7 @@ export {
   stampMs,
   stampOf,
   VersionedMap,
-} from "../crdt/index.ts";
+} from "../protocols/maps/crdt/index.ts";
 export type {
   CrdtLimits,
   CrdtOptions,
@@ -46,7 +46,7 @@ export type {
   ValueField,
   ValueOptions,
   Versioned,
-} from "../crdt/index.ts";
+} from "../protocols/maps/crdt/index.ts";
 
 /** @tier internal */
 export {
@@ -59,7 +59,7 @@ export {
   SNAPSHOT_FORMAT,
   snapshotPieces,
   sumRow,
-} from "../crdt/index.ts";
+} from "../protocols/maps/crdt/index.ts";
 export type {
   AbsorbedSum,
   AgedRow,
@@ -68,13 +68,13 @@ export type {
   Snapshot,
   SnapshotForm,
   SnapshotHead,
-} from "../crdt/index.ts";
+} from "../protocols/maps/crdt/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {
   /** @deprecated Import it from `hearsay/conformance`. */
   latticeConformance,
-} from "../conformance/lattice.ts";
+} from "../../../simulator/src/conformance/lattice.ts";
 export type {
   /** @deprecated Import it from `hearsay/conformance`. */
   LatticeCase,
@@ -82,4 +82,4 @@ export type {
   LatticeReplica,
   /** @deprecated Import it from `hearsay/conformance`. */
   LatticeSubject,
-} from "../conformance/lattice.ts";
+} from "../../../simulator/src/conformance/lattice.ts";

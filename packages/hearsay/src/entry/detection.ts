@@ -10,7 +10,7 @@ export type {
   Judgement,
   JudgementEvent,
   PhiConfig,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";
 
 /** @tier building-block */
 export {
@@ -25,7 +25,7 @@ export {
   resolveDetectionConfig,
   resolvePhiConfig,
   TimeoutDetector,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";
 export type {
   Consensus,
   DetectionConfig,
@@ -37,7 +37,7 @@ export type {
   SilenceDetector,
   Silent,
   Told,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";
 
 /** @tier internal */
 export {
@@ -45,17 +45,17 @@ export {
   HEARTBEAT_MESSAGES,
   LARGEST_HEARTBEAT,
   MAX_SUSPECTS,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";
 export type {
   Heartbeat,
   HeartbeatMessage,
   Heartbeats,
   SuspectRow,
   SuspicionReport,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";
 
 // Names that another module gives another meaning.
 export type {
   /** @deprecated Use `SuspicionReport`. */
   SuspicionReport as Suspicions,
-} from "../detection/index.ts";
+} from "../protocols/membership/detection/index.ts";

@@ -5,11 +5,11 @@
  */
 
 /** @tier stable */
-export type { Discovery, DiscoveryQuery } from "../kernel/index.ts";
-export { dnsDiscovery } from "../node/discovery/dns.ts";
-export type { DnsDiscoveryOptions } from "../node/discovery/dns.ts";
-export { fileDiscovery } from "../node/discovery/file.ts";
-export { kubernetesDiscovery } from "../node/discovery/kubernetes.ts";
-export type { KubernetesDiscoveryOptions } from "../node/discovery/kubernetes.ts";
-export { postgresDiscovery } from "../node/discovery/postgres.ts";
-export type { PostgresDiscoveryOptions } from "../node/discovery/postgres.ts";
+export type { Discovery, DiscoveryQuery } from "../core/kernel/index.ts";
+export { dnsDiscovery } from "../platform/discovery/dns.ts";
+export type { DnsDiscoveryOptions } from "../platform/discovery/dns.ts";
+export { fileDiscovery } from "../platform/discovery/file.ts";
+export { kubernetesDiscovery } from "../platform/discovery/kubernetes.ts";
+export type { KubernetesDiscoveryOptions } from "../platform/discovery/kubernetes.ts";
+export { postgresDiscovery } from "../platform/discovery/postgres.ts";
+export type { PostgresDiscoveryOptions } from "../platform/discovery/postgres.ts";

@@ -12,23 +12,27 @@
  * @primaryExport The reference shows here what other subpaths export, too.
  * @module
  */
-import { makeProcessNode, sharedProcessNode } from "../node/process-nodes.ts";
-import type { Construct } from "../node/process-nodes.ts";
-import { HearsayNode, resolveNodeOptions } from "../runtime/index.ts";
-import type { NodeOptions } from "../runtime/index.ts";
+import { makeProcessNode, sharedProcessNode } from "../platform/process-nodes.ts";
+import type { Construct } from "../platform/process-nodes.ts";
+import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
+import type { NodeOptions } from "../api/index.ts";
 
 /** @tier stable */
-export { quantileOf } from "../aggregation/index.ts";
-export type { Aggregated, AggregateResult, SketchData } from "../aggregation/index.ts";
+export { quantileOf } from "../protocols/state/aggregation/index.ts";
+export type {
+  Aggregated,
+  AggregateResult,
+  SketchData,
+} from "../protocols/state/aggregation/index.ts";
 export type {
   DetectionEvent,
   DetectionOptions,
   Judgement,
   JudgementEvent,
   PhiConfig,
-} from "../detection/index.ts";
-export type { KeyInput, KeyView } from "../codec/index.ts";
-export { diagnose, FINDING_CODES } from "../diagnosis/index.ts";
+} from "../protocols/membership/detection/index.ts";
+export type { KeyInput, KeyView } from "../core/codec/index.ts";
+export { diagnose, FINDING_CODES } from "../protocols/membership/diagnosis/index.ts";
 export type {
   DiagnoseOptions,
   Finding,
@@ -36,11 +40,11 @@ export type {
   NodeReport,
   Observations,
   ReportedHalt,
-} from "../diagnosis/index.ts";
-export { HearsayError } from "../kernel/index.ts";
-export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../kernel/index.ts";
-export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../kernel/index.ts";
-export { explainInWords } from "../membership/index.ts";
+} from "../protocols/membership/diagnosis/index.ts";
+export { HearsayError } from "../core/kernel/index.ts";
+export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../core/kernel/index.ts";
+export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../core/kernel/index.ts";
+export { explainInWords } from "../protocols/membership/swim/index.ts";
 export type {
   ApplicationVersions,
   Candidate,
@@ -56,14 +60,14 @@ export type {
   Reason,
   UdpBlockedEvent,
   UdpRestoredEvent,
-} from "../membership/index.ts";
-export type { MessageEvent } from "../messaging/index.ts";
-export type { Skipped } from "../broadcast/index.ts";
-export type { NeighbourEvent } from "../overlay/index.ts";
-export type { KindLabel, SnapshotStore } from "../replication/index.ts";
-export type { RequestsConfig } from "../requests/index.ts";
-export type { Coordinate, Distance, PatternMatcher, QueryFilter } from "../serf/index.ts";
-export type { DeltaOrder, StateLoss } from "../state/index.ts";
+} from "../protocols/membership/swim/index.ts";
+export type { MessageEvent } from "../protocols/messages/messaging/index.ts";
+export type { Skipped } from "../protocols/topics/broadcast/index.ts";
+export type { NeighbourEvent } from "../protocols/topics/overlay/index.ts";
+export type { KindLabel, SnapshotStore } from "../protocols/maps/replication/index.ts";
+export type { RequestsConfig } from "../protocols/messages/requests/index.ts";
+export type { Coordinate, Distance, PatternMatcher, QueryFilter } from "../protocols/serf/index.ts";
+export type { DeltaOrder, StateLoss } from "../protocols/state/scuttlebutt/index.ts";
 export {
   Aggregate,
   bytesEncoding,
@@ -87,7 +91,7 @@ export {
   SerfQuery,
   textEncoding,
   Topic,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 export type {
   AggregateOptions,
   AggregatesOptions,
@@ -169,7 +173,7 @@ export type {
   StateSetOptions,
   StateView,
   StateWatchOptions,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 
 const construct: Construct = (options, ports) =>
   new HearsayNode(resolveNodeOptions(options), ports);

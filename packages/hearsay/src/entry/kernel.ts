@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export { HearsayError } from "../kernel/index.ts";
+export { HearsayError } from "../core/kernel/index.ts";
 export type {
   AbortOptions,
   AbortSignalLike,
@@ -14,7 +14,7 @@ export type {
   Discovery,
   DiscoveryQuery,
   ErrorCode,
-} from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
 
 /** @tier building-block */
 export {
@@ -47,7 +47,7 @@ export {
   Sfc32,
   shuffle,
   withDefaults,
-} from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
 export type {
   Audience,
   Carrier,
@@ -84,7 +84,7 @@ export type {
   TenantEffects,
   TenantInput,
   TenantWire,
-} from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
 
 /** @tier internal */
 export {
@@ -119,7 +119,7 @@ export {
   Throttle,
   unknownMemberWords,
   untilAborted,
-} from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
 export type {
   AddressParts,
   AddressRange,
@@ -130,7 +130,7 @@ export type {
   SavedRng,
   SavedSeenOrigins,
   SavedSeenWindow,
-} from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
 
 /** @tier private For the adapters and the agent. */
 export {
@@ -146,5 +146,5 @@ export {
   Waiters,
   waitFor,
   within,
-} from "../kernel/index.ts";
-export type { OptionRow, OptionTable, PendingWait, WaitDeadline } from "../kernel/index.ts";
+} from "../core/kernel/index.ts";
+export type { OptionRow, OptionTable, PendingWait, WaitDeadline } from "../core/kernel/index.ts";

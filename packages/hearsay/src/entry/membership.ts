@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export { explainInWords } from "../membership/index.ts";
+export { explainInWords } from "../protocols/membership/swim/index.ts";
 export type {
   ApplicationVersions,
   Candidate,
@@ -20,7 +20,7 @@ export type {
   Reason,
   UdpBlockedEvent,
   UdpRestoredEvent,
-} from "../membership/index.ts";
+} from "../protocols/membership/swim/index.ts";
 
 /** @tier building-block */
 export {
@@ -30,7 +30,7 @@ export {
   MEMBERSHIP_PRESETS,
   resolveMembershipConfig,
   suspicionTimeout,
-} from "../membership/index.ts";
+} from "../protocols/membership/swim/index.ts";
 export type {
   ClusterOptions,
   Conflict,
@@ -51,7 +51,7 @@ export type {
   RunningSuspicion,
   SeedsWantedEvent,
   Tags,
-} from "../membership/index.ts";
+} from "../protocols/membership/swim/index.ts";
 
 /** @tier internal */
 export {
@@ -88,7 +88,7 @@ export {
   reasonWords,
   SUSPECT,
   VERSION_BYTES,
-} from "../membership/index.ts";
+} from "../protocols/membership/swim/index.ts";
 export type {
   Ack,
   Alive,
@@ -101,4 +101,4 @@ export type {
   PushNodeState,
   PushPullHeader,
   Suspect,
-} from "../membership/index.ts";
+} from "../protocols/membership/swim/index.ts";

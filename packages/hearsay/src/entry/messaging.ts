@@ -4,18 +4,23 @@
  */
 
 /** @tier stable */
-export type { MessageEvent } from "../messaging/index.ts";
+export type { MessageEvent } from "../protocols/messages/messaging/index.ts";
 
 /** @tier building-block */
-export { Messaging, resolveMessagingConfig } from "../messaging/index.ts";
+export { Messaging, resolveMessagingConfig } from "../protocols/messages/messaging/index.ts";
 export type {
   MessagingCommand,
   MessagingConfig,
   MessagingEvent,
   MessagingOptions,
   SendOutcome,
-} from "../messaging/index.ts";
+} from "../protocols/messages/messaging/index.ts";
 
 /** @tier internal */
-export { BROADCAST, DIRECT, MESSAGING_CHANNEL, MESSAGING_MESSAGES } from "../messaging/index.ts";
-export type { Broadcast, Direct, MessagingMessage } from "../messaging/index.ts";
+export {
+  BROADCAST,
+  DIRECT,
+  MESSAGING_CHANNEL,
+  MESSAGING_MESSAGES,
+} from "../protocols/messages/messaging/index.ts";
+export type { Broadcast, Direct, MessagingMessage } from "../protocols/messages/messaging/index.ts";

@@ -17,9 +17,9 @@ export {
   TcpStreams,
   UdpDatagrams,
   udpTcp,
-} from "../node/index.ts";
-export type { Lookup, TcpOptions, UdpOptions, UdpTcpOptions } from "../node/index.ts";
+} from "../platform/index.ts";
+export type { Lookup, TcpOptions, UdpOptions, UdpTcpOptions } from "../platform/index.ts";
 
 /** @tier internal */
-export { advertisableAddress, chooseAddress } from "../node/index.ts";
-export type { AdvertisedAddress } from "../node/index.ts";
+export { advertisableAddress, chooseAddress } from "../platform/index.ts";
+export type { AdvertisedAddress } from "../platform/index.ts";

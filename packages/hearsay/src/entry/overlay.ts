@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export type { NeighbourEvent } from "../overlay/index.ts";
+export type { NeighbourEvent } from "../protocols/topics/overlay/index.ts";
 
 /** @tier building-block */
 export {
@@ -18,7 +18,7 @@ export {
   resolveRandomLinksConfig,
   SAMPLING_PRESETS,
   Speakers,
-} from "../overlay/index.ts";
+} from "../protocols/topics/overlay/index.ts";
 export {
   asymmetry,
   clustering,
@@ -40,7 +40,7 @@ export {
   spread,
   strongComponents,
   undirected,
-} from "../overlay/research/index.ts";
+} from "../../../simulator/src/research/overlay/index.ts";
 export type {
   HyParViewCommand,
   HyParViewConfig,
@@ -54,7 +54,7 @@ export type {
   RandomLinksOptions,
   SamplingPreset,
   WakeCommand,
-} from "../overlay/index.ts";
+} from "../protocols/topics/overlay/index.ts";
 export type {
   Graph,
   NamedGraph,
@@ -62,7 +62,7 @@ export type {
   Site,
   SpatialWeighting,
   Spread,
-} from "../overlay/research/index.ts";
+} from "../../../simulator/src/research/overlay/index.ts";
 
 /** @tier internal */
 export {
@@ -71,13 +71,13 @@ export {
   PEER_SAMPLING,
   PEER_SAMPLING_CHANNEL,
   RANDOM_LINKS,
-} from "../overlay/index.ts";
+} from "../protocols/topics/overlay/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {
   /** @deprecated Import it from `hearsay/conformance`. */
   samplerConformance,
-} from "../conformance/sampler.ts";
+} from "../../../simulator/src/conformance/sampler.ts";
 export type {
   /** @deprecated Import it from `hearsay/conformance`. */
   SamplerCase,
@@ -85,4 +85,4 @@ export type {
   SamplerStage,
   /** @deprecated Import it from `hearsay/conformance`. */
   SamplerSubject,
-} from "../conformance/sampler.ts";
+} from "../../../simulator/src/conformance/sampler.ts";

@@ -12,7 +12,7 @@ export {
   RECORDING_VERSION,
   RecordingError,
   Replayer,
-} from "../recording/index.ts";
+} from "../core/recording/index.ts";
 export type {
   BytesDigest,
   Difference,
@@ -30,7 +30,7 @@ export type {
   ReplayOptions,
   ReplayStep,
   StateRecord,
-} from "../recording/index.ts";
+} from "../core/recording/index.ts";
 
 /** @tier internal */
 export {
@@ -42,10 +42,10 @@ export {
   readPlain,
   stateOf,
   writePlain,
-} from "../recording/index.ts";
+} from "../core/recording/index.ts";
 
 // Names that another module gives another meaning.
 export type {
   /** @deprecated Use `BytesDigest`. */
   BytesDigest as Digest,
-} from "../recording/index.ts";
+} from "../core/recording/index.ts";

@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export type { KindLabel, SnapshotStore } from "../replication/index.ts";
+export type { KindLabel, SnapshotStore } from "../protocols/maps/replication/index.ts";
 
 /** @tier internal */
 export {
@@ -31,7 +31,7 @@ export {
   replicaOfSum,
   storeNameOf,
   writeMapSnapshot,
-} from "../replication/index.ts";
+} from "../protocols/maps/replication/index.ts";
 export type {
   AwaitedCopies,
   HostedMapOptions,
@@ -53,4 +53,4 @@ export type {
   ObservedRemoveMap,
   SharedCrdt,
   SnapshotRead,
-} from "../replication/index.ts";
+} from "../protocols/maps/replication/index.ts";

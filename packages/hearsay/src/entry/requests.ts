@@ -4,10 +4,10 @@
  */
 
 /** @tier stable */
-export type { RequestsConfig } from "../requests/index.ts";
+export type { RequestsConfig } from "../protocols/messages/requests/index.ts";
 
 /** @tier building-block */
-export { Requests, resolveRequestsConfig } from "../requests/index.ts";
+export { Requests, resolveRequestsConfig } from "../protocols/messages/requests/index.ts";
 export type {
   EncodedValue,
   KeyLine,
@@ -19,7 +19,7 @@ export type {
   RequestsCommand,
   RequestsEvent,
   RequestsOptions,
-} from "../requests/index.ts";
+} from "../protocols/messages/requests/index.ts";
 
 /** @tier internal */
 export {
@@ -28,7 +28,7 @@ export {
   MAX_REQUEST_KEY_BYTES,
   MAX_WORDS_BYTES,
   REQUESTS_CHANNEL,
-} from "../requests/index.ts";
+} from "../protocols/messages/requests/index.ts";
 export type {
   AnswerEnd,
   AnswerMessage,
@@ -38,4 +38,4 @@ export type {
   RefusalMessage,
   RequestMessage,
   RequestsMessage,
-} from "../requests/index.ts";
+} from "../protocols/messages/requests/index.ts";

@@ -27,7 +27,7 @@ export {
   SingleJob,
   textEncoding,
   Topic,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 export type {
   AggregateOptions,
   AggregatesOptions,
@@ -109,8 +109,8 @@ export type {
   UpdateOptions,
   ValueDefinition,
   WriteOptions,
-} from "../runtime/index.ts";
-export type { KindLabel, SnapshotStore } from "../replication/index.ts";
+} from "../api/index.ts";
+export type { KindLabel, SnapshotStore } from "../protocols/maps/replication/index.ts";
 
 /** @tier building-block */
 export {
@@ -122,7 +122,7 @@ export {
   replayNode,
   resolveNodeOptions,
   SILENT,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 export type {
   Clock,
   DatagramListener,
@@ -147,8 +147,8 @@ export type {
   TransportStream,
   Unsubscribe,
   WireOptions,
-} from "../runtime/index.ts";
-export type { MapsConfig } from "../replication/index.ts";
+} from "../api/index.ts";
+export type { MapsConfig } from "../protocols/maps/replication/index.ts";
 
 /** @tier internal */
 export {
@@ -170,14 +170,14 @@ export {
   METADATA_TAG,
   NO_SNAPSHOTS,
   resolveMaps,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 export type {
   Blueprint,
   CheckedNodeOptions,
   Engine,
   ResolvedMaps,
   ResolvedNodeOptions,
-} from "../runtime/index.ts";
+} from "../api/index.ts";
 
 // Names that have moved to `hearsay/replication`.
 export {
@@ -197,7 +197,7 @@ export {
   OBSERVED_REMOVE,
   /** @deprecated Import it from `hearsay/replication`. */
   storeNameOf,
-} from "../replication/index.ts";
+} from "../protocols/maps/replication/index.ts";
 export type {
   /** @deprecated Import it from `hearsay/replication`. */
   AwaitedCopies,
@@ -219,7 +219,7 @@ export type {
   MapStoreOptions,
   /** @deprecated Import it from `hearsay/replication`. */
   ObservedRemoveMap,
-} from "../replication/index.ts";
+} from "../protocols/maps/replication/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {
@@ -229,10 +229,10 @@ export {
   streamConformance,
   /** @deprecated Import it from `hearsay/conformance`. */
   transportConformance,
-} from "../conformance/transport.ts";
+} from "../../../simulator/src/conformance/transport.ts";
 export type {
   /** @deprecated Use `TransportCase` of `hearsay/conformance`. */
   TransportCase as ConformanceCase,
   /** @deprecated Use `TransportSubject` of `hearsay/conformance`. */
   TransportSubject as ConformanceSubject,
-} from "../conformance/transport.ts";
+} from "../../../simulator/src/conformance/transport.ts";

@@ -16,7 +16,7 @@ export {
   TrialError,
   VirtualArbiter,
   VirtualCluster,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 export type {
   ClusterSettings,
   CommonOptions,
@@ -43,7 +43,7 @@ export type {
   WaitOptions,
   WireMode,
   WorldLinks,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 
 /** @tier building-block */
 export {
@@ -81,7 +81,7 @@ export {
   Watch,
   way,
   World,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 export type {
   CampaignOptions,
   Checker,
@@ -116,7 +116,7 @@ export type {
   WorldNodeStats,
   WorldOptions,
   WorldSend,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 
 /** @tier internal */
 export {
@@ -128,7 +128,7 @@ export {
   Roster,
   runScenarioWith,
   Secrets,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 export type {
   ClusterCommand,
   HeldSecrets,
@@ -146,10 +146,10 @@ export type {
   ShapeCommand,
   StoryWire,
   TimeCommand,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";
 
 // Names that another module gives another meaning.
 export type {
   /** @deprecated Use `HeldSecrets`. */
   HeldSecrets as Holding,
-} from "../sim/index.ts";
+} from "../../../simulator/src/index.ts";

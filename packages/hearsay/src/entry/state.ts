@@ -4,10 +4,14 @@
  */
 
 /** @tier stable */
-export type { DeltaOrder, StateLoss } from "../state/index.ts";
+export type { DeltaOrder, StateLoss } from "../protocols/state/scuttlebutt/index.ts";
 
 /** @tier building-block */
-export { resolveStateConfig, STATE_DEFAULTS, ThreeWayExchange } from "../state/index.ts";
+export {
+  resolveStateConfig,
+  STATE_DEFAULTS,
+  ThreeWayExchange,
+} from "../protocols/state/scuttlebutt/index.ts";
 export type {
   StateChanged,
   StateCommand,
@@ -15,10 +19,14 @@ export type {
   StateDefended,
   StateRow,
   ThreeWayExchangeOptions,
-} from "../state/index.ts";
+} from "../protocols/state/scuttlebutt/index.ts";
 
 /** @tier internal */
-export { GossipTargets, LEAST_PACKET_BYTES, STATE_CHANNEL } from "../state/index.ts";
+export {
+  GossipTargets,
+  LEAST_PACKET_BYTES,
+  STATE_CHANNEL,
+} from "../protocols/state/scuttlebutt/index.ts";
 export type {
   DeltaEntry,
   OwnerDelta,
@@ -28,7 +36,7 @@ export type {
   StateMessage,
   StateSyn,
   TargetPorts,
-} from "../state/index.ts";
+} from "../protocols/state/scuttlebutt/index.ts";
 
 // Names that another module gives another meaning.
 export type {
@@ -40,4 +48,4 @@ export type {
   StateDigest as Digest,
   /** @deprecated Use `StateSyn`. */
   StateSyn as Syn,
-} from "../state/index.ts";
+} from "../protocols/state/scuttlebutt/index.ts";

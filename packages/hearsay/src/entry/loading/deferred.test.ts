@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { nodePorts } from "../../node/index.ts";
-import { HearsayNode, resolveNodeOptions } from "../../runtime/index.ts";
+import { nodePorts } from "../../platform/index.ts";
+import { HearsayNode, resolveNodeOptions } from "../../api/index.ts";
 import * as whole from "../index.ts";
 import * as deferred from "./deferred.ts";
 

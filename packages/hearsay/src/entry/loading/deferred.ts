@@ -3,16 +3,16 @@
  * @see docs/decisions/0020-bundled-entry-points.md
  * @module
  */
-import { makeProcessNode, sharedProcessNode } from "../../node/process-nodes.ts";
-import type { Construct } from "../../node/process-nodes.ts";
-import { checkNodeOptions, HearsayNode } from "../../runtime/index.ts";
-import type { Engine, NodeOptions } from "../../runtime/index.ts";
+import { makeProcessNode, sharedProcessNode } from "../../platform/process-nodes.ts";
+import type { Construct } from "../../platform/process-nodes.ts";
+import { checkNodeOptions, HearsayNode } from "../../api/index.ts";
+import type { Engine, NodeOptions } from "../../api/index.ts";
 
 // Not from ../index.ts: Node would load that as a further file. deferred.test.ts keeps the two lists equal.
-export { quantileOf } from "../../aggregation/index.ts";
-export { diagnose, FINDING_CODES } from "../../diagnosis/index.ts";
-export { HearsayError } from "../../kernel/index.ts";
-export { explainInWords } from "../../membership/index.ts";
+export { quantileOf } from "../../protocols/state/aggregation/index.ts";
+export { diagnose, FINDING_CODES } from "../../protocols/membership/diagnosis/index.ts";
+export { HearsayError } from "../../core/kernel/index.ts";
+export { explainInWords } from "../../protocols/membership/swim/index.ts";
 export {
   Aggregate,
   bytesEncoding,
@@ -36,7 +36,7 @@ export {
   SerfQuery,
   textEncoding,
   Topic,
-} from "../../runtime/index.ts";
+} from "../../api/index.ts";
 export { createDeferredNode as createNode, sharedDeferredNode as sharedNode };
 
 async function engine(): Promise<Engine> {

@@ -2,4 +2,4 @@
  * What the first `start()` loads.
  * @module
  */
-export { ENGINE } from "../../runtime/index.ts";
+export { ENGINE } from "../../api/index.ts";

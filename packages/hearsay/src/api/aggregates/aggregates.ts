@@ -1,0 +1,194 @@
+/**
+ * The aggregates of a node: those that its application has defined, and where their values come from.
+ * @module
+ */
+import {
+  isValue,
+  MAX_AGGREGATE_NAME,
+  MAX_AGGREGATES,
+} from "../../protocols/state/aggregation/index.ts";
+import type {
+  Aggregated,
+  AggregateResult,
+  AveragingCommand,
+  AveragingConfig,
+  ValueWanted,
+} from "../../protocols/state/aggregation/index.ts";
+import { utf8Size } from "../../core/codec/index.ts";
+import { HearsayError, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import type { NodeEvent, OptionTable } from "../../core/kernel/index.ts";
+import { Aggregate } from "./aggregate.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+
+/** Options of averaging, the same on every node. */
+export type AggregatesOptions = Partial<AveragingConfig>;
+
+/**
+ * A node's overrides of the protocol's defaults. A result every four seconds, with quantiles. By
+ * then the spread of the means is about 1/100,000 of that of the values.
+ */
+export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };
+
+/** Options of one aggregate. */
+export interface AggregateOptions {
+  /**
+   * Least and greatest value. Values of other nodes outside are refused, so that one wrong node
+   * cannot spoil the result. @default any number up to 10^100
+   */
+  readonly bounds?: readonly [least: number, most: number];
+  /**
+   * Whether the node takes part only while some node reads the result by `next`, `subscribe` or
+   * `for await`, or has defined the aggregate without this option. Until then it costs nothing. The
+   * first result takes two epochs. @default false
+   */
+  readonly onDemand?: boolean;
+}
+
+export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = optionTable<AggregateOptions>(
+  {
+    bounds: option.rule("two numbers, the lesser first", isRange, undefined),
+    onDemand: option.unchecked("true or false", false),
+  },
+  { ignoresUnknown: true },
+);
+
+/** Returns this node's value, or `undefined` if it only reads the results. */
+export type AggregateValue = () => number | undefined;
+
+export interface AggregatesPorts {
+  /** Ignored while the node does not run. */
+  command(command: AveragingCommand): void;
+  result(aggregate: string, inProgress: boolean): AggregateResult | undefined;
+  onError(error: unknown): void;
+  readonly buffer: EventBuffer;
+}
+
+interface Defined {
+  readonly aggregate: Aggregate;
+  readonly value: AggregateValue;
+  readonly options: AggregateOptions;
+}
+
+export class Aggregates implements Subsystem {
+  readonly #ports: AggregatesPorts;
+  readonly #defined = new Map<string, Defined>();
+  /** Why there are no further results: the node was stopped. */
+  #ended: Error | undefined;
+
+  constructor(ports: AggregatesPorts) {
+    this.#ports = ports;
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  define(name: string, value: AggregateValue, given: AggregateOptions): Aggregate {
+    checkName(name);
+    if (typeof value !== "function") throw optionError("value", "a function", value);
+    const options = AGGREGATE_OPTIONS.resolve(given);
+    if (this.#defined.has(name)) {
+      throw optionError("aggregate", "a name that this node has not defined yet", name);
+    }
+    if (this.#defined.size >= MAX_AGGREGATES) {
+      throw new HearsayError("ERR_QUEUE_FULL", `${MAX_AGGREGATES} aggregates are defined already`);
+    }
+    const aggregate = new Aggregate(name, {
+      result: (inProgress) => this.#ports.result(name, inProgress),
+      withdraw: () => this.#withdraw(name),
+      want: () => this.#ports.command({ type: "want", aggregate: name }),
+      onError: (error) => this.#ports.onError(error),
+      buffer: this.#ports.buffer,
+    });
+    this.#defined.set(name, { aggregate, value, options });
+    if (this.#ended === undefined) this.#contribute(name);
+    else aggregate.end(this.#ended);
+    return aggregate;
+  }
+
+  all(): Aggregate[] {
+    return [...this.#defined.values()].map(({ aggregate }) => aggregate);
+  }
+
+  start(): void {
+    for (const [name, { aggregate }] of this.#defined) {
+      this.#contribute(name);
+      aggregate.renew();
+    }
+  }
+
+  deliver(event: NodeEvent): boolean {
+    switch (event.type) {
+      case "valueWanted":
+        this.#contribute((event as ValueWanted).aggregate);
+        return true;
+      case "aggregated":
+        return this.#onAggregated(event as Aggregated);
+      default:
+        return false;
+    }
+  }
+
+  /** The node leaves: its value no longer counts, and it gets no further results. */
+  leave(): void {
+    for (const name of this.#defined.keys()) {
+      this.#ports.command({ type: "withdraw", aggregate: name });
+    }
+  }
+
+  close(error: Error): void {
+    this.#ended = error;
+    for (const aggregate of this.all()) aggregate.end(error);
+  }
+
+  /** Asks the application for its value, and hands it to the machine for the next epoch. */
+  #contribute(name: string): void {
+    const defined = this.#defined.get(name);
+    if (defined === undefined) return;
+    const value = this.#valueOf(name, defined.value);
+    const { bounds, onDemand = false } = defined.options;
+    const command = { type: "contribute", aggregate: name, value, onDemand } as const;
+    this.#ports.command(bounds === undefined ? command : { ...command, bounds });
+  }
+
+  /**
+   * If the function of the application fails, the node has no value. That is better than an old
+   * one.
+   */
+  #valueOf(name: string, valueOf: AggregateValue): number | undefined {
+    try {
+      const value = valueOf();
+      if (value === undefined || isValue(value)) return value;
+      const expected = "a number from -10^100 to 10^100, or undefined";
+      throw optionError(`value of aggregate ${name}`, expected, value);
+    } catch (error) {
+      this.#ports.onError(error);
+      return undefined;
+    }
+  }
+
+  /** Returns whether the event belongs to an aggregate that is defined here. */
+  #onAggregated(event: Aggregated): boolean {
+    const defined = this.#defined.get(event.result.aggregate);
+    defined?.aggregate.deliver(event);
+    return defined !== undefined;
+  }
+
+  #withdraw(name: string): void {
+    const defined = this.#defined.get(name);
+    if (defined === undefined) return;
+    this.#defined.delete(name);
+    this.#ports.command({ type: "withdraw", aggregate: name });
+    defined.aggregate.end(new HearsayError("ERR_STATE", `the aggregate ${name} was closed`));
+  }
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+function checkName(name: unknown): void {
+  const expected = `text of 1 to ${MAX_AGGREGATE_NAME} bytes`;
+  if (typeof name !== "string" || name === "") throw optionError("aggregate", expected, name);
+  if (utf8Size(name) > MAX_AGGREGATE_NAME) throw optionError("aggregate", expected, name);
+}
+
+function isRange(bounds: unknown): boolean {
+  const [least, most] = Array.isArray(bounds) ? bounds : [];
+  return isValue(least) && isValue(most) && least <= most;
+}

@@ -1,0 +1,398 @@
+/**
+ * This node's part in the agreement of one ring: turns calls into commands of the machine, and its events into callbacks.
+ *
+ *     new ──the node is ready, and the disk is read──▶ open ──close──▶ leaving ──removed from the view──▶ gone
+ *
+ * @module
+ */
+import type {
+  AgreementEvent,
+  ClaimEnd,
+  Halt,
+  LedgerRecord,
+} from "../../protocols/locks/agreement/index.ts";
+import type {
+  CommittedRecords,
+  RingCommand,
+  RingState,
+} from "../../protocols/locks/agreement/index.ts";
+import { MAX_CLAIMS, oldMembersHalt } from "../../protocols/locks/agreement/index.ts";
+import { HearsayError, NO_PEER } from "../../core/kernel/index.ts";
+import type { PeerId } from "../../core/kernel/index.ts";
+import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
+import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import { noop } from "../noop.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Readiness } from "../rings/readiness.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { VoterFile } from "./voter-file.ts";
+
+export interface ClaimOptions {
+  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  readonly key: string;
+  readonly ttlMs?: number;
+  readonly rebalances?: boolean;
+  /** A granted claim that passes its grant to this one, and is released. */
+  readonly replaces?: ClaimHandle | undefined;
+  granted(token: number): void;
+  /** If the claim was granted, the caller must end its work and then release the claim. */
+  ended(why: ClaimEnd): void;
+}
+
+/** A claim of this node. */
+export interface ClaimHandle {
+  readonly id: number;
+  release(): void;
+}
+
+interface Claim extends ClaimOptions {
+  id: number;
+  phase: "unsent" | "sent" | "granted";
+  release(): void;
+}
+
+type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
+
+/** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
+const HEAD_START_MS = 200;
+
+const NOT_READY: Halt = {
+  why: "notReady",
+  words: "this node has not joined its cluster yet: wait for ring.ready()",
+  cure: "Check its seeds",
+  missing: [],
+};
+
+export class Group {
+  readonly name: string;
+  readonly options: ResolvedRingOptions;
+  readonly #groups: GroupContext;
+  /** `undefined` if its votes are kept in memory only. */
+  readonly #file: VoterFile | undefined;
+  readonly #claims = new Map<number, Claim>();
+  readonly #records = new Map<number, (isCommitted: boolean) => void>();
+  readonly #watchers = new Set<() => void>();
+  readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
+  #beforeRetiring: () => void = noop;
+  #phase: "new" | "loading" | "open" | "closed" = "new";
+  /** Without a policy, agreement starts only with the first claim. */
+  #isDormant: boolean;
+
+  constructor(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean,
+    groups: GroupContext,
+    file: VoterFile | undefined,
+  ) {
+    this.name = name;
+    this.options = options;
+    this.#isDormant = isDormant;
+    this.#groups = groups;
+    this.#file = file;
+  }
+
+  /** What the machine knows of the ring, while that is open there. */
+  get state(): Readonly<RingState> | undefined {
+    return this.#phase === "open"
+      ? this.#groups.host.running?.agreement.ring(this.name)
+      : undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#phase === "closed";
+  }
+
+  /** Whether a member of hearsay 0.1 or 0.2 is alive. This node then acts in no group. */
+  get isBlocked(): boolean {
+    return this.#groups.oldMembers.length > 0;
+  }
+
+  /** Whether this node has a view, and with a policy a lease that lasts. */
+  get mayAct(): boolean {
+    const { host, clock } = this.#groups;
+    if (this.#phase !== "open" || this.isBlocked) return false;
+    return host.running?.agreement.mayAct(this.name, clock.now()) === true;
+  }
+
+  /** For how many ms it may act at least, by its own clock. */
+  get leaseMs(): number {
+    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#groups.clock.now() : 0;
+  }
+
+  /** Whether it has the tags of the ring. */
+  get isEligible(): boolean {
+    const local = this.#groups.host.running?.membership.local;
+    return local !== undefined && !this.isClosed && hasTags(local, this.options);
+  }
+
+  /** Whether it takes its share of the keys. */
+  get isMember(): boolean {
+    const { state } = this;
+    return (
+      state !== undefined && state.wanted.isEligible && !state.isRetired && !this.#groups.isLeaving
+    );
+  }
+
+  get isHalted(): boolean {
+    const { state } = this;
+    if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
+    if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
+    return state?.coordinator === undefined && this.isEligible;
+  }
+
+  /** Why it may not act, or has no coordinator. */
+  get halt(): Halt {
+    if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
+    const { state } = this;
+    return (state && this.#groups.host.running?.agreement.haltOf(state)) ?? NOT_READY;
+  }
+
+  /** The coordinator that this node follows; after `close`, the last one that was announced. */
+  get coordinator(): string | undefined {
+    if (!this.isClosed) return this.state?.coordinator;
+    return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
+  }
+
+  /** `undefined` also if it is this node. */
+  get coordinatorPeer(): PeerId | undefined {
+    const peer = this.#groups.host.running?.agreement.cluster.peerOf(this.coordinator ?? "");
+    return peer === NO_PEER ? undefined : peer;
+  }
+
+  /** The member that has the grant of a key, as far as this node knows. */
+  holderOf(key: string): string | undefined {
+    const ledger = this.mayAct ? this.state?.ledger : undefined;
+    const run = ledger?.grants.get(key)?.run;
+    return run === undefined
+      ? undefined
+      : ledger?.members.find((member) => member.run === run)?.name;
+  }
+
+  /**
+   * How long this node delays its claim, so that the voter which rendezvous hashing prefers comes
+   * first. This spreads jobs and ticks over the members.
+   */
+  headStartMs(name: string): number {
+    const { ledger, run } = this.state ?? {};
+    const voters = ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+    const line = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 })));
+    const first = line.owner(name);
+    return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;
+  }
+
+  /** Calls back when view, lease, grants or the tags of this node may have changed. */
+  watch(watcher: () => void): Unsubscribe {
+    this.#watchers.add(watcher);
+    return () => void this.#watchers.delete(watcher);
+  }
+
+  /** Calls back before this node asks to be removed. Records of that call still reach the next coordinator. */
+  beforeRetiring(callback: () => void): void {
+    this.#beforeRetiring = callback;
+  }
+
+  /** Reports the checkpoint of the records' store; `undefined` if the store is incomplete. */
+  keep(checkpoint: string | undefined): void {
+    const { state } = this;
+    if (state !== undefined && state.wanted.kept !== checkpoint) {
+      this.#command({ type: "keep", checkpoint });
+    }
+  }
+
+  /** Calls back with the records of each commit. */
+  watchRecords(watcher: (committed: CommittedRecords) => void): void {
+    this.#recordWatchers.add(watcher);
+  }
+
+  /**
+   * Asks for a job, a lock or a tick. No callback comes before this has returned.
+   * @throws HearsayError `ERR_QUEUE_FULL`
+   */
+  claim(options: ClaimOptions): ClaimHandle {
+    if (this.#claims.size >= MAX_CLAIMS) {
+      const message = `${MAX_CLAIMS} calls wait in ring ${this.name} already: await some of them`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const release = (): void => this.#release(claim);
+    const claim: Claim = { ...options, id: this.#groups.nextId(), phase: "unsent", release };
+    this.#claims.set(claim.id, claim);
+    void Promise.resolve().then(() => {
+      if (this.isClosed) this.#endClaim(claim.id, "ineligible");
+      else this.#send(claim);
+      this.wake();
+    });
+    return claim;
+  }
+
+  /** At the coordinator: resolves with whether the records are committed. If not, they may still be. */
+  record(records: readonly LedgerRecord[]): Promise<boolean> {
+    if (this.state === undefined) return Promise.resolve(false);
+    const id = this.#groups.nextId();
+    return new Promise((resolve) => {
+      this.#records.set(id, resolve);
+      this.#command({ type: "record", id, records });
+    });
+  }
+
+  /** Starts agreement, also without a policy. */
+  wake(): void {
+    if (!this.#isDormant) return;
+    this.#isDormant = false;
+    if (this.state?.isDormant === true) this.#open(undefined);
+  }
+
+  /** The node has become ready, or its tags have changed. */
+  refresh(): void {
+    const { host, readiness } = this.#groups;
+    const file = this.#file;
+    if (host.running === undefined || this.isClosed) return;
+    if (!this.isEligible) this.#beforeRetiring();
+    if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
+    // A node that reaches no seed may be partitioned, and founding a ring would cause a split
+    // brain. An arbiter prevents that.
+    const isAlone =
+      readiness.by === "alone" && !["all", "arbiter"].includes(String(this.options.rule));
+    if (this.#phase !== "new" || readiness.by === undefined || isAlone) return;
+    if (file === undefined) return this.#open(undefined);
+    this.#phase = "loading";
+    void file.read().then((saved) => this.#phase === "loading" && this.#open(saved));
+  }
+
+  /** The machine leaves the view when all grants are released. */
+  close(): void {
+    const wasOpen = this.#phase === "open";
+    if (wasOpen) this.#beforeRetiring();
+    this.#phase = "closed";
+    if (wasOpen) this.#command({ type: "close" });
+    for (const id of this.#claims.keys()) this.#endClaim(id, "ineligible");
+    for (const watcher of this.#watchers) watcher();
+    this.#watchers.clear();
+  }
+
+  /**
+   * The group gets no further events. Until this call, a closed group still learns whether its last
+   * records are committed.
+   */
+  end(): void {
+    for (const resolve of this.#records.values()) resolve(false);
+    this.#records.clear();
+  }
+
+  deliver(event: AgreementEvent): void {
+    switch (event.type) {
+      case "ringChanged":
+        for (const watcher of this.#watchers) watcher();
+        return;
+      case "oldMembersChanged":
+        return this.#onOldMembers();
+      case "claimGranted":
+        return this.#grant(event.id, event.token);
+      case "claimEnded":
+        return this.#endClaim(event.id, event.why);
+      case "recorded":
+        this.#records.get(event.id)?.(event.isCommitted);
+        this.#records.delete(event.id);
+        return;
+      case "recordsChanged":
+        for (const watcher of this.#recordWatchers) watcher(event);
+        return;
+      default:
+    }
+  }
+
+  get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
+    const weight = weightOf(this.#groups.host.need().membership.local, this.options);
+    return { isEligible: this.isEligible, weight };
+  }
+
+  #open(saved: Uint8Array | undefined): void {
+    const { host, clock } = this.#groups;
+    if (host.running === undefined) return;
+    const waiting = this.#phase === "open" ? [] : [...this.#claims.values()];
+    const wallMs = clock.wallMs?.() ?? 1000 * clock.epochSeconds();
+    const memory = { wallMs, hasDisk: this.#file !== undefined, saved };
+    this.#phase = "open";
+    this.#command({
+      type: "open",
+      rule: this.options.rule,
+      ...this.#candidacy,
+      isDormant: this.#isDormant,
+      ...memory,
+    });
+    for (const claim of waiting) this.#send(claim);
+    this.deliver({ type: "ringChanged", ring: this.name });
+  }
+
+  /**
+   * While an old member is alive, the machine has no claims of this node. So work resumes with a
+   * new fencing token, which is greater than those that the old member has drawn meanwhile.
+   */
+  #onOldMembers(): void {
+    for (const claim of Array.from(this.#claims.values())) {
+      if (!this.isBlocked) this.#send(claim);
+      else if (claim.phase === "granted") claim.ended("olderMember");
+      else if (claim.phase === "sent") this.#withdraw(claim);
+    }
+    this.deliver({ type: "ringChanged", ring: this.name });
+  }
+
+  /** The claim gets a new id, because a grant for the released one may be in flight. */
+  #withdraw(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
+    claim.phase = "unsent";
+    claim.id = this.#groups.nextId();
+    this.#claims.set(claim.id, claim);
+    this.#command({ type: "release", id });
+  }
+
+  #send(claim: Claim): void {
+    const { id, key, ttlMs = 0, rebalances = false } = claim;
+    if (this.#phase !== "open" || this.isBlocked) return;
+    if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
+    claim.phase = "sent";
+    const replaces = claim.replaces?.id ?? 0;
+    this.#claims.delete(replaces);
+    this.#command({ type: "claim", claim: { id, key, ttlMs, replaces, rebalances } });
+  }
+
+  /** The machine keeps a tick until all know that it is taken. */
+  #grant(id: number, token: number): void {
+    const claim = this.#claims.get(id);
+    if (claim === undefined) return;
+    claim.phase = "granted";
+    if (claim.ttlMs !== undefined) this.#claims.delete(id);
+    claim.granted(token);
+  }
+
+  #endClaim(id: number, why: ClaimEnd): void {
+    const claim = this.#claims.get(id);
+    if (claim?.phase !== "granted") this.#claims.delete(id);
+    claim?.ended(why);
+  }
+
+  #release(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
+    this.#command({ type: "release", id });
+    // The machine may not have got the claim that was to replace it.
+    claim.replaces?.release();
+  }
+
+  #command(body: RingCommandBody<RingCommand>): void {
+    this.#groups.command({ ...body, ring: this.name } as RingCommand);
+  }
+}
+
+/** What all groups of a node share. `Groups` implements it. */
+export interface GroupContext {
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  readonly isLeaving: boolean;
+  readonly oldMembers: readonly string[];
+  nextId(): number;
+  command(command: RingCommand): void;
+}

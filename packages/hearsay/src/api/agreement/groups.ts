@@ -1,0 +1,276 @@
+/**
+ * This node's part in agreement: its groups, and the disk and the arbiters that the machine asks for.
+ * @module
+ */
+import type { AgreementCommand, AgreementEvent } from "../../protocols/locks/agreement/index.ts";
+import { listed } from "../../protocols/locks/agreement/index.ts";
+import { HearsayError, Waiters } from "../../core/kernel/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
+import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Clock } from "../host/clock.ts";
+import type { Readiness } from "../rings/readiness.ts";
+import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import { noop } from "../noop.ts";
+import { ArbiterClient } from "./arbiter-client.ts";
+import { Group } from "./group.ts";
+import { VoterFile } from "./voter-file.ts";
+
+/** Kept until the machine has left the ring. */
+interface Entry {
+  readonly group: Group;
+  readonly file: VoterFile | undefined;
+  readonly arbiter: ArbiterClient | undefined;
+  /** Policies of other members that were reported. */
+  readonly otherRules: Set<string>;
+}
+
+const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
+  "ringChanged",
+  "ringLeft",
+  "ringAsked",
+  "claimGranted",
+  "claimEnded",
+  "recorded",
+  "recordsChanged",
+  "ringMemoryLost",
+  "ringRuleDiffers",
+  "ringSave",
+  "arbiterCall",
+  "memberDismissed",
+  "oldMembersChanged",
+]);
+
+export class Groups implements Subsystem {
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
+  isLeaving = false;
+  readonly #store: SnapshotStore | undefined;
+  readonly #leaseMs: number;
+  readonly #entries = new Map<string, Entry>();
+  readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
+  readonly #left = new Waiters();
+  #onAsked: (ring: string, rule: string) => void = noop;
+  #count = 0;
+  /** Whether it has left a ring, whose last messages may still be in flight. */
+  #hasLeftAny = false;
+  #hasReportedOldMembers = false;
+  #isOver = false;
+
+  constructor(
+    host: SubsystemHost,
+    clock: Clock,
+    readiness: Readiness,
+    store: SnapshotStore | undefined,
+    leaseMs: number,
+  ) {
+    this.host = host;
+    this.clock = clock;
+    this.readiness = readiness;
+    this.#store = store;
+    this.#leaseMs = leaseMs;
+  }
+
+  /** The living members that run hearsay 0.1 or 0.2. */
+  get oldMembers(): readonly string[] {
+    return this.host.running?.agreement.cluster.oldMembers ?? [];
+  }
+
+  /** An id for a claim or a record, unique in this node. */
+  nextId(): number {
+    return ++this.#count;
+  }
+
+  command(command: AgreementCommand): void {
+    const { driver, agreement } = this.host.running ?? {};
+    if (agreement !== undefined) driver?.command(agreement.name, command);
+  }
+
+  /**
+   * Begins this node's part in the ring of this name. If the node is still leaving that ring, it
+   * stays in it.
+   * @param isDormant whether it waits for `wake`, or for another member
+   */
+  open(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean = options.rule === "all",
+  ): Group {
+    const { host, clock } = this;
+    const store = this.#store;
+    const { rule, policy } = options;
+    this.#sweep();
+    const before = this.#entries.get(name);
+    before?.group.end();
+    const trouble = (error: Error): void => host.trouble(error);
+    const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter";
+    const file = hasVotes
+      ? (before?.file ?? new VoterFile(name, store, clock, trouble))
+      : undefined;
+    const given = typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
+    const arbiter =
+      given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
+    const group = new Group(name, options, isDormant, this, file);
+    this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
+    if (this.#isOver) group.close();
+    else group.refresh();
+    return group;
+  }
+
+  /** Calls back when another member founds or coordinates a ring that is not open here. */
+  watchAsked(watcher: (ring: string, rule: string) => void): void {
+    this.#onAsked = watcher;
+  }
+
+  /** The policy of a ring that other members have founded. */
+  announcedRule(name: string): string | undefined {
+    return this.host.running?.agreement.cluster.hintOf(name)?.rule;
+  }
+
+  /** Resolves with whether a view of any member has this name. */
+  dismiss(name: string): Promise<boolean> {
+    if (this.host.running === undefined) return Promise.resolve(false);
+    const id = this.nextId();
+    return new Promise((resolve) => {
+      this.#dismissals.set(id, resolve);
+      this.command({ type: "dismiss", id, name });
+    });
+  }
+
+  /** Closes all groups, the first time that it is called. Resolves when this node is in no view; `undefined` if it is in none. */
+  leave(): Promise<void> | undefined {
+    if (this.#isOver) return undefined;
+    this.#isOver = true;
+    this.isLeaving = true;
+    for (const { group } of this.#entries.values()) group.close();
+    if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
+    return this.#left.wait();
+  }
+
+  /** The rings with a policy that may still count on the vote of this node. */
+  unconfirmed(): string[] {
+    return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);
+  }
+
+  /** The node has become ready, or its tags have changed. */
+  refresh(): void {
+    for (const { group } of this.#entries.values()) group.refresh();
+  }
+
+  start(): void {
+    this.refresh();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
+    if (!EVENTS.has(event.type)) return false;
+    this.#handle(event as AgreementEvent);
+    return true;
+  }
+
+  close(): void {
+    this.#isOver = true;
+    for (const { group, file, arbiter } of this.#entries.values()) {
+      group.close();
+      group.end();
+      file?.end();
+      arbiter?.end();
+    }
+    for (const resolve of this.#dismissals.values()) resolve(false);
+    this.#left.resolve();
+  }
+
+  get #inView(): Group[] {
+    const agreement = this.host.running?.agreement;
+    const groups = Array.from(this.#entries.values(), ({ group }) => group);
+    return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+  }
+
+  #handle(event: AgreementEvent): void {
+    if (event.type === "oldMembersChanged") return this.#onOldMembers(event);
+    if (event.type === "memberDismissed") {
+      this.#dismissals.get(event.id)?.(event.isKnown);
+      this.#dismissals.delete(event.id);
+      return;
+    }
+    const { ring } = event;
+    if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
+    const entry = this.#entries.get(ring);
+    if (entry === undefined) return;
+    switch (event.type) {
+      case "ringSave": {
+        const saved = (): void => this.command({ type: "saved", ring, count: event.count });
+        return entry.file?.write(event.bytes, saved);
+      }
+      case "arbiterCall":
+        return entry.arbiter?.call(event, (answer) => {
+          this.command({ type: "arbitrated", ring, id: event.id, ...answer });
+        });
+      case "ringLeft":
+        this.#hasLeftAny ||= event.wasAwake;
+        this.#sweep();
+        if (this.#inView.length === 0) this.#left.resolve();
+        return;
+      case "ringMemoryLost":
+        return this.host.trouble(memoryLost(event));
+      case "ringRuleDiffers":
+        return this.#reportRule(entry, event.member, event.rule);
+      default:
+        entry.group.deliver(event);
+    }
+  }
+
+  /** Forgets the groups that are closed, and that the machine has left. */
+  #sweep(): void {
+    const agreement = this.host.running?.agreement;
+    for (const [name, { group, file, arbiter }] of this.#entries) {
+      if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
+      this.#entries.delete(name);
+      group.end();
+      file?.end();
+      arbiter?.end();
+    }
+  }
+
+  #reportRule({ group, otherRules }: Entry, member: string, rule: string): void {
+    if (otherRules.has(rule)) return;
+    otherRules.add(rule);
+    const own = String(group.options.rule);
+    const message =
+      `${member} has ring ${group.name} open with the policy ${rule}, and this node with ${own}. ` +
+      "Those that came later wait until the others have closed it. Set the same policy on all nodes";
+    const details = { option: "policy", expected: own, received: rule };
+    this.host.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+
+  #onOldMembers(event: AgreementEvent): void {
+    for (const { group } of this.#entries.values()) group.deliver(event);
+    const names = this.oldMembers;
+    if (names.length === 0 || this.#hasReportedOldMembers) return;
+    this.#hasReportedOldMembers = true;
+    const message =
+      `members with hearsay 0.1 or 0.2 are in the cluster: ${listed(names)}. Upgrade them to 0.3 first. ` +
+      "Until then, this node exchanges no data with them, and its jobs, locks, ticks, map updates " +
+      "and rings with a policy are stopped. See docs/upgrading.md";
+    this.host.trouble(new HearsayError("ERR_OLD_VERSION", message, { received: [...names] }));
+  }
+}
+
+function memoryLost({
+  ring,
+  cause,
+  names,
+}: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
+  const some = names.length > 5 ? `${names.slice(0, 5).join(", ")} and others` : names.join(", ");
+  const detail = {
+    restarted: `goes on without the memory of ${some}, which had ended`,
+    dismissed: `goes on without ${some}, which forceLeave has removed`,
+    foundedApart: `was founded twice, and the one of ${some} goes on; until now, both have acted`,
+  }[cause];
+  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
+}

@@ -1,0 +1,209 @@
+/**
+ * Makes `docs/api.md` of the classes that programs use, their documentation, and the declarations of events and errors.
+ * `npx vitest run reference -u` writes it anew.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { eventOf, methodsOf, wordsOf } from "./test/class-docs.ts";
+import type { DocumentedMethod, DocumentedType } from "./test/class-docs.ts";
+import { cell } from "./test/source-docs.ts";
+
+interface Group {
+  readonly title: string;
+  readonly intro: string;
+  /** File and class, each from the library's sources. */
+  readonly from: readonly (readonly [path: string, name: string])[];
+}
+
+const GROUPS: readonly Group[] = [
+  {
+    title: "Node",
+    intro: "`createNode(options)` returns a `HearsayNode`.",
+    from: [["api/node.ts", "HearsayNode"]],
+  },
+  {
+    title: "Keys",
+    intro: "`node.keys`. See [encryption](encryption.md).",
+    from: [["api/methods/node-keys.ts", "NodeKeys"]],
+  },
+  {
+    title: "Reliable channel",
+    intro: "`node.channel(name, listener)`. See [channels](channels.md).",
+    from: [["api/channels/reliable-channel.ts", "ReliableChannel"]],
+  },
+  {
+    title: "Presence",
+    intro: "`node.presence(room)`. See [presence](presence.md).",
+    from: [["api/presence/presence.ts", "Presence"]],
+  },
+  {
+    title: "Topic",
+    intro: "`node.topic(name)`. See [topics](topics.md).",
+    from: [["api/topics/topic.ts", "Topic"]],
+  },
+  {
+    title: "Map",
+    intro: "`node.map(name)`. See [maps](maps.md).",
+    from: [
+      ["api/maps/map.ts", "ReplicatedMap"],
+      ["api/maps/shared-value.ts", "SharedValue"],
+    ],
+  },
+  {
+    title: "Set",
+    intro:
+      "`node.set(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+    from: [["api/maps/set.ts", "ReplicatedSet"]],
+  },
+  {
+    title: "Counter",
+    intro:
+      "`node.counter(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+    from: [["api/maps/counter.ts", "ReplicatedCounter"]],
+  },
+  {
+    title: "State",
+    intro: "`node.state`. See [state of members](state.md).",
+    from: [["api/methods/node-state.ts", "NodeState"]],
+  },
+  {
+    title: "Ring",
+    intro: "`node.ring(name)`. See [one owner for each key](ownership.md).",
+    from: [["api/rings/ring.ts", "Ring"]],
+  },
+  {
+    title: "Job",
+    intro: "`node.single(name, fn)`. See [run it once](run-it-once.md#jobs).",
+    from: [["api/locks/single-job.ts", "SingleJob"]],
+  },
+  {
+    title: "Aggregate",
+    intro: "`node.aggregate(name, value)`. See [aggregates](aggregates.md).",
+    from: [["api/aggregates/aggregate.ts", "Aggregate"]],
+  },
+  {
+    title: "Serf",
+    intro: "`node.serf`. See [Serf](serf.md).",
+    from: [["api/serf/node-serf.ts", "NodeSerf"]],
+  },
+  {
+    title: "Serf: keys",
+    intro: "`node.serf.keys` changes the keys of all members.",
+    from: [["api/serf/serf-keys.ts", "SerfKeys"]],
+  },
+  {
+    title: "Virtual cluster",
+    intro: "`new VirtualCluster()` of `hearsay/sim`. See [testing](testing.md).",
+    from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualCluster"]],
+  },
+  {
+    title: "Virtual disk",
+    intro: "`cluster.disk(name)`.",
+    from: [["../../simulator/src/programs/virtual-disk.ts", "VirtualDisk"]],
+  },
+  {
+    title: "Virtual arbiter",
+    intro: "`new VirtualArbiter(cluster)` of `hearsay/sim`. See [testing](testing.md#faults).",
+    from: [["../../simulator/src/programs/virtual-arbiter.ts", "VirtualArbiter"]],
+  },
+  {
+    title: "World",
+    intro: "`new World(options)` of `hearsay/sim`. See [simulator](simulator.md).",
+    from: [["../../simulator/src/world/world.ts", "World"]],
+  },
+  {
+    title: "Links of a virtual network",
+    intro: "`links` of a world or a virtual cluster.",
+    from: [["../../simulator/src/world/world-links.ts", "WorldLinks"]],
+  },
+];
+
+/** Each event of a node: file, interface, and fields that the interface inherits. */
+const EVENTS: readonly (readonly [path: string, name: string, ...inherited: string[]])[] = [
+  ["protocols/membership/swim/events.ts", "ConflictEvent", "member", "reason"],
+  ["protocols/membership/swim/events.ts", "ProbedEvent"],
+  ["protocols/membership/swim/probing/udp-watch.ts", "UdpBlockedEvent"],
+  ["protocols/membership/swim/probing/udp-watch.ts", "UdpRestoredEvent"],
+  ["protocols/messages/messaging/events.ts", "MessageEvent"],
+  ["protocols/topics/overlay/events.ts", "NeighbourEvent"],
+  ["protocols/topics/broadcast/order/ordered.ts", "Skipped"],
+  [
+    "protocols/membership/detection/events.ts",
+    "JudgementOf",
+    "detector",
+    "name",
+    "silentMs",
+    "reason",
+  ],
+  ["api/events/node-events.ts", "MapReadyEvent"],
+  ["api/events/node-events.ts", "ReadyEvent"],
+  ["api/events/node-events.ts", "TroubleEvent"],
+  ["api/events/node-events.ts", "TenantEvent"],
+];
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string => `| ${cells.map(cell).join(" | ")} |`;
+  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
+}
+
+function section({ title, intro, from }: Group): string {
+  const methods = from.flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name));
+  expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
+  const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
+    const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
+    return [
+      `\`${call}\``,
+      does.replace(" @advanced", "<br>_Advanced: editors do not suggest it._"),
+    ];
+  });
+  return [`## ${title}`, intro, table(["call", "does"], rows)].join("\n\n");
+}
+
+function eventRows(): string[][] {
+  const ofMembers = wordsOf("hearsay/src/protocols/membership/swim/events.ts", "MemberEvent").map(
+    ({ type, meaning }) => ({ type, meaning, fields: ["member", "reason", "isSelf"] }),
+  );
+  const others = EVENTS.map(([path, name, ...inherited]) => {
+    const { type, meaning, fields } = eventOf(`hearsay/src/${path}`, name);
+    return { type, meaning, fields: [...inherited, ...fields] };
+  });
+  return [...ofMembers, ...others].map(({ type, fields, meaning }: DocumentedType) => {
+    expect(meaning, `event ${type} needs a comment`).not.toBe("");
+    const names = fields.filter((field) => field !== "at").map((field) => `\`${field}\``);
+    return [`\`${type}\``, names.join(", "), meaning];
+  });
+}
+
+function errorRows(): string[][] {
+  const codes = wordsOf("hearsay/src/core/kernel/errors.ts", "ErrorCode");
+  const present = codes.filter(({ meaning }) => !meaning.startsWith("Deprecated"));
+  return present.map(({ type, meaning }) => {
+    expect(meaning, `${type} needs a comment`).not.toBe("");
+    return [`\`${type}\``, meaning];
+  });
+}
+
+test("docs/api.md is made from the sources", async () => {
+  const page = `# Methods, events and errors
+
+The classes that programs use. The site (\`npm run site\`) has every public name with its types under "API". [Options](options.md) have a page of their own. This page is generated: \`npx vitest run reference -u\`.
+
+${GROUPS.map(section).join("\n\n")}
+
+## Events
+
+\`node.on(type, listener)\`, or \`for await (const event of node.events())\`. \`reason\` says why, as data; \`explainInWords\` puts it into sentences.
+
+${table(["event", "fields", "when"], eventRows())}
+
+## Errors
+
+Errors are a \`HearsayError\` with a stable \`code\`. If an option or argument is wrong, \`option\`, \`expected\` and \`received\` name it.
+
+${table(["code", "cause and cure"], errorRows())}
+`;
+  await expect(page).toMatchFileSnapshot(
+    fileURLToPath(new URL("../../../../docs/api.md", import.meta.url)),
+  );
+});

@@ -1,0 +1,176 @@
+/**
+ * Runs the machine `Bootstrap` for a node: its lookups go to the discovery provider, and its joins
+ * to membership.
+ * @module
+ */
+import { Bootstrap } from "../../protocols/membership/discovery/index.ts";
+import type {
+  KnownMember,
+  BootstrapEffects,
+  BootstrapInput,
+} from "../../protocols/membership/discovery/index.ts";
+import { later, NEVER, waitFor } from "../../core/kernel/index.ts";
+import type { Address, Discovery, DiscoveryQuery, HearsayError } from "../../core/kernel/index.ts";
+import type { ReadyBy } from "../events/node-events.ts";
+import type { Ports } from "../host/clock.ts";
+import { noSeedAnswered } from "../lifecycle/seeds.ts";
+import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
+import { noop } from "../noop.ts";
+import { askProvider, providerFailed, providerHangs, providerListsNothing } from "./listing.ts";
+import type { Listing } from "./listing.ts";
+
+export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
+  readonly provider: Discovery;
+  readonly self: Pick<DiscoveryQuery, "name" | "cluster"> & { readonly address: Address };
+  /** For entries without a port. */
+  readonly defaultPort: number;
+  readonly aloneAfterMs: number;
+  members(): readonly KnownMember[];
+  join(addresses: readonly Address[]): Promise<JoinResult>;
+  /** Gives membership the listed addresses. */
+  ask(addresses: readonly Address[]): void;
+  tried(): void;
+  ready(by: ReadyBy): void;
+  /** Reports a trouble that may repeat; `key` identifies it. */
+  trouble(key: string, error: HearsayError): void;
+}
+
+/**
+ * How long a node that ends waits for its provider. An entry that stays expires by itself. A
+ * shutdown must not wait long for it.
+ */
+const WITHDRAW_MS = 500;
+/** Addresses that a trouble names. A message of one line. */
+const NAMED_FAILURES = 5;
+
+export class BootstrapRunner implements SeedSource {
+  readonly #options: BootstrapRunnerOptions;
+  readonly #machine: Bootstrap;
+  /** Aborts the running lookup. */
+  #lookup: AbortController | undefined;
+  /** Settles when the provider has answered the latest lookup. */
+  #lookupDone: Promise<void> = Promise.resolve();
+  #listed: readonly Address[] = [];
+  readonly #failures = new Map<string, JoinResult["failed"][number]>();
+  #cancel: () => void = noop;
+  #isStopped = false;
+
+  constructor(options: BootstrapRunnerOptions) {
+    const { self, provider, aloneAfterMs, members } = options;
+    const isRegistry = provider.isRegistry === true;
+    this.#options = options;
+    this.#machine = new Bootstrap({ self: self.address, isRegistry, aloneAfterMs, members });
+  }
+
+  get failed(): JoinResult["failed"] {
+    return this.#options.members().length > 0 ? [] : [...this.#failures.values()];
+  }
+
+  start(): void {
+    this.#handle({ type: "start" });
+  }
+
+  wanted(): void {
+    if (!this.#isStopped) this.#options.ask(this.#listed);
+  }
+
+  joinedByHand(): void {
+    this.#handle({ type: "joinedByHand" });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+    this.#lookup?.abort();
+  }
+
+  async withdraw(): Promise<void> {
+    if (this.#isStopped) return;
+    const { provider, self, clock, trouble } = this.#options;
+    this.stop();
+    if (provider.withdraw === undefined) return;
+    const call = new AbortController();
+    // A running lookup may still register this node.
+    const done = this.#lookupDone
+      .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
+      .catch((cause: unknown) => trouble("withdraw", providerFailed(provider, cause)));
+    await waitFor<void>(
+      ({ resolve }) => {
+        // `stop` ends the wait, so that its timer does not outlive the node.
+        this.#cancel = resolve;
+        void done.then(() => resolve());
+      },
+      { deadline: { clock, at: later(clock.now(), WITHDRAW_MS), onTimeout: noop } },
+    );
+    call.abort();
+  }
+
+  #handle(input: BootstrapInput): void {
+    if (this.#isStopped) return;
+    const { clock, rng } = this.#options;
+    this.#machine.handle(input, clock.now(), rng, this.#effects);
+    const { deadline } = this.#machine;
+    // A listener of `ready` or `trouble` may have ended the node.
+    if (this.#isStopped || deadline === NEVER) return;
+    this.#cancel();
+    // After a pause of the process, read a waiting answer before the timeout.
+    const onTimeout = (): void => clock.afterIo(() => this.#handle({ type: "timeout" }));
+    this.#cancel = clock.wake(deadline, onTimeout);
+  }
+
+  readonly #effects: BootstrapEffects = {
+    ask: (ttlMs) => void (this.#lookupDone = this.#lookUp(ttlMs)),
+    giveUp: () => {
+      const error = providerHangs(this.#options.provider);
+      this.#lookup?.abort(error);
+      this.#options.trouble("hangs", error);
+    },
+    join: (address) => void this.#join(address),
+    tried: () => this.#options.tried(),
+    ready: (by) => this.#options.ready(by),
+    unanswered: (addresses, retryMs) => {
+      const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);
+      const by = `instance listed by ${this.#options.provider.name}`;
+      this.#options.trouble("join", noSeedAnswered(failed.slice(0, NAMED_FAILURES), retryMs, by));
+    },
+    unknown: () => this.#options.trouble("nothing", providerListsNothing(this.#options.provider)),
+  };
+
+  async #lookUp(ttlMs: number): Promise<void> {
+    const { provider, self, resolver, defaultPort, trouble } = this.#options;
+    const { signal } = (this.#lookup = new AbortController());
+    try {
+      const listing = await askProvider(
+        provider,
+        { ...self, ttlMs, signal },
+        resolver,
+        defaultPort,
+      );
+      if (!signal.aborted) this.#onListing(listing);
+    } catch (error) {
+      if (signal.aborted) return;
+      // The next listing removes it.
+      this.#failures.set("", { address: provider.name, reason: (error as Error).message });
+      trouble("fails", error as HearsayError);
+      this.#handle({ type: "unlisted" });
+    }
+  }
+
+  #onListing({ addresses, malformed, unresolved }: Listing): void {
+    const { members, trouble } = this.#options;
+    this.#listed = addresses;
+    for (const address of this.#failures.keys()) {
+      if (!addresses.includes(address as Address)) this.#failures.delete(address);
+    }
+    if (malformed !== undefined) trouble("nonsense", malformed);
+    if (unresolved !== undefined && members().length === 0) trouble("unresolved", unresolved);
+    this.#handle({ type: "listed", addresses, isWhole: (malformed ?? unresolved) === undefined });
+  }
+
+  async #join(address: Address): Promise<void> {
+    // It rejects only if the node ends.
+    const result = await this.#options.join([address]).catch(() => undefined);
+    for (const failure of result?.failed ?? []) this.#failures.set(address, failure);
+    this.#handle({ type: "joinEnded", address, hasAnswered: result?.contacted.length === 1 });
+  }
+}

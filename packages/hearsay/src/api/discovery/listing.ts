@@ -1,0 +1,87 @@
+/**
+ * One lookup at a discovery provider. It results in a list of addresses, or in an error with a
+ * remedy.
+ * @module
+ */
+import { ANSWER_MS } from "../../protocols/membership/discovery/index.ts";
+import { cutText, describeThrown, HearsayError } from "../../core/kernel/index.ts";
+import type { Address, Discovery, DiscoveryQuery } from "../../core/kernel/index.ts";
+import type { Resolver } from "../host/clock.ts";
+import { isHostPort } from "../options/discovery-options.ts";
+
+export interface Listing {
+  readonly addresses: readonly Address[];
+  /** About entries that are no `host[:port]`. */
+  readonly malformed: HearsayError | undefined;
+  /** About names without an address, which may be instances that have not started. */
+  readonly unresolved: HearsayError | undefined;
+}
+
+/**
+ * Entries in one answer of a provider. A longer answer counts as a failure. A bound on memory, far
+ * above normal use.
+ */
+const MAX_LISTED = 16_384;
+const EXPECTED = "an array of texts such as 10.0.0.7:7946";
+
+/** @throws HearsayError `ERR_DISCOVERY` */
+export async function askProvider(
+  provider: Discovery,
+  query: DiscoveryQuery,
+  resolver: Resolver,
+  defaultPort: number,
+): Promise<Listing> {
+  const entries = await entriesOf(provider, query);
+  const [wrong] = entries.filter((entry) => !isHostPort(entry)).map(describeValue);
+  const addresses = new Set<Address>();
+  let unresolved: HearsayError | undefined;
+  for (const entry of new Set(entries.filter(isHostPort))) {
+    if (query.signal.aborted) break;
+    try {
+      for (const address of await resolver.resolve(entry, defaultPort)) addresses.add(address);
+    } catch (cause) {
+      unresolved ??= providerFailed(provider, cause);
+    }
+  }
+  const malformed =
+    wrong === undefined ? undefined : malformedError(provider, `the entry ${wrong}`);
+  return { addresses: [...addresses], malformed, unresolved };
+}
+
+async function entriesOf(provider: Discovery, query: DiscoveryQuery): Promise<unknown[]> {
+  let answer: unknown;
+  try {
+    answer = await provider.find(query);
+  } catch (cause) {
+    throw providerFailed(provider, cause);
+  }
+  if (!Array.isArray(answer)) throw malformedError(provider, describeValue(answer));
+  if (answer.length <= MAX_LISTED) return Array.from(answer as unknown[]);
+  throw malformedError(provider, `more than ${MAX_LISTED} entries`);
+}
+
+export function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
+  const message = `discovery by ${name} has failed: ${cutText(describeThrown(cause).message, 1000)}. The node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { cause });
+}
+
+export function providerHangs({ name }: Discovery): HearsayError {
+  const expected = `an answer within ${ANSWER_MS} ms`;
+  const message = `discovery by ${name}: expected ${expected}, got none. Check that this machine reaches it; the node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected });
+}
+
+export function providerListsNothing({ name }: Discovery): HearsayError {
+  const message = `discovery by ${name} lists nothing, not even this instance, so each instance is a cluster of its own. Check its spelling, and that it lists instances that are not ready yet`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected: "the address of this instance" });
+}
+
+function malformedError({ name }: Discovery, received: string): HearsayError {
+  const message = `discovery by ${name}: expected ${EXPECTED}, got ${received}. Correct the provider; the node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected: EXPECTED, received });
+}
+
+function describeValue(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(cutText(value, 100));
+  return value === null || value === undefined ? `${value}` : `of the type ${typeof value}`;
+}

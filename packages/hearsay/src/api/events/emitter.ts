@@ -1,0 +1,268 @@
+/**
+ * Typed events: listeners by type, and async iterators with a bounded buffer.
+ * @module
+ */
+import { option, optionError, optionTable } from "../../core/kernel/index.ts";
+import type { OptionTable } from "../../core/kernel/index.ts";
+import { noop } from "../noop.ts";
+
+/** Takes the listener off again; harmless when called twice. */
+export type Unsubscribe = () => void;
+
+interface Typed {
+  readonly type: string;
+}
+
+/** The buffer of an iterator. When it is full, the oldest events are dropped and counted. */
+export interface EventBuffer {
+  /**
+   * Events for a slow reader. Beyond it, the oldest are dropped, and the reader gets an event
+   * `missed`.
+   */
+  readonly maxEvents: number;
+  /** Bytes of these events: payloads of messages, and 256 for each event. */
+  readonly maxBytes: number;
+}
+
+export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventBuffer>(
+  {
+    // Room for the events of a thousand members that join at once.
+    maxEvents: option.integer(1, 1 << 20, 1024),
+    maxBytes: option.integer(1024, 1 << 30, 16 << 20),
+  },
+  { group: "eventBuffer", isQualified: true },
+);
+
+/** What an iterator yields in place of events that its reader was too slow for. */
+export interface MissedEvents {
+  readonly type: "missed";
+  readonly count: number;
+}
+
+type Listener = (event: never) => void;
+
+const NONE: readonly never[] = [];
+
+// Only an endless cycle gets there.
+/** Events that listeners cause, each by the one before it. Further ones are dropped, and `trouble` reports the circle. */
+const MAX_NESTED_EVENTS = 10_000;
+
+/** An event that a listener has caused. `depth` counts its causes. */
+interface Nested<E> {
+  readonly event: E;
+  readonly bytes: number;
+  readonly depth: number;
+}
+
+export class Emitter<E extends Typed> {
+  /** By type: what is called, for each listener that was given. While an event is handed out, its map is copied and not changed. */
+  readonly #listeners = new Map<string, Map<Listener, Listener>>();
+  #called: ReadonlyMap<Listener, Listener> | undefined;
+  /** They wait until all listeners have had the event at hand, so that each sees the same order. */
+  #nested: Nested<E>[] | undefined;
+  /** Nesting depth of the event being emitted; -1 without one. */
+  #depth = -1;
+  readonly #iterators = new Set<BufferedIterator<E>>();
+  readonly #onError: (error: unknown, event: E) => void;
+  readonly #bytesOf: (event: E) => number;
+  #missed = 0;
+  #observers = 0;
+  #isClosed = false;
+
+  /** `onError` gets exceptions of listeners, so that one listener cannot stop the others. */
+  constructor(
+    onError: (error: unknown, event: E) => void,
+    bytesOf: (event: E) => number = () => 0,
+  ) {
+    this.#onError = onError;
+    this.#bytesOf = bytesOf;
+  }
+
+  /** Events that lagging readers have missed. */
+  get missed(): number {
+    return this.#missed;
+  }
+
+  /** Calls `listener` for every event of a type, until you call the returned function. */
+  on<T extends E["type"]>(
+    type: T,
+    listener: (event: Extract<E, { type: T }>) => void,
+  ): Unsubscribe {
+    return this.#add(type, listener, listener);
+  }
+
+  /** Calls `listener` for the next event of a type. */
+  once<T extends E["type"]>(
+    type: T,
+    listener: (event: Extract<E, { type: T }>) => void,
+  ): Unsubscribe {
+    const off = this.#add(type, listener, (event: Extract<E, { type: T }>) => {
+      off();
+      listener(event);
+    });
+    return off;
+  }
+
+  /** Takes a listener off again; harmless if it is not there. */
+  off<T extends E["type"]>(type: T, listener: (event: Extract<E, { type: T }>) => void): void {
+    this.#toChange(type).delete(listener);
+  }
+
+  /** Whether there is a listener for events of this type. */
+  hears(type: E["type"]): boolean {
+    return this.#iterators.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
+  }
+
+  /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
+  emit(event: E): void {
+    const bytes = this.#bytesOf(event);
+    if (this.#depth >= 0)
+      return void (this.#nested ??= []).push({ event, bytes, depth: this.#depth + 1 });
+    const wasClosed = this.#isClosed;
+    try {
+      this.#dispatch(event, bytes, 0);
+      // An array grows while it is walked.
+      for (const one of this.#nested ?? NONE) {
+        if (this.#isClosed !== wasClosed) break;
+        if (one.depth <= MAX_NESTED_EVENTS) this.#dispatch(one.event, one.bytes, one.depth);
+        else return this.#reportCycle(one.event);
+      }
+    } finally {
+      this.#depth = -1;
+      this.#nested = this.#called = undefined;
+    }
+  }
+
+  #dispatch(event: E, bytes: number, depth: number): void {
+    const wasClosed = this.#isClosed;
+    const listeners = (this.#called = this.#listeners.get(event.type));
+    this.#depth = depth;
+    if (this.#iterators.size > 0) {
+      for (const iterator of this.#iterators)
+        this.#missed += iterator.push(event, EVENT_BYTES + bytes);
+    }
+    for (const [given, called] of listeners ?? NONE) {
+      const present = this.#listeners.get(event.type);
+      if (this.#isClosed !== wasClosed) return;
+      if (present !== listeners && present?.get(given) !== called) continue;
+      try {
+        (called as (event: E) => void)(event);
+      } catch (error) {
+        this.#onError(error, event);
+      }
+    }
+  }
+
+  #reportCycle(event: E): void {
+    this.#depth = -1;
+    this.#nested = undefined;
+    const reason = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
+    this.#onError(new RangeError(`${reason}: let it pass over its own`), event);
+  }
+
+  #toChange(type: string): Map<Listener, Listener> {
+    const known = this.#listeners.get(type);
+    if (known !== undefined && known !== this.#called) return known;
+    const listeners = new Map(known);
+    this.#listeners.set(type, listeners);
+    return listeners;
+  }
+
+  /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
+  events(buffer: EventBuffer, onEnd: () => void = noop): AsyncIterableIterator<E | MissedEvents> {
+    const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
+      if (this.#iterators.delete(iterator)) onEnd();
+    });
+    this.#iterators.add(iterator);
+    if (this.#isClosed) void iterator.return();
+    return iterator;
+  }
+
+  /** As `events`, for a reader that does not count as a listener. */
+  observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
+    this.#observers++;
+    return this.events(buffer, () => this.#observers--);
+  }
+
+  #add(type: string, given: Listener, called: Listener): Unsubscribe {
+    if (typeof given !== "function") throw optionError("handler", "a function", given);
+    this.#toChange(type).set(given, called);
+    return () => {
+      if (this.#listeners.get(type)?.get(given) === called) this.#toChange(type).delete(given);
+    };
+  }
+
+  /** Ends every iterator, also later ones. */
+  close(): void {
+    this.#isClosed = true;
+    for (const iterator of this.#iterators) void iterator.return();
+  }
+}
+
+/** Our estimate of the memory of an event without its payload, rounded up. */
+const EVENT_BYTES = 256;
+
+type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
+
+class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
+  readonly #limits: EventBuffer;
+  readonly #onEnd: () => void;
+  readonly #buffer: { readonly event: E; readonly bytes: number }[] = [];
+  #bytes = 0;
+  readonly #waiting: Waiting<E>[] = [];
+  #missed = 0;
+  #ended = false;
+
+  constructor(limits: EventBuffer, onEnd: () => void) {
+    this.#limits = limits;
+    this.#onEnd = onEnd;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  /** Returns how many events were dropped to make room, perhaps this one too. */
+  push(event: E, bytes: number): number {
+    const reader = this.#waiting.shift();
+    if (reader !== undefined) {
+      reader({ done: false, value: event });
+      return 0;
+    }
+    const { maxEvents, maxBytes } = this.#limits;
+    const before = this.#missed;
+    this.#buffer.push({ event, bytes });
+    this.#bytes += bytes;
+    while (this.#buffer.length > maxEvents || this.#bytes > maxBytes) {
+      this.#shift();
+      this.#missed++;
+    }
+    return this.#missed - before;
+  }
+
+  #shift(): E | undefined {
+    const first = this.#buffer.shift();
+    this.#bytes -= first?.bytes ?? 0;
+    return first?.event;
+  }
+
+  next(): Promise<IteratorResult<E | MissedEvents>> {
+    if (this.#missed > 0) {
+      const value: MissedEvents = { type: "missed", count: this.#missed };
+      this.#missed = 0;
+      return Promise.resolve({ done: false, value });
+    }
+    const value = this.#shift();
+    if (value !== undefined) return Promise.resolve({ done: false, value });
+    if (this.#ended) return Promise.resolve({ done: true, value: undefined });
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Ends the iteration. Buffered items can still be read. */
+  return(): Promise<IteratorResult<E | MissedEvents>> {
+    this.#ended = true;
+    this.#onEnd();
+    for (const reader of this.#waiting.splice(0)) reader({ done: true, value: undefined });
+    return Promise.resolve({ done: true, value: undefined });
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Events that a node emits to its application.
+ * @module
+ */
+import type { Skipped } from "../../protocols/topics/broadcast/index.ts";
+import type { DetectionEvent, JudgementEvent } from "../../protocols/membership/detection/index.ts";
+import type { HearsayError, NodeEvent } from "../../core/kernel/index.ts";
+import type {
+  MembershipEvent,
+  ProbedEvent,
+  UdpBlockedEvent,
+  UdpRestoredEvent,
+} from "../../protocols/membership/swim/index.ts";
+import type { MessageEvent } from "../../protocols/messages/messaging/index.ts";
+import type { NeighbourEvent } from "../../protocols/topics/overlay/index.ts";
+
+/** A problem that belongs to no call, such as a socket error or a seed that does not answer. */
+export interface TroubleEvent {
+  readonly type: "trouble";
+  readonly error: HearsayError;
+}
+
+/** A shared map, set or counter is ready: the first comparison with another node is over. */
+export interface MapReadyEvent {
+  readonly type: "mapReady";
+  readonly map: string;
+  /**
+   * The node from which this one has got everything; `undefined` if no other node has answered in time, and the map has
+   * only what this node has kept.
+   */
+  readonly from: string | undefined;
+}
+
+/**
+ * How a node became ready: it has `joined` other members, or is the `first` node of its cluster, or is `alone` because no seed has
+ * answered within `aloneAfterMs`.
+ */
+export type ReadyBy = "joined" | "first" | "alone";
+
+/** The node knows its cluster: `ready()` resolves, and rings name owners. Comes once. */
+export interface ReadyEvent {
+  readonly type: "ready";
+  readonly by: ReadyBy;
+}
+
+/** An event of a protocol of your own. */
+export interface TenantEvent {
+  readonly type: "tenant";
+  readonly event: NodeEvent;
+}
+
+/** Every event of a node, by its `type`. */
+export type HearsayEvent =
+  | MembershipEvent
+  | ProbedEvent
+  | UdpBlockedEvent
+  | UdpRestoredEvent
+  | MessageEvent
+  | NeighbourEvent
+  | Skipped
+  | JudgementEvent
+  | DetectionEvent
+  | MapReadyEvent
+  | ReadyEvent
+  | TroubleEvent
+  | TenantEvent;
+
+const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
+  "join",
+  "suspect",
+  "alive",
+  "update",
+  "leave",
+  "fail",
+  "conflict",
+  "probed",
+  "udpBlocked",
+  "udpRestored",
+  "message",
+  "neighbourUp",
+  "neighbourDown",
+  "skipped",
+  "judgement",
+  "suspected",
+  "failed",
+  "restored",
+]);
+
+/** An event of a tenant. Events of the application's own tenants are wrapped. */
+export function asHearsayEvent(event: NodeEvent): HearsayEvent {
+  return KNOWN_EVENTS.has(event.type) ? (event as HearsayEvent) : { type: "tenant", event };
+}
+
+/** What an event takes in a reader's buffer beside itself. */
+export function payloadBytes(event: HearsayEvent): number {
+  return event.type === "message" ? event.payload.length : 0;
+}

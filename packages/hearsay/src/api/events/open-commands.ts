@@ -1,0 +1,58 @@
+/**
+ * Commands with a later result, as promises.
+ * @module
+ */
+import { HearsayError } from "../../core/kernel/index.ts";
+
+interface OpenCommand<T> {
+  resolve(value: T): void;
+  reject(error: Error): void;
+}
+
+// Only a program that never awaits gets there.
+/** Commands whose outcome is open. More are refused with `ERR_QUEUE_FULL`. */
+const MAX_OPEN = 65_536;
+
+export class OpenCommands {
+  readonly #open = new Map<number, OpenCommand<never>>();
+  #count = 0;
+
+  /** Sends a command with a fresh id; settles when `resolve` or `reject` is called with that id. */
+  start<T>(send: (id: number) => void): Promise<T> {
+    return new Promise<T>((resolve, reject) => this.#start({ resolve, reject }, send));
+  }
+
+  /** The same with a callback, which costs less than a promise: for commands that are sent thousands of times a second. */
+  ask(send: (id: number) => void, done: (error?: Error) => void): void {
+    this.#start({ resolve: () => done(), reject: done }, send);
+  }
+
+  #start(command: OpenCommand<never>, send: (id: number) => void): void {
+    if (this.#open.size >= MAX_OPEN) {
+      const message = `${MAX_OPEN} calls are under way already: wait for some of them`;
+      return command.reject(new HearsayError("ERR_QUEUE_FULL", message));
+    }
+    const id = ++this.#count;
+    this.#open.set(id, command);
+    send(id);
+  }
+
+  resolve(id: number, value: unknown): void {
+    this.#take(id)?.resolve(value as never);
+  }
+
+  reject(id: number, error: Error): void {
+    this.#take(id)?.reject(error);
+  }
+
+  /** Rejects whatever is still open. */
+  rejectAll(error: Error): void {
+    for (const id of this.#open.keys()) this.reject(id, error);
+  }
+
+  #take(id: number): OpenCommand<never> | undefined {
+    const command = this.#open.get(id);
+    this.#open.delete(id);
+    return command;
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * What a node takes from the platform that it runs on.
+ * @module
+ */
+import type { Aead, Crc32, NonceSource } from "../../core/codec/index.ts";
+import type { Address, HearsayError, Instant, Rng } from "../../core/kernel/index.ts";
+import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import { noop } from "../noop.ts";
+import type { Transport } from "./transport.ts";
+
+export interface Clock {
+  /** Monotonic. */
+  now(): Instant;
+  /** Whole seconds since 1970 at boot: the first incarnation. Read once. */
+  epochSeconds(): number;
+  /** Ms since 1970, as the host's clock shows now: it may be set, forth and back. @default counted on from boot */
+  wallMs?(): number;
+  /** Whether the process is over, so that nothing is called back any more. @default false: only virtual processes end so */
+  readonly isEnded?: boolean;
+  /** Calls back at `at` or a little later; returns what cancels it. */
+  wake(at: Instant, callback: () => void): () => void;
+  /** Calls back when the code that runs now has ended, before any timer or packet. @default as `wake` */
+  soon?(callback: () => void): void;
+  /**
+   * Calls back after the packets that already wait have been delivered. With `received`, the number of
+   * datagrams so far, it may call back earlier.
+   */
+  afterIo(callback: () => void, received?: () => number): void;
+}
+
+/** Turns seed texts such as `node1.example:7946` into addresses. */
+export interface Resolver {
+  /**
+   * Every address of a seed; a seed without a port gets `defaultPort`.
+   * @throws HearsayError `ERR_RESOLVE` or `ERR_ADDRESS`
+   */
+  resolve(seed: string, defaultPort: number): Promise<readonly Address[]>;
+}
+
+/** pino fits as it is; so does `console` with three lines around it. */
+export interface Logger {
+  /** Logs details for finding faults. */
+  debug(details: object, message: string): void;
+  /** Logs what happens in normal use. */
+  info(details: object, message: string): void;
+  /** Logs a problem that a person should look at. */
+  warn(details: object, message: string): void;
+  /** Logs a failure. */
+  error(details: object, message: string): void;
+}
+
+/** A logger that writes nothing. */
+export const SILENT: Logger = { debug: noop, info: noop, warn: noop, error: noop };
+
+/** A node that has started, and sends its traffic without encryption. @internal */
+export interface UnencryptedNode {
+  readonly name: string;
+  readonly bound: Address;
+  /** Whether the program has given the option `transport`. */
+  readonly hasOwnTransport: boolean;
+}
+
+/** All that a node needs from its platform. */
+export interface Ports {
+  readonly clock: Clock;
+  readonly rng: Rng;
+  readonly resolver: Resolver;
+  /** The address to announce if a wildcard was bound; any other address is returned unchanged. */
+  readonly advertisable: (bound: Address) => Address;
+  /** Other addresses that it could announce. @default nothing */
+  readonly otherAddresses?: (bound: Address) => readonly Address[];
+  /** UDP and TCP, or TCP alone, or whatever the platform has. */
+  readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
+  /** Snapshots of maps in a directory. Without it, none are kept there. */
+  readonly snapshots?: (directory: string) => SnapshotStore;
+  /**
+   * An exception of a handler of the application, if there is neither a logger nor a listener for
+   * it. @default it is dropped
+   */
+  readonly unheard?: (error: HearsayError) => void;
+  /** The same for a node that fails to join, and for each trouble of a node with `discovery`. @default it is dropped */
+  readonly warn?: (error: HearsayError) => void;
+  /** Calls back when the process is asked to end, until the returned function is called. @default it never is */
+  readonly onSignal?: (close: () => void) => () => void;
+  /** @default a table in JavaScript */
+  readonly crc32?: Crc32;
+  /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */
+  readonly heapBytes?: () => number;
+  /** The cipher. Encryption needs it and `nonces`. */
+  readonly aead?: Aead;
+  readonly nonces?: NonceSource;
+  /** 32 bytes for a secret. Without it, the option `secret` is refused. */
+  readonly keyOfSecret?: (secret: string) => Uint8Array;
+  /** Lets the host warn if its environment asks for encryption. @internal */
+  readonly onUnencrypted?: (node: UnencryptedNode) => void;
+  /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
+  readonly choice?: { readonly reason: string; readonly doubt?: HearsayError | undefined };
+}

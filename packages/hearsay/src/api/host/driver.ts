@@ -1,0 +1,440 @@
+/**
+ * Runs a node machine in the real world: a transport, a clock, an envelope, one timer.
+ *
+ *     transport ─ bytes ─▶ envelope.open ─▶ machine.handle ─▶ envelope.seal ─ bytes ─▶ transport
+ *                          of packets and of each stream
+ *                                               │  ▲
+ *                             events, after it  ▼  │ timeout, at machine.deadline
+ *                                           application
+ *
+ * A wake-up that comes late does not reach the machine before the packets that wait in the sockets:
+ * event loops run timers first, and a paused process would blame its peers for its own sleep.
+ * @module
+ */
+import type { Envelope, StreamEnvelope, WrappedStream } from "../../core/codec/index.ts";
+import type { NodeInput, NodeMachine } from "../../core/composition/index.ts";
+import { RecentTroubles } from "../../protocols/membership/diagnosis/index.ts";
+import type { TriedPort } from "../../protocols/membership/diagnosis/index.ts";
+import { DecodeError, later, NEVER, RESPONSE_MS, waitFor } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Command,
+  DecodeReason,
+  Instant,
+  NodeEvent,
+  Rng,
+  StreamFailure,
+  StreamId,
+} from "../../core/kernel/index.ts";
+import type { Clock } from "./clock.ts";
+import { HostEffects } from "./host-effects.ts";
+import { MemberLists } from "./member-lists.ts";
+import { mayWait, Pacer } from "./pacer.ts";
+import { DEAF_LISTENER } from "./transport.ts";
+import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
+
+// Timers of Node and of browsers ring about 1 ms late anyway.
+/** Lateness of a wake-up, in ms, from which on waiting packets go first. */
+const LATE_MS = 2;
+
+// Far more than a usual garbage collection.
+/** Lateness of a wake-up, in ms, from which on this process counts as paused. */
+const PAUSE_MS = 250;
+
+// Smaller parts cost more writes, larger ones leave the peer idle.
+/** A burst is sent in parts of so many commands, so that the peer can begin while this node makes the rest. */
+const BURST_COMMANDS = 32;
+
+/** Failures that two sides with the same keys and label do not have. */
+const SETTINGS_DIFFER: ReadonlySet<string> = new Set<DecodeReason>([
+  "wrongLabel",
+  "missingLabel",
+  "unexpectedLabel",
+  "encrypted",
+  "notEncrypted",
+  "undecryptable",
+  "badPadding",
+]);
+
+/** Takes the inputs: the machine, or a recorder in front of it. */
+export type InputHandler = Pick<NodeMachine, "handle">;
+
+/** Options of `Driver`. */
+export interface DriverOptions {
+  /** The sockets, or what takes their place. */
+  readonly transport: Transport;
+  /** Time and timers. */
+  readonly clock: Clock;
+  /** Source of randomness. */
+  readonly rng: Rng;
+  /** Seals and opens datagrams. */
+  readonly envelope: Envelope;
+  /** What goes around streams. @default nothing */
+  readonly streams?: StreamEnvelope;
+  /** Whether packets from this address are read. @default from all addresses */
+  readonly allows?: ((from: Address) => boolean) | undefined;
+  /** An event of the machine, never from inside `handle`. */
+  readonly onEvent: (event: NodeEvent) => void;
+  /** A packet or stream from this address was refused. */
+  readonly onRefused?: (reason: string, from: Address) => void;
+  /**
+   * This process was paused, and has now read what came meanwhile.
+   * @deprecated Use `Driver.whenCaughtUp`.
+   */
+  readonly onCaughtUp?: () => void;
+  /** A condition of the sockets, or a bug of hearsay in handling one input. */
+  readonly onTrouble: (error: Error) => void;
+}
+
+/** Counters of a driver since its start. */
+export interface DriverStats {
+  /** Datagrams and streams that were refused before the machine could read them, by reason. */
+  readonly envelopeDrops: Readonly<Record<string, number>>;
+  /** Wake-ups that came more than 2 ms late, and the worst of them. */
+  readonly lateWakeUps: number;
+  readonly worstLatenessMs: number;
+}
+
+export class Driver implements TransportListener {
+  readonly #options: DriverOptions;
+  readonly #effects: HostEffects;
+  readonly #pacer: Pacer;
+  /** Recent refusals, and recent pauses of the process. */
+  readonly troubles: RecentTroubles = new RecentTroubles();
+  /** @internal */
+  readonly memberLists: MemberLists;
+  readonly #envelopeDrops = new Map<string, number>();
+  #machine: NodeMachine | undefined;
+  #handler: InputHandler | undefined;
+  #armedAt: Instant = NEVER;
+  #disarm: (() => void) | undefined;
+  /** Whether the present timeout came right after another input. The next one then waits for a timer, so that sockets are read. */
+  #isSoon = false;
+  /** Whether a late wake-up waits for the sockets. Each input meanwhile causes another, and all of these would run in one turn. */
+  #isLate = false;
+  #accepted = 0;
+  #datagrams = 0;
+  /** Commands given to `post` by the code that runs now. */
+  #burst = 0;
+  /** Calls that wait until all has been read that came while this process was paused; `undefined` if it was not. */
+  #catchingUp: (() => void)[] | undefined;
+  /** Each ends the wait of a refused stream or of `knock`. */
+  readonly #timers = new Set<() => void>();
+  /** Whether the events of a chunk are being emitted. */
+  #isReading = false;
+  /** Calls that wait until the available data of their stream is read. */
+  #afterReading: (() => void)[] = [];
+  #lateWakeUps = 0;
+  #worstLatenessMs = 0;
+
+  constructor(options: DriverOptions) {
+    this.#options = options;
+    this.#pacer = new Pacer(options.clock);
+    this.memberLists = new MemberLists(options, this.#pacer);
+    this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
+  }
+
+  /** Opens the sockets. The machine is made after, when the address is known. */
+  bind(): Promise<Address> {
+    return this.#options.transport.bind(this);
+  }
+
+  /** Puts the machine to work; its inputs go through `handler`. */
+  start(machine: NodeMachine, handler: InputHandler = machine): void {
+    this.#machine = machine;
+    this.#handler = handler;
+    this.#handle({ type: "start" });
+  }
+
+  /** Gives a command to a protocol of the node. */
+  command(tenant: string, command: Command): void {
+    this.#handle({ type: "command", tenant, command });
+  }
+
+  /** The same for commands that come in bursts. What they post is sent together, when the code that runs now has ended. */
+  post(tenant: string, command: Command): void {
+    const { clock } = this.#options;
+    if (clock.soon === undefined) return this.command(tenant, command);
+    if (this.#burst++ === 0) clock.soon(this.#endBurst);
+    const isOneOfMany = this.#burst % BURST_COMMANDS !== 0;
+    this.#handle({ type: "command", tenant, command, isOneOfMany });
+  }
+
+  readonly #endBurst = (): void => {
+    this.#burst = 0;
+    this.#handle({ type: "burstEnded" });
+  };
+
+  /** Nothing is sent or delivered from here on. */
+  async stop(): Promise<void> {
+    this.#machine = undefined;
+    this.#disarm?.();
+    for (const cancel of this.#timers) cancel();
+    this.#timers.clear();
+    this.memberLists.close();
+    this.#effects.abortAll();
+    await this.#options.transport.close();
+  }
+
+  /** Calls back at once, or when all has been read that came while this process was paused. */
+  whenCaughtUp(callback: () => void): void {
+    if (this.#catchingUp === undefined) callback();
+    else this.#catchingUp.push(callback);
+  }
+
+  /**
+   * Calls back when what waits behind the message at hand has been read, such as its cancellation. That costs no turn of the event
+   * loop, unless this process was paused and more may wait on the same stream.
+   */
+  whenRead(callback: () => void): void {
+    if (this.#isReading) this.#afterReading.push(callback);
+    else callback();
+  }
+
+  /** Counters since the start. */
+  stats(): DriverStats {
+    return {
+      envelopeDrops: Object.fromEntries(this.#envelopeDrops),
+      lateWakeUps: this.#lateWakeUps,
+      worstLatenessMs: this.#worstLatenessMs,
+    };
+  }
+
+  datagram(from: Address, bytes: Uint8Array): void {
+    this.#datagrams++;
+    if (!this.#allows(from)) return this.#drop("notAllowed", from);
+    let plain: Uint8Array;
+    try {
+      plain = this.#options.envelope.open(bytes);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      return this.#drop(error.reason, from);
+    }
+    if (this.#catchingUp !== undefined || !mayWait(plain)) {
+      return this.#handle({ type: "datagram", from, bytes: plain });
+    }
+    this.#pacer.whole(this, plain, (copy) => this.#handle({ type: "datagram", from, bytes: copy }));
+  }
+
+  accept(stream: TransportStream, from: Address): StreamListener {
+    if (!this.#allows(from)) {
+      this.#drop("notAllowed", from);
+      stream.abort();
+      return DEAF_LISTENER;
+    }
+    const id = -++this.#accepted as StreamId;
+    this.#effects.adopt(id, stream, "acceptor");
+    this.#handle({ type: "accepted", stream: id, from });
+    return this.#listenerOf(id, from);
+  }
+
+  trouble(error: Error): void {
+    this.#options.onTrouble(error);
+  }
+
+  /** Whether a connection to the address opens. It sends nothing, and the machine does not learn of it. */
+  knock(address: Address, timeoutMs: number): Promise<TriedPort | undefined> {
+    const { transport, clock } = this.#options;
+    const at = later(clock.now(), timeoutMs);
+    return waitFor<TriedPort | undefined>(
+      ({ resolve }) => {
+        const giveUp = (): void => resolve(undefined);
+        const stream = transport.open(address, {
+          ...DEAF_LISTENER,
+          opened: () => resolve("open"),
+          failed: (reason) => resolve(reason === "refused" ? reason : undefined),
+        });
+        this.#timers.add(giveUp);
+        return () => {
+          this.#timers.delete(giveUp);
+          stream.abort();
+        };
+      },
+      { deadline: { clock, at, onTimeout: () => "silent" } },
+    );
+  }
+
+  /** Removes the envelopes of a stream, and turns its events into inputs of the machine. */
+  #listenerOf(stream: StreamId, other: Address): StreamListener {
+    const take = (piece: Uint8Array): void => {
+      this.#read(stream, piece);
+      if (this.#catchingUp === undefined) this.#endReading();
+    };
+    const readInPieces = this.#pacer.reader(stream, take);
+    return {
+      opened: () => this.#pace(stream, () => this.#handle({ type: "opened", stream })),
+      chunk: (bytes, isAll) => {
+        const plain = this.#unwrap(stream, other, (wrapped) => wrapped.open(bytes));
+        if (plain !== undefined && plain.length > 0) {
+          const pacing = this.#effects.pacing(stream, plain);
+          if (pacing === "pieces") readInPieces(plain);
+          else if (pacing === "chunks") this.#pacer.whole(stream, plain, take);
+          else this.#read(stream, plain);
+        }
+        if (isAll === true || this.#catchingUp === undefined) this.#endReading();
+      },
+      writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),
+      ended: () =>
+        this.#pace(stream, () => {
+          this.#unwrap(stream, other, (wrapped) => wrapped.ended());
+          this.#effects.ended(stream);
+          this.#handle({ type: "ended", stream });
+        }),
+      failed: (reason) =>
+        this.#pace(stream, () => {
+          this.#effects.release(stream);
+          this.#handle({ type: "failed", stream, reason });
+        }),
+    };
+  }
+
+  /** Only state exchanges and comparisons wait. Links and messages never do. */
+  #pace(stream: StreamId, step: () => void): void {
+    if (this.#effects.pacing(stream) !== "none") this.#pacer.run(stream, step);
+    else step();
+  }
+
+  #read(stream: StreamId, bytes: Uint8Array): void {
+    this.#isReading = true;
+    try {
+      this.#handle({ type: "chunk", stream, bytes });
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  #endReading(): void {
+    const calls = this.#afterReading;
+    if (calls.length === 0) return;
+    this.#afterReading = [];
+    for (const call of calls) call();
+  }
+
+  /** Removes the envelope of a stream; a stream that cannot be read ends. */
+  #unwrap<T>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => T): T | undefined {
+    const wrapped = this.#effects.wrapped(stream);
+    if (wrapped === undefined) return undefined;
+    try {
+      return step(wrapped);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#drop(error.reason, other);
+      this.#refuse(stream, wrapped.refuse(error));
+      const reason: StreamFailure = SETTINGS_DIFFER.has(error.reason)
+        ? "undecryptable"
+        : "malformed";
+      this.#handle({ type: "failed", stream, reason });
+      return undefined;
+    }
+  }
+
+  /** Closes a stream. A node that gets a reason has time to read it. */
+  #refuse(stream: StreamId, refusal: Uint8Array): void {
+    if (refusal.length === 0) return this.#effects.abort(stream);
+    const transportStream = this.#effects.release(stream);
+    if (transportStream === undefined) return;
+    transportStream.write(refusal);
+    transportStream.finish();
+    const { clock } = this.#options;
+    const cancel = clock.wake(later(clock.now(), RESPONSE_MS), () => {
+      this.#timers.delete(cancel);
+      transportStream.abort();
+    });
+    this.#timers.add(cancel);
+  }
+
+  #allows(from: Address): boolean {
+    return this.#options.allows?.(from) ?? true;
+  }
+
+  #drop(reason: string, from: Address): void {
+    this.troubles.refused(reason, from, this.#options.clock.now());
+    this.#envelopeDrops.set(reason, (this.#envelopeDrops.get(reason) ?? 0) + 1);
+    this.#options.onRefused?.(reason, from);
+  }
+
+  #handle(input: NodeInput): void {
+    const machine = this.#machine;
+    const handler = this.#handler;
+    if (machine === undefined || handler === undefined) return;
+    const { clock, rng } = this.#options;
+    const now = clock.now();
+    try {
+      handler.handle(input, now, rng, this.#effects);
+    } catch (error) {
+      // A bug of hearsay. One input is lost, and the node continues, because its cluster needs it.
+      this.#options.onTrouble(error instanceof Error ? error : new Error(String(error)));
+    }
+    this.#arm(machine.deadline, now);
+    this.#followUp();
+    for (const event of this.#effects.takeEvents()) {
+      if (event.type !== "storeUnknown") this.#options.onEvent(event);
+      else {
+        // One message can name a thousand maps, and a node that holds all opens each.
+        this.#pacer.run(event.type, () => {
+          if (this.#machine !== undefined) this.#options.onEvent(event);
+        });
+      }
+    }
+  }
+
+  /** A write that never reached the transport gets its `writable` or `failed` from here, after the waiting packets. */
+  #followUp(): void {
+    const inputs = this.#effects.takeFollowUps();
+    if (inputs.length === 0) return;
+    this.#options.clock.afterIo(() => {
+      for (const input of inputs) this.#pace(input.stream, () => this.#handle(input));
+    });
+  }
+
+  /**
+   * A later deadline moves the timer, too: to wake up a process for nothing costs more than to set a timer
+   * again, and every ack that is in time makes the deadline a later one.
+   */
+  #arm(deadline: Instant, now: Instant): void {
+    if (deadline === this.#armedAt || this.#machine === undefined) return;
+    this.#disarm?.();
+    this.#disarm = undefined;
+    this.#armedAt = deadline;
+    if (deadline === NEVER) return;
+    const { clock } = this.#options;
+    if (deadline <= now && !this.#isSoon && clock.soon !== undefined) {
+      clock.soon(() => this.#onSoon(deadline));
+    } else this.#disarm = clock.wake(deadline, () => this.#onWake(deadline));
+  }
+
+  /** The machine has asked to go on at once, when the input at hand has been handled. */
+  #onSoon(deadline: Instant): void {
+    if (this.#armedAt !== deadline) return;
+    this.#isSoon = true;
+    this.#onWake(deadline);
+    this.#isSoon = false;
+  }
+
+  #onWake(deadline: Instant): void {
+    const { clock } = this.#options;
+    this.#armedAt = NEVER;
+    this.#disarm = undefined;
+    const latenessMs = clock.now() - deadline;
+    if (latenessMs <= LATE_MS) return this.#handle({ type: "timeout" });
+    this.#lateWakeUps++;
+    this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
+    this.troubles.wokeLate(latenessMs, clock.now());
+    if (latenessMs > PAUSE_MS) this.#catchingUp ??= [];
+    if (this.#isLate) return;
+    this.#isLate = true;
+    clock.afterIo(
+      () => {
+        this.#isLate = false;
+        const calls = this.#catchingUp;
+        this.#catchingUp = undefined;
+        this.#handle({ type: "timeout" });
+        if (calls === undefined) return;
+        this.#endReading();
+        for (const call of calls) call();
+        this.#options.onCaughtUp?.();
+      },
+      () => this.#datagrams,
+    );
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The deadline of a node that closes. It limits every wait of the shutdown, also those of a `leave` or `stop` that began earlier.
+ * @module
+ */
+import { later, NEVER, waitFor } from "../../core/kernel/index.ts";
+import type { Instant, PendingWait, WaitDeadline } from "../../core/kernel/index.ts";
+import type { Clock } from "../host/clock.ts";
+
+/** When a wait ends at the latest: whichever comes first. */
+export interface Limit {
+  /** Its own limit. */
+  readonly at: Instant;
+  /** The share of the time of `close` after which the next step must begin, 0 to 1. */
+  readonly share: number;
+}
+
+export class Deadline {
+  readonly #clock: Clock;
+  readonly #waits = new Map<PendingWait<boolean>, Limit>();
+  #span: { readonly from: Instant; readonly ms: number } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The time that `close` has; `undefined` before it is called. */
+  get timeoutMs(): number | undefined {
+    return this.#span?.ms;
+  }
+
+  /** The first call counts. */
+  set(timeoutMs: number): void {
+    this.#span ??= { from: this.#clock.now(), ms: timeoutMs };
+    for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
+  }
+
+  limit(share: number, ownMs: number = Infinity): Limit {
+    return { at: ownMs === Infinity ? NEVER : later(this.#clock.now(), ownMs), share };
+  }
+
+  leftMs(limit: Limit): number {
+    return Math.max(0, this.#endOf(limit) - this.#clock.now());
+  }
+
+  /** Resolves with `true` when the promise does, and with `false` at the limit. */
+  wait(promise: Promise<unknown>, limit: Limit): Promise<boolean> {
+    return waitFor<boolean>(
+      (wait) => {
+        this.#waits.set(wait, limit);
+        promise.then(() => wait.resolve(true), wait.reject);
+        return () => this.#waits.delete(wait);
+      },
+      { deadline: this.#deadlineOf(limit) },
+    );
+  }
+
+  /** Rejects all present waits. */
+  interrupt(error: Error): void {
+    for (const wait of this.#waits.keys()) wait.reject(error);
+  }
+
+  #deadlineOf(limit: Limit): WaitDeadline<boolean> {
+    return { clock: this.#clock, at: this.#endOf(limit), onTimeout: () => false };
+  }
+
+  #endOf({ at, share }: Limit): Instant {
+    const span = this.#span;
+    const end = span === undefined ? at : Math.min(at, later(span.from, share * span.ms));
+    return Math.max(end, this.#clock.now()) as Instant;
+  }
+}

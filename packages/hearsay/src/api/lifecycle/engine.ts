@@ -1,0 +1,54 @@
+/**
+ * The code that only a running node needs: the driver and all protocols. It is more than half of the library. A node gets it with
+ * its options and does not import it, so that `import "hearsay"` can leave it for later.
+ * @module
+ */
+import { StreamEnvelope } from "../../core/codec/index.ts";
+import { settle } from "../events/outcomes.ts";
+import { Driver } from "../host/driver.ts";
+import type { NodeOptions } from "../options/node-options.ts";
+import { checkNodeOptions } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { logChosenAddress, reportConflict, reportRefusal } from "./reports.ts";
+import { compose } from "./running-node.ts";
+
+/** @internal */
+export interface Engine {
+  readonly Driver: typeof Driver;
+  readonly StreamEnvelope: typeof StreamEnvelope;
+  readonly compose: typeof compose;
+  readonly settle: typeof settle;
+  readonly logChosenAddress: typeof logChosenAddress;
+  readonly reportRefusal: typeof reportRefusal;
+  readonly reportConflict: typeof reportConflict;
+}
+
+/** @internal */
+export const ENGINE: Engine = {
+  Driver,
+  StreamEnvelope,
+  compose,
+  settle,
+  logChosenAddress,
+  reportRefusal,
+  reportConflict,
+};
+
+/**
+ * What a node is made from.
+ * @internal
+ */
+export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNodeOptions<Metadata> {
+  /** The engine, or a function that loads it. */
+  readonly engine: Engine | (() => Promise<Engine>);
+}
+
+/**
+ * Fills defaults and checks every rule, before anything is opened.
+ * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
+ */
+export function resolveNodeOptions<Metadata = unknown>(
+  options: NodeOptions<Metadata>,
+): ResolvedNodeOptions<Metadata> {
+  return { ...checkNodeOptions(options), engine: ENGINE };
+}

@@ -1,0 +1,269 @@
+/**
+ * The life of a node: its sockets, its machine, and the commands and events that go between them and the application.
+ *
+ *     new ──start──▶ starting ──▶ running ──stop──▶ stopped
+ *      │                 └─ a socket is refused, or stop ─▶ stopped
+ *      └──────────────────stop────────────────────────────▶ stopped
+ *
+ * Whichever way a node comes to be stopped, nothing of it is left open. `Shutdown` has the steps of `close`, `leave` and `stop`.
+ *
+ * @module
+ */
+import { HearsayError } from "../../core/kernel/index.ts";
+import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
+import type { Ports } from "../host/clock.ts";
+import type { Driver } from "../host/driver.ts";
+import { Emitter } from "../events/emitter.ts";
+import { Subsystems } from "../subsystems/subsystems.ts";
+import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
+import type { HearsayEvent } from "../events/node-events.ts";
+import { noop } from "../noop.ts";
+import { composeWire } from "./node-wire.ts";
+import type { NodeWire } from "./node-wire.ts";
+import { OpenCommands } from "../events/open-commands.ts";
+import type { Outcome } from "../events/outcomes.ts";
+import { blueprintOf } from "./blueprint.ts";
+import { configsOf } from "./configs.ts";
+import type { Engine, ResolvedNodeOptions } from "./engine.ts";
+import type { RunningNode } from "./running-node.ts";
+import { knowsOthers } from "./seeds.ts";
+import type { JoinResult } from "./seeds.ts";
+import { Troubles } from "../events/troubles.ts";
+import { stopped, Shutdown } from "./shutdown.ts";
+import type { ShutdownNode } from "./shutdown.ts";
+
+type State = "new" | "starting" | "running" | "stopped";
+
+type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
+
+export class Lifecycle implements ShutdownNode {
+  readonly wire: NodeWire;
+  readonly emitter: Emitter<HearsayEvent>;
+  readonly subsystems: Subsystems;
+  readonly shutdown: Shutdown;
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #troubles: Troubles;
+  readonly #commands = new OpenCommands();
+  #state: State = "new";
+  #running: RunningNode | undefined;
+  #driver: Driver | undefined;
+  #starting: Promise<void> | undefined;
+  #hasRun = false;
+  #removeSignalHandlers: (() => void) | undefined;
+
+  constructor(options: Options, ports: Ports) {
+    this.#options = options;
+    this.#ports = ports;
+    this.wire = composeWire(options.wire, ports);
+    // Checks the rules between options.
+    configsOf(blueprintOf(options, this.wire));
+    this.emitter = new Emitter<HearsayEvent>((error, { type }) => {
+      if (type === "trouble") this.#troubles.listenerThrew(error);
+      else this.threw(`a listener of ${type}`, error);
+    }, payloadBytes);
+    this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
+    this.subsystems = new Subsystems(options, ports, this);
+    this.shutdown = new Shutdown(this, ports.clock);
+  }
+
+  get running(): RunningNode | undefined {
+    return this.#running;
+  }
+
+  need(): RunningNode {
+    if (this.#running === undefined) throw this.#notRunning();
+    return this.#running;
+  }
+
+  #notRunning(): HearsayError {
+    const advice = this.#state === "stopped" ? "it was stopped" : "call start() first";
+    return new HearsayError("ERR_STATE", `the node is not running: ${advice}`);
+  }
+
+  async start(): Promise<void> {
+    if (this.#state !== "new") {
+      throw new HearsayError(
+        "ERR_STATE",
+        `start() on a node that is ${this.#state}: make a new one`,
+      );
+    }
+    this.#state = "starting";
+    this.#starting = this.#start();
+    return this.#starting;
+  }
+
+  halt(): void {
+    this.#state = "stopped";
+  }
+
+  async release(): Promise<void> {
+    await this.#release();
+    // It rejects, and its caller handles that.
+    await this.#starting?.catch(noop);
+  }
+
+  finish(): void {
+    this.#commands.rejectAll(stopped());
+    this.emitter.close();
+    this.#removeSignalHandlers?.();
+    const { name, logger } = this.#options;
+    if (this.#hasRun) logger.info({ name }, "node stopped");
+    this.#hasRun = false;
+  }
+
+  async request<T>(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+  ): Promise<T> {
+    const { driver } = this.need();
+    return this.#commands.start<T>((id) => driver.command(tenant, command(id)));
+  }
+
+  ask(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+    done: (error?: Error) => void,
+  ): void {
+    const driver = this.#running?.driver;
+    if (driver === undefined) return done(this.#notRunning());
+    this.#commands.ask((id) => driver.command(tenant, command(id)), done);
+  }
+
+  /** Joins the nodes at these addresses, for the program. */
+  async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
+    const result = await this.#exchange(addresses);
+    const running = this.#running;
+    if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
+      running.seeds.joinedByHand?.();
+      this.subsystems.readiness.become("joined");
+    }
+    return result;
+  }
+
+  async #exchange(addresses: readonly Address[]): Promise<JoinResult> {
+    if (addresses.length === 0) return { contacted: [], failed: [] };
+    return this.request<JoinResult>("membership", (id) => ({ type: "join", addresses, id }));
+  }
+
+  describe(): string {
+    const { name, seeds, discovery, wire } = this.#options;
+    const [address, reason] = [this.#running?.machine.address, this.#ports.choice?.reason];
+    const where = address === undefined ? "is not running" : `is at ${address}`;
+    const secrecy = wire.encryption?.verifyOutgoing === true ? "encrypts" : "does not encrypt";
+    let finding = seeds.length > 0 ? `joins the seeds ${seeds.join(", ")}` : "waits to be joined";
+    if (discovery !== undefined) finding = `finds others by ${discovery.name}`;
+    return `${name} ${where}, ${secrecy}, and ${finding}${reason === undefined ? "" : `, because ${reason}`}.`;
+  }
+
+  firstJoin(): Promise<void> | undefined {
+    return this.subsystems.readiness.firstJoin();
+  }
+
+  trouble(error: Error): void {
+    this.#troubles.report(error);
+  }
+
+  threw(what: string, error: unknown): void {
+    this.#troubles.threw(what, error);
+  }
+
+  emit(event: HearsayEvent): void {
+    this.emitter.emit(event);
+  }
+
+  async #start(): Promise<void> {
+    try {
+      const given = this.#options.engine;
+      const engine = typeof given === "function" ? await given() : given;
+      if (this.#isStopped()) throw stopped();
+      this.#driver = this.#makeDriver(engine);
+      const driver = this.#driver;
+      const bound = await driver.bind();
+      if (this.#isStopped()) throw stopped();
+      const { readiness } = this.subsystems;
+      const host = { readiness, troubles: this.#troubles, exchange: this.#exchange.bind(this) };
+      this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
+      this.#state = "running";
+      this.#begin(engine, this.#running, bound);
+    } catch (error) {
+      const wasStopped = this.#isStopped();
+      this.#state = "stopped";
+      await this.#release();
+      // A stop that is under way has a trouble to report first.
+      if (!wasStopped) this.finish();
+      throw wasStopped ? stopped() : error;
+    }
+  }
+
+  #begin(engine: Engine, running: RunningNode, bound: Address): void {
+    const { driver, machine, handler, seeds, warnings } = running;
+    const { advertise, discovery, logger, transport, wire } = this.#options;
+    driver.start(machine, handler);
+    const { name, address } = machine;
+    logger.info({ name, bound, address }, "node started");
+    if (wire.encryption?.verifyOutgoing !== true) {
+      this.#ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
+    }
+    const isChosen = advertise === undefined && address !== bound;
+    if (isChosen) engine.logChosenAddress(logger, this.#ports, bound, address);
+    if (discovery !== undefined) logger.info({}, this.describe());
+    for (const warning of warnings) this.trouble(warning);
+    const doubt = this.#ports.choice?.doubt;
+    if (doubt !== undefined) this.trouble(doubt);
+    const { withdraw } = seeds;
+    if (withdraw !== undefined) this.shutdown.onClose("discovery", () => withdraw.call(seeds));
+    seeds.start();
+    this.subsystems.start();
+    this.#hasRun = true;
+    if (this.#options.closeOnSignals && !this.#isStopped()) this.#closeOnSignals();
+  }
+
+  #closeOnSignals(): void {
+    const { name, logger, closeTimeoutMs } = this.#options;
+    this.#removeSignalHandlers = this.#ports.onSignal?.(() => {
+      logger.info({ name }, "node closes at a signal");
+      this.shutdown.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
+    });
+  }
+
+  #makeDriver(engine: Engine): Driver {
+    const { bind, transport, tcpOnly, wire } = this.#options;
+    const { clock, rng } = this.#ports;
+    const { envelope, sealing } = this.wire;
+    return new engine.Driver({
+      transport: transport ?? this.#ports.transport(bind.host, bind.port, tcpOnly),
+      clock,
+      rng,
+      envelope,
+      streams: new engine.StreamEnvelope(wire.label, sealing),
+      allows: wire.allows,
+      onEvent: (event) => this.#onEvent(engine, event),
+      onTrouble: (error) => this.trouble(error),
+      onRefused: (reason, from) => engine.reportRefusal(this.#troubles, reason, from),
+    });
+  }
+
+  /** Called after an `await`, where the compiler assumes that nothing has changed. */
+  #isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  async #release(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    running?.seeds.stop();
+    // Before the sockets close: a timer of a subsystem would find no node.
+    this.subsystems.close(stopped());
+    await this.#driver?.stop();
+  }
+
+  #onEvent(engine: Engine, event: NodeEvent): void {
+    if (engine.settle(event as Outcome, this.#commands)) return;
+    if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
+    if (this.subsystems.deliver(event)) return;
+    const emitted = asHearsayEvent(event);
+    this.emitter.emit(emitted);
+    if (emitted.type === "conflict") engine.reportConflict(this.#troubles, emitted);
+  }
+}

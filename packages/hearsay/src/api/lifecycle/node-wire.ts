@@ -1,0 +1,55 @@
+/**
+ * Makes the envelopes of a node: checksum, compression, encryption and label.
+ * @module
+ */
+import {
+  CompressingEnvelope,
+  crc32,
+  Keyring,
+  LabelledEnvelope,
+  PlainEnvelope,
+  SealedEnvelope,
+} from "../../core/codec/index.ts";
+import type { Envelope, Sealing } from "../../core/codec/index.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
+import type { Ports } from "../host/clock.ts";
+import type { ResolvedWireOptions } from "../options/encryption-options.ts";
+
+export interface NodeWire {
+  readonly envelope: Envelope;
+  /** How packets and streams are encrypted. */
+  readonly sealing: Sealing | undefined;
+  readonly keyring: Keyring | undefined;
+}
+
+/** @throws HearsayError `ERR_OPTION` where the platform has no cipher */
+export function composeWire(
+  options: ResolvedWireOptions,
+  ports: Pick<Ports, "aead" | "nonces" | "keyOfSecret" | "crc32">,
+): NodeWire {
+  const { label } = options;
+  const sealing = sealingOf(options, ports);
+  let envelope: Envelope = new PlainEnvelope(ports.crc32 ?? crc32);
+  if (options.compression) envelope = new CompressingEnvelope(envelope);
+  if (sealing !== undefined) envelope = new SealedEnvelope(sealing, label.label, envelope);
+  if (label.label.length > 0) envelope = new LabelledEnvelope(label, envelope);
+  return { envelope, sealing, keyring: sealing?.keyring };
+}
+
+function sealingOf(
+  { encryption }: ResolvedWireOptions,
+  { aead, nonces, keyOfSecret }: Pick<Ports, "aead" | "nonces" | "keyOfSecret">,
+): Sealing | undefined {
+  if (encryption === undefined) return undefined;
+  const { keys, secrets, verifyIncoming, verifyOutgoing, version } = encryption;
+  const derived = keyOfSecret && secrets?.map((secret) => keyOfSecret(secret));
+  if (aead === undefined || nonces === undefined || (secrets && !derived)) {
+    const expected = "a platform with a cipher (ports aead and nonces)";
+    throw new HearsayError("ERR_OPTION", `encryption: expected ${expected}, got none`, {
+      option: "encryption",
+      expected,
+    });
+  }
+  const keyring = derived ? Keyring.ofSuccession(aead, derived) : new Keyring(aead, keys);
+  return { keyring, nonces, verifyIncoming, verifyOutgoing, version };
+}

@@ -1,0 +1,43 @@
+/**
+ * What a running node reports about its address and about strangers. It is a part of the engine, so an import does not read it.
+ * @module
+ */
+import { describeRefusal } from "../../protocols/membership/diagnosis/index.ts";
+import { HearsayError, splitHostPort } from "../../core/kernel/index.ts";
+import type { Address } from "../../core/kernel/index.ts";
+import type { ConflictEvent } from "../../protocols/membership/swim/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import type { Logger, Ports } from "../host/clock.ts";
+
+/** An address that was chosen may be the wrong one, and then the others lose this node again and again. @internal */
+export function logChosenAddress(
+  logger: Logger,
+  ports: Ports,
+  bound: Address,
+  address: Address,
+): void {
+  const others = ports.otherAddresses?.(bound) ?? [];
+  const message = "announced the address that seems right; `advertise` sets another";
+  logger.info({ address, others }, message);
+}
+
+/** A sender with another key or label may be a member with a wrong configuration, which gets no answer. @internal */
+export function reportRefusal(troubles: Troubles, reason: string, from: Address): void {
+  const described = describeRefusal(reason);
+  if (described === undefined) return;
+  const host = splitHostPort(from)?.host ?? from;
+  troubles.reportThrottled(`${reason} ${host}`, () => {
+    const message = `refused what ${host} sends: ${described.why}. ${described.cure}`;
+    return new HearsayError("ERR_STRANGER", message, { received: host });
+  });
+}
+
+/** @internal */
+export function reportConflict(troubles: Troubles, { member, claimed }: ConflictEvent): void {
+  const { name, address } = member;
+  troubles.reportThrottled(`conflict ${name}`, () => {
+    const cure = "Give one of them another name and start it again";
+    const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
+    return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
+  });
+}

@@ -1,0 +1,236 @@
+/**
+ * A node's machine and what belongs to it, made when its address is known.
+ * @module
+ */
+import type { Averaging } from "../../protocols/state/aggregation/index.ts";
+import type { AgreementProtocol } from "../../protocols/locks/agreement/index.ts";
+import type { AntiEntropy } from "../../protocols/maps/anti-entropy/index.ts";
+import type { Channels } from "../../protocols/messages/channels/index.ts";
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import type { NodeMachine } from "../../core/composition/index.ts";
+import type { HeartbeatDetection } from "../../protocols/membership/detection/index.ts";
+import type { Directory } from "../../core/directory/index.ts";
+import { Sfc32 } from "../../core/kernel/index.ts";
+import type { Address, HearsayError, Rng } from "../../core/kernel/index.ts";
+import type { Membership, MembershipCommand } from "../../protocols/membership/swim/index.ts";
+import type { Messaging } from "../../protocols/messages/messaging/index.ts";
+import type { PubSub } from "../../protocols/topics/pubsub/index.ts";
+import { Answers, Recorder } from "../../core/recording/index.ts";
+import type { RecordingOptions } from "../../core/recording/index.ts";
+import type { Requests } from "../../protocols/messages/requests/index.ts";
+import type { SerfLayer } from "../../protocols/serf/index.ts";
+import type { StateCommand, ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
+import { makeNode } from "./make-node.ts";
+import type { MadeNode } from "./make-node.ts";
+import { blueprintOf } from "./blueprint.ts";
+import type { Blueprint, NodeHooks } from "./blueprint.ts";
+import type { BroadcastTenants } from "../topics/broadcast-tenants.ts";
+import type { Ports } from "../host/clock.ts";
+import type { Driver, InputHandler } from "../host/driver.ts";
+import type { NodeWire } from "./node-wire.ts";
+import { advertisedAddress } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { BootstrapRunner } from "../discovery/bootstrap-runner.ts";
+import type { Troubles } from "../events/troubles.ts";
+import { DEFAULT_PORT } from "../options/node-options.ts";
+import type { Readiness } from "../rings/readiness.ts";
+import { knowsOthers, noSeedAnswered, Seeds } from "./seeds.ts";
+import type { JoinResult, SeedSource } from "./seeds.ts";
+
+export interface RunningNode {
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+  readonly driver: Driver;
+  /** Of the largest datagram that it sends. */
+  readonly packetBytes: number;
+  readonly machine: NodeMachine;
+  /** What takes the machine's inputs: itself, or a recorder in front of it. */
+  readonly handler: InputHandler;
+  readonly membership: Membership;
+  readonly messaging: Messaging;
+  readonly directory: Directory;
+  readonly broadcast: BroadcastTenants | undefined;
+  readonly pubSub: PubSub | undefined;
+  readonly averaging: Averaging | undefined;
+  readonly exchange: ThreeWayExchange | undefined;
+  readonly antiEntropy: AntiEntropy | undefined;
+  readonly requests: Requests | undefined;
+  readonly channels: Channels;
+  readonly agreement: AgreementProtocol;
+  readonly detection: HeartbeatDetection | undefined;
+  readonly serf: SerfLayer | undefined;
+  readonly seeds: SeedSource;
+  /** Names of the application's own tenants. */
+  readonly ownTenants: readonly string[];
+  /** To be reported as trouble when it starts. */
+  readonly warnings: readonly Error[];
+}
+
+/** What a running node needs of its `Lifecycle`. */
+export interface NodeHost {
+  readonly readiness: Readiness;
+  readonly troubles: Troubles;
+  /** Exchanges state with these addresses. */
+  readonly exchange: (addresses: readonly Address[]) => Promise<JoinResult>;
+}
+
+type Options = Omit<CheckedNodeOptions, "metadataCodec">;
+
+function hooksOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
+  return {
+    admit: guarded("admit", admit, host),
+    admitMerge: guarded("admitMerge", admitMerge, host),
+    allows: wire.allows,
+    matchPattern: guarded("serf.matchPattern", serf.matchPattern, host),
+  };
+}
+
+/** A hook that throws counts as a refusal. */
+function guarded<Args extends readonly unknown[]>(
+  name: string,
+  hook: ((...args: Args) => boolean | undefined) | undefined,
+  host: NodeHost,
+): ((...args: Args) => boolean) | undefined {
+  if (hook === undefined) return undefined;
+  return (...args) => {
+    try {
+      return hook(...args) ?? false;
+    } catch (error) {
+      host.troubles.threw(`the hook ${name}`, error);
+      return false;
+    }
+  };
+}
+
+/** The epoch is the first incarnation, which has 32 bits on the wire. Clocks that were never set can show less than 1. */
+const LARGEST_EPOCH = 0xffff_ffff;
+
+export function compose(
+  options: Options,
+  ports: Ports,
+  wire: NodeWire,
+  driver: Driver,
+  bound: Address,
+  host: NodeHost,
+): RunningNode {
+  const { clock } = ports;
+  const address = advertisedAddress(options.advertise, bound, ports.advertisable);
+  const hooks = hooksOf(options, host);
+  const epoch = Math.min(Math.max(1, clock.epochSeconds()), LARGEST_EPOCH);
+  const boot = { address, epoch, now: clock.now() };
+  const blueprint = { ...boot, ...blueprintOf(options, wire) };
+  const { recording, tenants } = options;
+  const { made, handler } =
+    recording === undefined
+      ? { made: makeNode(blueprint, hooks, tenants), handler: undefined }
+      : recordedNode(blueprint, hooks, tenants, recording, ports.rng);
+  const { machine, membership, messaging, ...others } = made;
+  const seeds = seedSourceOf(options, ports, made, driver, host);
+  return {
+    epoch,
+    driver,
+    packetBytes: resolveCompositionConfig(blueprint.composition).packetBytes,
+    machine,
+    handler: handler ?? machine,
+    membership,
+    messaging,
+    ...others,
+    seeds,
+  };
+}
+
+/** 2^32: each seed of `Sfc32` has 32 bits. */
+const SEED_BOUND = 0x1_0000_0000;
+
+/** The same node with a recorder in front, and a random source of its own. */
+function recordedNode(
+  blueprint: Blueprint,
+  { admit, admitMerge, allows, matchPattern }: NodeHooks,
+  tenants: CheckedNodeOptions["tenants"],
+  recording: RecordingOptions,
+  entropy: Rng,
+): { readonly made: MadeNode; readonly handler: Recorder } {
+  const answers = new Answers();
+  const hooks = {
+    admit: answers.heard(admit),
+    admitMerge: answers.heard(admitMerge),
+    allows: answers.heard(allows),
+    matchPattern: answers.heard(matchPattern),
+  };
+  const made = makeNode(blueprint, hooks, tenants);
+  const draw = (): number => entropy.below(SEED_BOUND);
+  const rng = new Sfc32(draw(), draw(), draw());
+  const { machine, peers } = made;
+  const handler = new Recorder({ machine, peers, rng, answers, config: blueprint }, recording);
+  return { made, handler };
+}
+
+// Nodes that start together are up by then, and a person still watches.
+/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
+const QUIET_START_MS = 3000;
+
+/** Connects the node with its seeds, or with its `discovery`. */
+function seedSourceOf(
+  options: Options,
+  { clock, resolver, rng }: Ports,
+  { machine: { address }, membership, exchange }: MadeNode,
+  driver: Driver,
+  host: NodeHost,
+): SeedSource {
+  const { readiness, troubles } = host;
+  const commandMembership = (command: MembershipCommand): void => {
+    driver.command(membership.name, command);
+  };
+  // State is gossiped to seeds as well, at times.
+  const setStateSeeds = (addresses: readonly Address[]): void => {
+    const command: StateCommand = { type: "seeds", addresses };
+    if (exchange !== undefined) driver.command(exchange.name, command);
+  };
+  const ask = (addresses: readonly Address[]): void => {
+    setStateSeeds(addresses);
+    commandMembership({ type: "askSeeds", addresses });
+  };
+  const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
+  const shared = { clock, resolver, rng, ask };
+  if (discovery !== undefined) {
+    return new BootstrapRunner({
+      ...shared,
+      provider: discovery,
+      self: { name, cluster, address },
+      defaultPort: bind.port || DEFAULT_PORT,
+      aloneAfterMs,
+      members: () => membership.livingPeers(),
+      join: host.exchange,
+      tried: () => readiness.tried(),
+      ready: (by) => {
+        if (by !== "alone") commandMembership({ type: "formed" });
+        readiness.become(by);
+      },
+      trouble: (key, error) => troubles.reportThrottled(`discovery ${key}`, () => error),
+    });
+  }
+  const startedAt = clock.now();
+  const hasOthers = (): boolean => knowsOthers(membership);
+  return new Seeds({
+    ...shared,
+    seeds,
+    retryMs: seedRetryMs,
+    logger,
+    unanswered: (failed, retryMs) => {
+      const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
+      readiness.tried();
+      troubles.reportThrottled("seeds", describe);
+      const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
+      if (isLost) troubles.warnIfUnheard(describe, "seeds");
+    },
+    hasOthers,
+    isFirst: () => readiness.become("first"),
+    self: address,
+    join: async (addresses) => {
+      setStateSeeds(addresses);
+      const result = await host.exchange(addresses);
+      if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
+      return result;
+    },
+  });
+}

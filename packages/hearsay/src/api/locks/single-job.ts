@@ -1,0 +1,271 @@
+/**
+ * A job that runs on one member, as this node sees it. The machine of agreement decides where; this only calls the function.
+ *
+ *     claim ──granted──▶ the function runs ──returns──▶ done here ──▶ the signal aborts ──▶ release, and claim again
+ *                           └──throws──▶ a pause ──▶ the grant passes to a new claim, with a new token
+ *
+ * @see docs/run-it-once.md
+ * @module
+ */
+import {
+  abortable,
+  HearsayError,
+  later,
+  MINUTE_MS,
+  SECOND_MS,
+  Waiters,
+  waitFor,
+} from "../../core/kernel/index.ts";
+import type { AbortOptions, AbortSignalLike } from "../../core/kernel/index.ts";
+import type { Group, ClaimHandle } from "../agreement/group.ts";
+import { Work } from "../lifecycle/work.ts";
+import { HaltWatch } from "../rings/halt-watch.ts";
+import type { OwnHalt } from "../rings/ring-context.ts";
+import type { RingHalt } from "../rings/ring-view.ts";
+import type { Rings } from "../rings/rings.ts";
+import { noop } from "../noop.ts";
+import { JobCall, reasonOf } from "./job-call.ts";
+import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
+
+/** A job that a node takes part in. */
+export interface JobView {
+  /** The name that the job was given. */
+  readonly name: string;
+  /** The member that runs it, as far as this node knows. */
+  readonly runner: string | undefined;
+  /** While there is none: for how long, the reason, and what an operator can do. */
+  readonly halt: RingHalt | undefined;
+}
+
+export interface SingleJobPorts {
+  readonly rings: Rings;
+  readonly group: Group;
+  /** The job is over on this node. */
+  ended(): void;
+}
+
+/** One claim, from its request to its release. */
+interface Attempt {
+  readonly handle: ClaimHandle;
+  readonly controller: AbortController;
+  isRunning: boolean;
+}
+
+/**
+ * A function that throws runs again after this time, which doubles with each failure up to the cap.
+ * A run that has lasted as long as the cap counts as healthy, and resets the backoff.
+ */
+const FIRST_RETRY_MS = SECOND_MS;
+const RETRY_CAP_MS = MINUTE_MS;
+/** A job without a runner is reported after this time. Longer than a failover takes. */
+const IDLE_MS = 30 * SECOND_MS;
+
+const NO_TAGS = {
+  why: "noTags",
+  words: "no member that has the job open has its tags",
+  cure: "Give a member the tags",
+  missing: [],
+};
+const NOT_GRANTED = {
+  why: "notGranted",
+  words: "this node waits for the coordinator to give the job to a member",
+  cure: "If it lasts, check that the members can reach each other by TCP, and that none hangs",
+  missing: [],
+};
+
+export class SingleJob {
+  /** The name that the job was given. */
+  readonly name: string;
+  readonly #function: SingleFunction;
+  readonly #options: ResolvedSingleOptions;
+  readonly #ports: SingleJobPorts;
+  readonly #idle: HaltWatch;
+  readonly #ended: Promise<void>;
+  /** Resolves when the group has changed, or the job is stopped. */
+  readonly #changed = new Waiters();
+  #attempt: Attempt | undefined;
+  #isOver = false;
+  #call: JobCall | undefined;
+  #work: Work | undefined;
+
+  constructor(
+    name: string,
+    fn: SingleFunction,
+    options: ResolvedSingleOptions,
+    ports: SingleJobPorts,
+  ) {
+    this.name = name;
+    this.#function = fn;
+    this.#options = options;
+    this.#ports = ports;
+    this.#idle = new HaltWatch(ports.rings.clock, IDLE_MS, () => this.#reportIdle());
+    this.#ended = this.#run();
+  }
+
+  /** Whether the job runs on this node, or is done here. */
+  get isHere(): boolean {
+    return this.#attempt?.isRunning === true;
+  }
+
+  /** The member that runs the job, as far as this node knows. */
+  get runner(): string | undefined {
+    const { self } = this.#ports.rings;
+    const holder = this.#ports.group.holderOf(`job:${this.name}`);
+    return this.isHere ? self : holder === self ? undefined : holder;
+  }
+
+  /**
+   * Ends the job on this node, and resolves when its function has ended; if that function is the caller, at once. Another member
+   * then starts it. This one does not take it again.
+   * @param options a `signal` ends the wait; the job ends here all the same
+   */
+  async stop(options: AbortOptions = {}): Promise<void> {
+    const work = this.endAsWork();
+    await Promise.resolve();
+    if (Work.awaitingCaller([work]).length === 0) await abortable(() => work.ended, options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /** @internal */
+  get view(): JobView {
+    const { name, runner } = this;
+    return {
+      name,
+      runner,
+      halt: runner === undefined ? { forMs: this.#idle.forMs, ...this.#whyIdle } : undefined,
+    };
+  }
+
+  /** @internal Whether it is reported to have no runner. */
+  get isHalted(): boolean {
+    return this.#idle.isReported;
+  }
+
+  /** @internal Its halt, unless that is the halt of its ring. */
+  get ownHalt(): OwnHalt | undefined {
+    const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
+    return halt && { kind: "job", name: this.name, ...halt };
+  }
+
+  /** @internal Ends the job, for a node that ends. */
+  endAsWork(): Work {
+    this.#isOver = true;
+    this.#attempt?.controller.abort(
+      new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
+    );
+    this.#changed.resolve();
+    return (this.#work ??= new Work({
+      name: `job ${JSON.stringify(this.name)}`,
+      ended: this.#ended,
+      call: () => this.#call?.promise,
+      giveUp: () => this.#call?.giveUp(),
+    }));
+  }
+
+  /** @internal @deprecated Does nothing: the job follows its ring by itself. */
+  refresh(_left: readonly string[] = []): void {}
+
+  /** @internal @deprecated Does nothing: the coordinator finds a second run. */
+  async meet(_member: string): Promise<void> {}
+
+  /** @internal @deprecated Always answers that this node does not have the job: only nodes of 0.2 asked. */
+  async answer(
+    _request: { readonly type: "claim" | "watch" | "runs"; readonly job: string },
+    _signal: AbortSignalLike,
+  ): Promise<{ readonly holder: string | undefined; readonly token: number }> {
+    return { holder: undefined, token: 0 };
+  }
+
+  async #run(): Promise<void> {
+    const { group } = this.#ports;
+    const unwatch = group.watch(() => {
+      this.#idle.set(!this.#isOver && this.runner === undefined);
+      this.#changed.resolve();
+    });
+    // The application gets the job before its function can run.
+    await Promise.resolve();
+    group.wake();
+    if (!this.#isOver && this.runner === undefined) await this.#awaitHeadStart();
+    while (!this.#isOver && !group.isClosed) {
+      if (group.isEligible) await this.#serve();
+      else await this.#changed.wait();
+    }
+    unwatch();
+    this.#idle.set(false);
+    this.#ports.ended();
+  }
+
+  async #awaitHeadStart(): Promise<void> {
+    const { group, rings } = this.#ports;
+    const { clock } = rings;
+    const at = later(clock.now(), group.headStartMs(this.name));
+    while (clock.now() < at && !this.#isOver && this.runner === undefined) {
+      await this.#changed.wait({ deadline: { clock, at, onTimeout: noop } });
+    }
+  }
+
+  /** Waits for the grant and runs the function, again if it throws, until the job must not run here any more. */
+  async #serve(): Promise<void> {
+    const { group, rings } = this.#ports;
+    const { clock } = rings;
+    const controller = new AbortController();
+    const { signal } = controller;
+    if (group.isBlocked) this.#idle.set(true);
+    for (
+      let retryMs = FIRST_RETRY_MS;
+      !signal.aborted;
+      retryMs = Math.min(2 * retryMs, RETRY_CAP_MS)
+    ) {
+      const token = await this.#claim(controller);
+      if (token === undefined || signal.aborted) break;
+      (this.#attempt as Attempt).isRunning = true;
+      this.#idle.set(false);
+      const startedAt = clock.now();
+      this.#call = new JobCall(`job ${this.name}`, this.#options.stopWithinMs, rings);
+      const hasThrown = await this.#call.run(this.#function, { signal, token });
+      if (clock.now() - startedAt >= RETRY_CAP_MS) retryMs = FIRST_RETRY_MS;
+      const at = later(clock.now(), hasThrown ? retryMs : Infinity);
+      await waitFor(noop, { signal, deadline: { clock, at, onTimeout: noop } }).catch(noop);
+    }
+    const attempt = this.#attempt;
+    this.#attempt = undefined;
+    attempt?.handle.release();
+  }
+
+  /** Resolves with the token; without one if the signal aborts before. */
+  #claim(controller: AbortController): Promise<number | undefined> {
+    const { signal } = controller;
+    const granted = waitFor<number>(
+      ({ resolve }) => {
+        const handle = this.#ports.group.claim({
+          key: `job:${this.name}`,
+          rebalances: this.#options.rebalance,
+          replaces: this.#attempt?.handle,
+          granted: resolve,
+          ended: (why) => controller.abort(reasonOf(`job ${this.name}`, why)),
+        });
+        this.#attempt = { handle, controller, isRunning: false };
+      },
+      { signal },
+    );
+    return granted.catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+      return undefined;
+    });
+  }
+
+  get #whyIdle(): Omit<RingHalt, "forMs"> {
+    const { group } = this.#ports;
+    if (group.isHalted) return group.halt;
+    return group.isEligible ? NOT_GRANTED : NO_TAGS;
+  }
+
+  #reportIdle(): void {
+    const { words, cure } = this.#whyIdle;
+    const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
+    this.#ports.rings.reportHalt(message, "noRunner");
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
+ * @module
+ */
+import { MAX_CLAIM_KEY_BYTES } from "../../protocols/locks/agreement/index.ts";
+import {
+  DAY_MS,
+  later,
+  MINUTE_MS,
+  option,
+  optionTable,
+  SECOND_MS,
+  waitFor,
+} from "../../core/kernel/index.ts";
+import type { AbortOptions, OptionTable, Waiter } from "../../core/kernel/index.ts";
+import type { Group, ClaimHandle } from "../agreement/group.ts";
+import type { Clock } from "../host/clock.ts";
+import { SIGNAL_OPTION } from "../rings/ring-options.ts";
+import type { Resolved } from "../rings/ring-options.ts";
+import { checkShortText } from "../requests/request-options.ts";
+
+/** Options of `ring.once`. */
+export interface OnceOptions extends AbortOptions {
+  /** Ms for which the members remember the key, and for which a call waits at most. @default 300000 */
+  readonly ttlMs?: number;
+}
+
+export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = optionTable<
+  Resolved<OnceOptions, "ttlMs">
+>(
+  {
+    // The default is far longer than the clocks of members differ.
+    ttlMs: option.integer(SECOND_MS, DAY_MS, 5 * MINUTE_MS),
+    signal: SIGNAL_OPTION,
+  },
+  { group: "options" },
+);
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+export async function runsOnce(
+  group: Group,
+  name: string,
+  options: OnceOptions,
+  clock: Clock,
+): Promise<boolean> {
+  checkShortText("key", name, MAX_CLAIM_KEY_BYTES);
+  const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
+  const key = `tick:${name}`;
+  const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
+    // An old member may run the tick now, so this node must not run it when that member has gone.
+    if (group.isBlocked) {
+      group.wake();
+      return resolve(false);
+    }
+    let handle: ClaimHandle | undefined;
+    const claim = (): void => {
+      try {
+        handle = group.claim({
+          key,
+          ttlMs,
+          granted: () => resolve(true),
+          ended: () => resolve(false),
+        });
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const unwatch = group.watch(() => {
+      const { isCommitted, ledger } = group.state ?? {};
+      const isTaken = isCommitted === true && ledger?.grants.get(key)?.isTaken === true;
+      if (group.isClosed || group.isBlocked || (isTaken && handle === undefined)) resolve(false);
+    });
+    // Most members see meanwhile that the tick is taken, and need not ask.
+    const waitMs = group.headStartMs(name);
+    const cancel = waitMs === 0 ? void claim() : clock.wake(later(clock.now(), waitMs), claim);
+    return () => {
+      cancel?.();
+      unwatch();
+      handle?.release();
+    };
+  };
+  const deadline = { clock, at: later(clock.now(), ttlMs), onTimeout: () => false };
+  return waitFor(start, { signal, deadline });
+}

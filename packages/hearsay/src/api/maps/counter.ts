@@ -1,0 +1,56 @@
+/**
+ * A shared counter, as an application holds it. Each node adds to a sum of its own; the value is the total of all sums.
+ *
+ *     ann  +3 ──┐
+ *     bob  +5 ──┼──▶ 7, at all nodes
+ *     cee  −1 ──┘
+ *
+ * Made by `node.counter`. Concurrent additions all count, and none counts twice.
+ * @module
+ */
+import { decodeUtf8 } from "../../core/codec/index.ts";
+import { checkInteger } from "../../core/kernel/index.ts";
+import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
+import type { WriteOptions } from "./write-options.ts";
+import { SharedValue } from "./shared-value.ts";
+import type { SharedPorts } from "./shared-value.ts";
+
+/** A change of a shared counter. */
+export interface CounterChange {
+  readonly type: "count";
+  readonly counter: string;
+  /** The new value. */
+  readonly value: number;
+  /** Whether this node has counted. */
+  readonly isLocal: boolean;
+}
+
+export class ReplicatedCounter extends SharedValue<CounterChange> {
+  constructor(name: string, ports: SharedPorts) {
+    super(name, ports, ["count"]);
+  }
+
+  /** The total over all nodes, as far as this node knows; 0 before the node has started. */
+  get value(): number {
+    return numberOf(this.store?.values("") ?? []);
+  }
+
+  /**
+   * Adds a whole number, which may be negative.
+   * @throws HearsayError `ERR_OPTION` if `amount` is no whole number; `ERR_TIMEOUT` if there are not enough copies in time;
+   *   `ERR_STATE` if the node does not run, or if its own sum would be too large
+   */
+  async add(amount = 1, options?: WriteOptions): Promise<void> {
+    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    await this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
+  }
+
+  protected told({ values }: MapRowChange, isLocal: boolean): CounterChange {
+    return { type: "count", counter: this.name, value: numberOf(values), isLocal };
+  }
+}
+
+function numberOf([total]: readonly Uint8Array[]): number {
+  return total === undefined ? 0 : Number(decodeUtf8(total));
+}

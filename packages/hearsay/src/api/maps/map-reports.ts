@@ -1,0 +1,120 @@
+/**
+ * Turns the events of stores that may mean a loss into `trouble`.
+ * @module
+ */
+import { HearsayError, later, REPORT_INTERVAL_MS } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { adviceFor, readStoreName, storeNameOf } from "../../protocols/maps/replication/index.ts";
+import type { KindNames, MapEvent, Shortage } from "../../protocols/maps/replication/index.ts";
+
+export class MapReports {
+  /** How far this node's clock was off when that began; 0 while it is right. */
+  clockOffMs = 0;
+  readonly #trouble: (error: HearsayError) => void;
+  readonly #now: () => Instant;
+  readonly #reportedKinds = new Set<string>();
+  #quietUntil = 0 as Instant;
+
+  constructor(trouble: (error: HearsayError) => void, now: () => Instant) {
+    this.#trouble = trouble;
+    this.#now = now;
+  }
+
+  /** Returns false for an event of another protocol. */
+  report(event: MapEvent): boolean {
+    const trouble = this.#trouble;
+    if (event.type === "mapClockOff") this.#clockOff(event.offMs);
+    else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
+    else if (event.type === "mapPartial") trouble(partialError(event.map, event.lostRows));
+    else if (event.type === "mapFromFuture") {
+      this.#fromFuture(shownName(event.map), event.rows, this.#now());
+    } else if (event.type !== "mapFull") return false;
+    else if (event.isFull) trouble(fullError(event.map, event.shortage));
+    return true;
+  }
+
+  /** Reports this node's clock. All maps notice the same, so that a state that is known already is not reported again. */
+  #clockOff(offMs: number): void {
+    if ((offMs === 0) === (this.clockOffMs === 0)) return;
+    this.clockOffMs = offMs;
+    if (offMs === 0) return;
+    const seconds = Math.round(Math.abs(offMs) / 1000);
+    const message =
+      offMs > 0
+        ? `this machine's clock is ${seconds} s ahead of the other nodes: writes to maps get their time`
+        : `this machine's clock is ${seconds} s behind the other nodes`;
+    this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
+  }
+
+  /** Reports writes that come from a wrong clock. */
+  #fromFuture(map: string, rows: number, now: Instant): void {
+    if (now < this.#quietUntil) return;
+    this.#quietUntil = later(now, REPORT_INTERVAL_MS);
+    const message = `${rows} writes of map ${map} have a time in the future: the clock of another machine is or was ahead, or this one is behind`;
+    this.#trouble(new HearsayError("ERR_CLOCK", message));
+  }
+
+  /** Another node has the name as another kind. There are at most as many reports as open names times kinds. */
+  kindDiffers(name: string, ours: KindNames, theirs: KindNames): void {
+    const what = storeNameOf(theirs, name);
+    if (this.#reportedKinds.has(what)) return;
+    this.#reportedKinds.add(what);
+    const quoted = JSON.stringify(name);
+    const message = `another node shares ${quoted} as ${describeKind(theirs)}, this one as ${describeKind(ours)}: open it as the same kind on all nodes`;
+    this.#trouble(
+      new HearsayError("ERR_KIND", message, { expected: ours.label, received: theirs.label }),
+    );
+  }
+}
+
+/** `a counter`, `a map, observed-remove` */
+export function describeKind({ label }: KindNames): string {
+  return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
+}
+
+function fullError(store: string, shortage?: Shortage): HearsayError {
+  if (shortage !== undefined) {
+    const { option, limit, used } = shortage;
+    const message = `map ${shownName(store)} is incomplete on this node, which has no room for the writes of others: expected at most twice ${option} (${limit} bytes), got ${used} and more. ${adviceFor(shortage)}`;
+    return new HearsayError("ERR_QUEUE_FULL", message, { option, received: used });
+  }
+  const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
+  return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
+}
+
+function separatedError(store: string, addedAgain: number): HearsayError {
+  const what = `counter ${shownName(store)}: this node or its snapshot was separated from the others for so long that they have folded its sums`;
+  const kept = addedAgain === 0 ? "" : ` It has added its own ${addedAgain} of that time again.`;
+  const message = `${what}.${kept} Additions that only one side has seen may be lost: check the value`;
+  return new HearsayError("ERR_SEPARATED", message);
+}
+
+export function unconfirmedError(store: string, keys: number): HearsayError {
+  const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
+  const message = `this node closes a map, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+export function noSuccessorError(store: string): HearsayError {
+  const message = `this node closes ${JSON.stringify(shownName(store))}, and no other holder has confirmed that it has all of it: keys may be lost`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+/** What a node that ends has cut short: of maps with unconfirmed writes, and of others without a successor. */
+export function unconfirmedParts(written: readonly string[], whole: readonly string[]): string[] {
+  const others = whole.filter((name) => !written.includes(name));
+  return [
+    ...written.map((name) => `the latest writes to ${JSON.stringify(name)}`),
+    ...others.map((name) => `the hand-over of ${JSON.stringify(name)}`),
+  ];
+}
+
+function partialError(store: string, lostRows: number): HearsayError {
+  const message = `${JSON.stringify(shownName(store))} is ready without about ${lostRows} keys: their holder was lost during the first copy`;
+  return new HearsayError("ERR_SEPARATED", message);
+}
+
+/** The name that the application has given a store. */
+export function shownName(store: string): string {
+  return readStoreName(store)?.name ?? store;
+}

@@ -1,0 +1,299 @@
+/**
+ * A shared map, as an application holds it. Every node that has the map open gets what any of them sets.
+ *
+ *     set ── encoding ──▶ this node, at once ──▶ some others, at once ──▶ all others, eventually
+ *                            │
+ *     get ◀── encoding ──────┴──▶ watchers
+ *
+ * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
+ * @module
+ */
+import { checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
+import { jsonEncoding } from "../topics/topic-encoding.ts";
+import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import type { ClearOptions, KeyOptions } from "./write-options.ts";
+import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
+import type { ChangeValues } from "./own-updates.ts";
+import type { ReadOptions, UpdateOptions } from "./write-options.ts";
+import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
+import type { SetOptions, WriteOptions } from "./write-options.ts";
+import { copyOf } from "../methods/payload.ts";
+import { SharedValue } from "./shared-value.ts";
+import type { SharedPorts } from "./shared-value.ts";
+
+/** A key has a new value, or was deleted. */
+export type MapChange<V> =
+  | {
+      readonly type: "set";
+      readonly map: string;
+      readonly key: string;
+      /** What `get` returns. */
+      readonly value: V;
+      /** What `all` returns: several values after concurrent writes. */
+      readonly values: readonly V[];
+      /** Whether this node made the change. */
+      readonly isLocal: boolean;
+    }
+  | {
+      readonly type: "delete";
+      readonly map: string;
+      readonly key: string;
+      readonly value?: undefined;
+      readonly values?: undefined;
+      readonly isLocal: boolean;
+    };
+
+/** Returns one value for the several values of a key, of which the latest is the first. */
+export type MergeValues<V> = (values: readonly V[], key: string) => V;
+
+/** How values are encoded, JSON by default, and how several values become one. */
+export interface MapForm<V> {
+  readonly encoding: TopicEncoding<V> | undefined;
+  readonly merge: MergeValues<V> | undefined;
+}
+
+const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
+
+export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
+  #form: MapForm<V>;
+
+  constructor(name: string, form: MapForm<V>, ports: SharedPorts) {
+    super(name, ports, ["set", "delete"]);
+    this.#form = form;
+  }
+
+  /** Number of keys with a value. */
+  get size(): number {
+    return this.store?.size ?? 0;
+  }
+
+  /**
+   * The value of a key on this node; `undefined` if there is none, and before the node has started. Of several values, the
+   * result of `merge`, or else the latest: the same on all nodes.
+   */
+  get(key: string): V | undefined {
+    return this.#settled(this.all(key), key);
+  }
+
+  /**
+   * All values of a key that concurrent writes have set, the latest first; the same on all nodes. Where the last writer wins,
+   * there is at most one. The next `set` replaces all of them.
+   */
+  all(key: string): V[] {
+    return this.#decodeAll(key, this.store?.values(key) ?? []);
+  }
+
+  /**
+   * The value that the map's owner has. With a policy, it is never older than an update that has resolved on any node.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy forbids it here
+   */
+  async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    checkText("key", key);
+    const checked = READ_OPTIONS.resolve(options);
+    this.checkOpen();
+    return this.#settled(this.#decodeAll(key, await this.ports.updates().read(key, checked)), key);
+  }
+
+  /** Whether the key has a value on this node. */
+  has(key: string): boolean {
+    return (this.store?.values(key).length ?? 0) > 0;
+  }
+
+  /**
+   * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
+   * have confirmed it.
+   * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value;
+   *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
+   *   not enough copies in time; `ERR_STATE` if the node does not run
+   */
+  async set(key: string, value: V, asked?: SetOptions): Promise<void> {
+    checkText("key", key);
+    const options = SET_OPTIONS.resolve(asked);
+    const { ttlMs } = options;
+    await this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
+  }
+
+  /**
+   * Deletes a key. Where the last writer wins, this deletes all values that any node has set until now, even if this node does
+   * not know the key. Otherwise it deletes the values that this node knows, and concurrent writes stay.
+   * @throws HearsayError as `set` does
+   */
+  async delete(key: string, options?: WriteOptions): Promise<void> {
+    checkText("key", key);
+    await this.write({ type: "delete", key }, WRITE_OPTIONS.resolve(options));
+  }
+
+  /**
+   * Changes a value by compare-and-swap: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
+   * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key.
+   * @returns the new value; other nodes, and `get` on this one, have it a moment later
+   * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
+   *   with `mayHaveRun` says that the value may have changed; `ERR_NO_OWNER` that the policy forbids updates here
+   */
+  async update(
+    key: string,
+    fn: (value: V | undefined) => V | undefined | Promise<V | undefined>,
+    options: UpdateOptions = {},
+  ): Promise<V | undefined> {
+    checkText("key", key);
+    const checked = UPDATE_OPTIONS.resolve(options);
+    this.checkOpen();
+    let result: V | undefined;
+    const change: ChangeValues = async (all) => {
+      const values = all.map((bytes) => this.#encoding().decode(bytes));
+      const { merge } = this.#form;
+      // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
+      result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
+      return result === undefined ? undefined : this.#encode(result);
+    };
+    await this.ports.updates().update(key, change, checked);
+    return result;
+  }
+
+  /**
+   * Adds a whole number to the one that a key has, or to 0. The map's owner adds, so additions of all nodes count, and each gets a
+   * result of its own.
+   * @returns the new number; other nodes, and `get` on this one, have it a moment later
+   * @throws HearsayError `ERR_OPTION`, also for a map with an encoding of its own; `ERR_STATE`. A `RequestError` with the code
+   *   `ERR_HANDLER` if the key has another value than a whole number; with `mayHaveRun`, the addition may have counted
+   */
+  async add(
+    this: ReplicatedMap<number>,
+    key: string,
+    amount = 1,
+    options: UpdateOptions = {},
+  ): Promise<number> {
+    checkText("key", key);
+    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    const checked = UPDATE_OPTIONS.resolve(options);
+    this.checkOpen();
+    if (this.#form.encoding !== undefined) {
+      throw optionError("encoding", "none: the owner adds to numbers in JSON", "one of your own");
+    }
+    return this.ports.updates().add(key, amount, checked);
+  }
+
+  /**
+   * Deletes the keys that this node has now, or those with a `prefix`, each as `delete` does. Keys that are set meanwhile, or
+   * that have not reached this node yet, stay.
+   * @throws HearsayError as `set` does; some keys may be deleted then
+   */
+  clear(options: ClearOptions = {}): Promise<void> {
+    return this.deleteChosen(options);
+  }
+
+  /**
+   * All keys, or those with a `prefix`, at this node. Their order differs between nodes. As with a `Map`, a loop also sees keys
+   * that are set while it runs.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  keys(options: KeyOptions = {}): IterableIterator<string> {
+    return this.chosenKeys(options);
+  }
+
+  /**
+   * The values of all keys, or of those with a `prefix`, at this node.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  values(options: KeyOptions = {}): IterableIterator<V> {
+    return this.#read(this.chosenKeys(options), (_key, value) => value);
+  }
+
+  /**
+   * All keys with their values, or those with a `prefix`, at this node. `for (const [key, value] of map)` gives
+   * all of them, too.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  entries(options: KeyOptions = {}): IterableIterator<[key: string, value: V]> {
+    return this.#read<[string, V]>(this.chosenKeys(options), (key, value) => [key, value]);
+  }
+
+  /** The same as `entries()`. */
+  [Symbol.iterator](): IterableIterator<[key: string, value: V]> {
+    return this.entries();
+  }
+
+  /** The keys that have several values, with all of these, as this node has them now. */
+  *conflicts(): IterableIterator<[key: string, values: V[]]> {
+    for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
+  }
+
+  /**
+   * @internal Opening the map again can add missing options: `holdAll` opens maps without an
+   * encoding.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
+    const known = this.#form;
+    if (known.encoding !== undefined && encoding !== known.encoding) {
+      throw optionError("encoding", "that with which the map was opened", "another");
+    }
+    if (known.merge !== undefined && merge !== known.merge) {
+      throw optionError("merge", "that with which the map was opened", "another");
+    }
+    this.#form = { encoding, merge };
+  }
+
+  protected told({ key, values: all }: MapRowChange, isLocal: boolean): MapChange<V> | undefined {
+    const map = this.name;
+    if (all.length === 0) return { type: "delete", map, key, isLocal };
+    const values = this.#decodeAll(key, all);
+    if (values.length === 0) return undefined;
+    return { type: "set", map, key, value: this.#settled(values, key) as V, values, isLocal };
+  }
+
+  #encoding(): TopicEncoding<V> {
+    return this.#form.encoding ?? (JSON_VALUES as TopicEncoding<V>);
+  }
+
+  *#read<T>(keys: Iterable<string>, itemOf: (key: string, value: V) => T): IterableIterator<T> {
+    for (const key of keys) {
+      const value = this.get(key);
+      if (value !== undefined) yield itemOf(key, value);
+    }
+  }
+
+  #settled(values: readonly V[], key: string): V | undefined {
+    const { merge } = this.#form;
+    if (values.length < 2 || merge === undefined) return values[0];
+    try {
+      return merge(values, key);
+    } catch (error) {
+      this.ports.onError(error);
+      return values[0];
+    }
+  }
+
+  #decodeAll(key: string, all: readonly Uint8Array[]): V[] {
+    const values: V[] = [];
+    for (const bytes of all) {
+      try {
+        values.push(this.#encoding().decode(bytes));
+      } catch (error) {
+        this.ports.undecodable(key, error);
+      }
+    }
+    return values;
+  }
+
+  #encode(value: V): Uint8Array {
+    let bytes: unknown;
+    try {
+      bytes = this.#encoding().encode(value);
+    } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
+      const why = error instanceof Error ? `: ${error.message}` : "";
+      const message = `the encoding of map ${this.name} does not take this value${why}`;
+      throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
+    }
+    if (bytes instanceof Uint8Array) return copyOf(bytes);
+    const message = `the encoding of map ${this.name} gives ${typeof bytes} instead of bytes`;
+    throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
+  }
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkText(option: string, text: unknown): void {
+  if (typeof text !== "string") throw optionError(option, "text", text);
+}

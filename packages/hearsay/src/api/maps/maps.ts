@@ -1,0 +1,482 @@
+/**
+ * The maps, sets and counters that an application has opened.
+ *
+ *     node.map ──▶ Maps ──▶ HostedMaps ──▶ ready         MapWrites ──▶ machine ──▶ events ──▶ Maps ──▶ watchers
+ *
+ * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
+ * @module
+ */
+import { HearsayError, Latch, OUTAGE_MS, SECOND_MS, Waiters } from "../../core/kernel/index.ts";
+import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
+import {
+  readStoreName,
+  checkStoreName,
+  HostedMaps,
+  KIND_NAMES,
+  storeNameOf,
+} from "../../protocols/maps/replication/index.ts";
+import type { MapEvent, KindNames } from "../../protocols/maps/replication/index.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import { noop } from "../noop.ts";
+import type { Readiness } from "../rings/readiness.ts";
+import { resolveRingOptions } from "../rings/ring-options.ts";
+import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import { ReplicatedCounter } from "./counter.ts";
+import { ClosingMaps } from "./closing-maps.ts";
+import { deadlineAfter, LastWrites } from "./last-writes.ts";
+import type { LastWritesPorts } from "./last-writes.ts";
+import { describeKind, MapReports, unconfirmedParts } from "./map-reports.ts";
+import type { ResolvedMaps } from "./map-options.ts";
+import { MapUpdates } from "./map-updates.ts";
+import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+import { MapWrites } from "./map-writes.ts";
+import type { AskedWrite } from "./map-writes.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
+import type { CloseOptions } from "./write-options.ts";
+import { ReplicatedMap } from "./map.ts";
+import { MAP_OPTIONS } from "./open-options.ts";
+import type { MapOptions } from "./open-options.ts";
+import { ReplicatedSet } from "./set.ts";
+import type { MapView, SharedPorts } from "./shared-value.ts";
+import type { Snapshots } from "./snapshots.ts";
+
+export interface MapsPorts extends LastWritesPorts {
+  readonly options: ResolvedMaps;
+  readonly snapshots: Snapshots | undefined;
+  readonly rng: Rng;
+  /** Given if the node has discovery. Until the node is ready, the members that it knows may all be new. */
+  readonly readiness?: Pick<Readiness, "by" | "ready"> | undefined;
+  readonly trouble: (error: HearsayError) => void;
+  /** A map is ready; `from` is the node from which it has everything. */
+  readonly ready: (map: string, from: string | undefined) => void;
+  readonly undecodable: (map: string, key: string, error: unknown) => void;
+  readonly onError: (error: unknown) => void;
+  readonly buffer: EventBuffer;
+}
+
+/** What an application holds, whatever its type. */
+type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end">;
+
+interface OpenMap {
+  readonly kind: KindNames;
+  /** Its name in the cluster. */
+  readonly store: string;
+  readonly shared: AnyShared;
+  readonly ready: Latch;
+  /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
+  isHeld: boolean;
+}
+
+/** Open maps, sets and counters, as many as the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`, and those of others are not opened. */
+export const MAX_MAPS = 1024;
+/** How often `has` checks whether the node has joined its cluster. */
+const POLL_MS = 50;
+const TWO_32 = 0x1_0000_0000;
+
+export class Maps implements Subsystem {
+  readonly #ports: MapsPorts;
+  readonly #hosted: HostedMaps;
+  readonly #writes: MapWrites;
+  readonly #lastWrites: LastWrites;
+  readonly #closing: ClosingMaps;
+  readonly #reports: MapReports;
+  /** Calls of `has` that wait for the directory. */
+  readonly #listed = new Waiters();
+  /** Rejects when the node has stopped. */
+  readonly #closed = new Latch();
+  /** By name in the cluster. */
+  readonly #open = new Map<string, OpenMap>();
+  #updates: MapUpdates | undefined;
+  /** Why nothing more can be opened: the node stops, or has stopped. */
+  #ended: Error | undefined;
+  /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
+  #isEnding = false;
+  #cancelListing: (() => void) | undefined;
+  #cancelRetry: (() => void) | undefined;
+
+  constructor(ports: MapsPorts) {
+    const { host, options, rng, trouble, readiness } = ports;
+    this.#ports = ports;
+    this.#hosted = new HostedMaps(host, {
+      config: options.config,
+      everyMs: options.snapshotEveryMs,
+      replica: () => newReplica(rng),
+      ...(readiness && { isNodeReady: () => readiness.by !== undefined }),
+    });
+    this.#writes = new MapWrites(host, rng.below(TWO_32));
+    this.#lastWrites = new LastWrites(ports, this.#writes);
+    this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
+    this.#reports = new MapReports(trouble, host.now);
+  }
+
+  get clockOffMs(): number {
+    return this.#reports.clockOffMs;
+  }
+
+  /** Values can be updated by requests to the owners of their keys. */
+  connect(node: UpdatingNode): void {
+    this.#updates = new MapUpdates(node);
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
+  map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
+    const checked = MAP_OPTIONS.resolve(options);
+    const kind = KIND_NAMES[checked.conflict];
+    const own = checked.policy && resolveRingOptions({ policy: checked.policy });
+    const { encoding, conflict, merge } = options;
+    checkStoreName(kind, name);
+    if (own !== undefined) this.#needUpdates();
+    const known = this.#used(name);
+    const isOfKind = conflict === undefined || conflict === known?.kind.label;
+    if (known?.shared instanceof ReplicatedMap && isOfKind) {
+      const map = known.shared as ReplicatedMap<V>;
+      map.form({ encoding, merge });
+      if (own !== undefined) this.#updates?.setPolicy(known.store, own);
+      return map;
+    }
+    const make = (ports: SharedPorts): ReplicatedMap<V> => {
+      return new ReplicatedMap<V>(name, { encoding, merge }, ports);
+    };
+    return this.#opened(kind, name, make, own);
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
+  set(name: string): ReplicatedSet {
+    const kind = KIND_NAMES.set;
+    checkStoreName(kind, name);
+    const known = this.#used(name)?.shared;
+    if (known instanceof ReplicatedSet) return known;
+    return this.#opened(kind, name, (ports) => new ReplicatedSet(name, ports));
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
+  counter(name: string): ReplicatedCounter {
+    const kind = KIND_NAMES.counter;
+    checkStoreName(kind, name);
+    const known = this.#used(name)?.shared;
+    if (known instanceof ReplicatedCounter) return known;
+    return this.#opened(kind, name, (ports) => new ReplicatedCounter(name, ports));
+  }
+
+  get snapshots(): Snapshots | undefined {
+    return this.#ports.snapshots;
+  }
+
+  get stats(): Readonly<Record<"open" | "loading", number>> {
+    const loading = [...this.#open.keys()].filter((store) => !this.#hosted.isReady(store));
+    return { open: this.#open.size, loading: loading.length };
+  }
+
+  /** All open maps, sets and counters. */
+  views(): MapView[] {
+    return this.held().map((held) => held.view());
+  }
+
+  /** @internal */
+  held(): { readonly name: string; view(): MapView }[] {
+    return [...this.#open.values()].map(({ shared }) => shared);
+  }
+
+  /**
+   * Whether this node, its snapshots or another member has a map, set or counter of this name. With `holdAll`, it is open then.
+   * @throws HearsayError `ERR_STATE`
+   */
+  async has(name: string): Promise<boolean> {
+    const store = await this.#find(name);
+    if (store !== undefined) this.#heardOf(store);
+    return store !== undefined || this.#named(name) !== undefined;
+  }
+
+  /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
+  start(): void {
+    this.#hosted.start();
+    this.#ports.readiness?.ready({}).then(() => this.#hosted.joined(), noop);
+    if (this.#ports.options.holdAll) void this.#holdSnapshots();
+  }
+
+  /** Takes the events of maps; false for any other event. */
+  deliver(given: NodeEvent): boolean {
+    if (given.type === "join") this.#hosted.joined();
+    const event = given as MapEvent;
+    switch (event.type) {
+      case "mapChanged":
+        this.#open.get(event.map)?.shared.deliver(event);
+        this.#hosted.changed(event.map);
+        return true;
+      case "mapInStep":
+      case "mapSearched":
+      case "mapSearchEnded":
+        this.#hosted.inStep(event.map);
+        return true;
+      case "mapLoaded":
+        this.#hosted.changed(event.map);
+        return true;
+      case "mapKept":
+        this.#writes.kept(event.ticket);
+        return true;
+      case "mapHandedOn":
+        this.#lastWrites.handedOn(event.map, event);
+        return true;
+      case "storeUnknown":
+        this.#heardOf(event.store);
+        return true;
+      case "storesListed":
+        this.#listed.resolve();
+        return true;
+      default:
+        return this.#reports.report(event);
+    }
+  }
+
+  /**
+   * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
+   * of the maps that still have unconfirmed writes. From now on, the node declines the offers of others.
+   */
+  handOn(limitMs: number): Promise<readonly string[]> {
+    this.#isEnding = true;
+    return this.#closing.all(this.#open, (store) => this.#lastWrites.handOnInTurn(store, limitMs));
+  }
+
+  /** The same, and with `isWhole` it waits for a successor of each map. Resolves with words for what is unconfirmed. @internal */
+  async flushAll(ms: number, isWhole: boolean): Promise<string[]> {
+    const handOver = (store: string): Promise<boolean> => this.#lastWrites.handOver(store, ms, ms);
+    const both = [this.handOn(ms), isWhole ? this.#closing.all(this.#open, handOver) : []] as const;
+    return unconfirmedParts(...(await Promise.all(both)));
+  }
+
+  /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
+  async save(): Promise<void> {
+    this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
+    this.#stopHolding();
+    await this.#closing.finish();
+    await new Promise<void>((resolve) => this.#hosted.end(resolve));
+    await this.snapshots?.close();
+  }
+
+  /** @deprecated Use `handOn`. */
+  async leaving(): Promise<void> {
+    await this.handOn(1000);
+  }
+
+  /** @deprecated Use `handOn`, then `save`. */
+  async flush(): Promise<void> {
+    await this.handOn(250);
+    await this.save();
+  }
+
+  close(error: Error): void {
+    this.#ended = error;
+    for (const open of this.#open.values()) endMap(open, error);
+    this.#writes.close(error);
+    this.#lastWrites.close();
+    this.#closed.reject(error);
+    this.#listed.reject(error);
+    this.#stopHolding();
+  }
+
+  #updated(store: string): UpdatedMap {
+    const { host, rng } = this.#ports;
+    const hosted = this.#hosted;
+    return {
+      store,
+      host,
+      ready: () => (hosted.isReady(store) ? host.store(store) : undefined),
+      write: (key, value, ttlMs) => {
+        const write: AskedWrite =
+          value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
+        return this.#writes.write(store, write, WRITE_OPTIONS.defaults);
+      },
+      save: (isUrgent) => hosted.changed(store, isUrgent),
+      savedChanges: () => hosted.savedChanges(store),
+      newReplica: () => newReplica(rng),
+    };
+  }
+
+  /** The open value of this name, of any kind. */
+  #named(name: string): OpenMap | undefined {
+    for (const kind of Object.values(KIND_NAMES)) {
+      const open = this.#open.get(storeNameOf(kind, name));
+      if (open !== undefined) return open;
+    }
+    return undefined;
+  }
+
+  /** What a program asks for by this name: from now on it is no longer only held. */
+  #used(name: string): OpenMap | undefined {
+    const open = this.#named(name);
+    if (open !== undefined) open.isHeld = false;
+    return open;
+  }
+
+  #opened<S extends AnyShared>(
+    kind: KindNames,
+    name: string,
+    make: (ports: SharedPorts) => S,
+    policy?: ResolvedRingOptions,
+  ): S {
+    const known = this.#named(name);
+    if (known !== undefined) {
+      const message = `${JSON.stringify(name)} is open already, as ${describeKind(known.kind)}, and cannot be ${describeKind(kind)}`;
+      const details = { expected: known.kind.label, received: kind.label };
+      throw new HearsayError("ERR_KIND", message, details);
+    }
+    if (!this.#makeRoom()) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `${MAX_MAPS} maps, sets and counters are open already: close those that you no longer need`,
+      );
+    }
+    const store = storeNameOf(kind, name);
+    const shared = make(this.#portsOf(name, kind, () => open));
+    const open: OpenMap = { kind, store, shared, ready: new Latch(), isHeld: false };
+    this.#open.set(store, open);
+    if (shared instanceof ReplicatedMap) this.#updates?.opened(this.#updated(store), policy);
+    if (this.#ended !== undefined) {
+      endMap(open, this.#ended);
+      return shared;
+    }
+    if (!this.#closing.cancel(store)) {
+      this.#hosted.open(name, kind, (error) => this.#settle(store, error));
+    } else if (this.#hosted.isReady(store)) this.#settle(store);
+    this.#lastWrites.setEnding(store, this.#isEnding);
+    for (const other of Object.values(KIND_NAMES)) {
+      const isHeld =
+        other !== kind && this.#ports.host.replicasOf(storeNameOf(other, name)).length > 0;
+      if (isHeld) this.#reports.kindDiffers(name, kind, other);
+    }
+    return shared;
+  }
+
+  /** A map is ready, or cannot be opened. */
+  #settle(store: string, error?: Error): void {
+    const open = this.#open.get(store);
+    if (open === undefined) return;
+    if (error === undefined)
+      this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
+    this.#updates?.ready(store);
+    if (error === undefined) open.ready.resolve();
+    else open.ready.reject(error);
+  }
+
+  /** Takes a map from the program. Returns the error for what still waits. */
+  #remove(open: OpenMap): Error {
+    this.#updates?.closed(open.store);
+    this.#open.delete(open.store);
+    const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
+    endMap(open, closed);
+    this.#retrySoon();
+    return closed;
+  }
+
+  #portsOf(name: string, kind: KindNames, open: () => OpenMap): SharedPorts {
+    const { host, undecodable, onError, buffer } = this.#ports;
+    const store = storeNameOf(kind, name);
+    return {
+      kind: kind.label,
+      write: (asked, options) => this.#writes.write(store, asked, options),
+      updates: () => this.#needUpdates().of(store),
+      store: () => host.store(store),
+      holders: () => host.replicasOf(store),
+      ready: ({ signal }) => open().ready.wait({ signal }),
+      close: (options: CloseOptions) => this.#closing.close(store, this.#remove(open()), options),
+      undecodable: (key, error) => undecodable(name, key, error),
+      onError,
+      buffer,
+    };
+  }
+
+  /** @throws HearsayError `ERR_STATE` */
+  #needUpdates(): MapUpdates {
+    if (this.#updates !== undefined) return this.#updates;
+    const message = "updates need requests: remove the option `requests: false`";
+    throw new HearsayError("ERR_STATE", message);
+  }
+
+  /** The store of this name that a snapshot or another member has; none if the name is open here. */
+  async #find(name: string): Promise<string | undefined> {
+    const { host, snapshots } = this.#ports;
+    if (this.#named(name) !== undefined) return undefined;
+    const stores = Object.values(KIND_NAMES).map((kind) => storeNameOf(kind, name));
+    const saved = (await snapshots?.maps())?.find((store) => stores.includes(store));
+    if (saved !== undefined) return saved;
+    while (!this.#hosted.knowsMembers || this.#closed.isSettled) {
+      await this.#closed.wait({ deadline: deadlineAfter(host, POLL_MS, noop) });
+    }
+    const listed = this.#listed.wait();
+    host.command({ type: "list" });
+    await listed;
+    return stores.find((store) => host.replicasOf(store).length > 0);
+  }
+
+  /**
+   * Another node has a store that is not open here. With `holdAll` this node opens it too, unless the name is open as another
+   * kind. A name of no known kind comes from a later version, or from an attacker.
+   */
+  #heardOf(store: string): void {
+    const read = readStoreName(store);
+    if (read === undefined) return;
+    const { kind, name } = read;
+    const known = this.#named(name);
+    if (known !== undefined && known.kind !== kind)
+      this.#reports.kindDiffers(name, known.kind, kind);
+    if (known !== undefined || !this.#ports.options.holdAll) return;
+    if (!this.#makeRoom()) return this.#retrySoon();
+    if (kind.label === "set") this.set(name);
+    else if (kind.label === "counter") this.counter(name);
+    else this.map(name, { conflict: kind.label });
+    const open = this.#open.get(store);
+    if (open !== undefined) open.isHeld = true;
+  }
+
+  /** If necessary, evicts the held map that is idle for longest. Returns whether one more map can be opened. */
+  #makeRoom(): boolean {
+    if (this.#open.size < MAX_MAPS) return true;
+    const { host } = this.#ports;
+    const idleMs = ({ store }: OpenMap): number => {
+      const heardAt = host.store(store)?.heardAt ?? 0;
+      return heardAt === 0 ? Infinity : host.now() - heardAt;
+    };
+    const held = [...this.#open.values()].filter(({ isHeld }) => isHeld);
+    const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
+    if (oldest === undefined || idleMs(oldest) < OUTAGE_MS) return false;
+    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
+    return true;
+  }
+
+  /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
+  #retrySoon(): void {
+    const { host, options } = this.#ports;
+    if (!options.holdAll || this.#ended !== undefined) return;
+    this.#cancelRetry ??= host.after(SECOND_MS, () => {
+      this.#cancelRetry = undefined;
+      for (const store of host.listedStores) {
+        this.#heardOf(store);
+        if (this.#cancelRetry !== undefined) return;
+      }
+    });
+  }
+
+  async #holdSnapshots(): Promise<void> {
+    const { host, options, snapshots } = this.#ports;
+    if (snapshots === undefined) return;
+    const stores = await snapshots.maps();
+    for (const store of stores ?? []) this.#heardOf(store);
+    if (stores !== undefined || this.#ended !== undefined) return;
+    this.#cancelListing = host.after(options.snapshotEveryMs, () => void this.#holdSnapshots());
+  }
+
+  #stopHolding(): void {
+    this.#cancelListing?.();
+    this.#cancelRetry?.();
+  }
+}
+
+function endMap({ shared, ready }: OpenMap, error: Error): void {
+  shared.end(error.message);
+  ready.reject(error);
+}
+
+function newReplica(rng: Rng): string {
+  return `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`;
+}

@@ -1,0 +1,148 @@
+/**
+ * The updates that this node makes to one map. Each is a compare-and-swap at the owner.
+ *
+ *     caller   4 ◀──── "it is 4, and your turn" ── owner
+ *              4 ──fn──▶ 5 ── "4 becomes 5" ─────▶ owner: done, or "no: it is 6", and the function runs again
+ *
+ * @module
+ */
+import { encodeBase64 } from "../../core/codec/index.ts";
+import { cutText, HearsayError, later, RESPONSE_MS, within } from "../../core/kernel/index.ts";
+import { updatedBytes } from "../../protocols/maps/replication/index.ts";
+import type {
+  AskedUpdate,
+  SwapResult,
+  CompareAndSwap,
+} from "../../protocols/maps/replication/index.ts";
+import type { RequestOptions } from "../requests/request-options.ts";
+import { noop } from "../noop.ts";
+import type { MapGroup } from "./map-group.ts";
+import type { CheckedUpdateOptions } from "./write-options.ts";
+import { UPDATE_REQUESTS } from "./update-ports.ts";
+import type { UpdatingNode } from "./update-ports.ts";
+
+/** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
+export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;
+
+/** UTF-16 units of the key of a request. A longer key is cut: only the value names the map's key. */
+const MAX_UNITS = 80;
+/** Ends a request that names a policy which the map has replaced since. */
+const OTHER_POLICY = new Error("the policy of the map has changed");
+
+export class OwnUpdates {
+  readonly #store: string;
+  readonly #node: UpdatingNode;
+  readonly #replicas: () => MapGroup;
+  /**
+   * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
+   * the owner's values, unless it has failed.
+   */
+  readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
+
+  constructor(store: string, node: UpdatingNode, replicas: () => MapGroup) {
+    this.#store = store;
+    this.#node = node;
+    this.#replicas = replicas;
+  }
+
+  /** Has the owner add to the number of a key. Resolves with the new one. */
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
+    const { timeoutMs, signal, ttlMs } = options;
+    const addition = { store: this.#store, key, amount, ttlMs };
+    return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
+  }
+
+  /** The values that the owner has. */
+  async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
+    const { timeoutMs, signal } = options;
+    const read = { store: this.#store, key, before: [], turn: "none" } as const;
+    const result = await this.#ask(read, { timeoutMs, signal, retry: true });
+    return (result as SwapResult).values.map(updatedBytes);
+  }
+
+  /** Settles when the owner has taken what `change` makes of its value. */
+  async update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
+    const earlier = this.#last.get(key) ?? Promise.resolve(undefined);
+    const own = this.#try(key, change, options, earlier);
+    // One that gives up does not let the next overtake the earlier ones.
+    const last = earlier.then(() => own).catch(() => undefined);
+    this.#last.set(key, last);
+    const forget = (): void => {
+      if (this.#last.get(key) === last) this.#last.delete(key);
+    };
+    void last.then(forget);
+    await own;
+    forget();
+  }
+
+  async #try(
+    key: string,
+    change: ChangeValues,
+    { timeoutMs, signal, ttlMs }: CheckedUpdateOptions,
+    earlier: Promise<readonly string[] | undefined>,
+  ): Promise<readonly string[]> {
+    const { clock } = this.#node.rings;
+    const endsAt = later(clock.now(), timeoutMs);
+    const read = { store: this.#store, key, before: [] };
+    const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
+      const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
+      return this.#ask(exchange, options) as Promise<SwapResult>;
+    };
+    const tooLate = (why: string): HearsayError => {
+      const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
+      return new HearsayError("ERR_TIMEOUT", message);
+    };
+    const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
+      const onTimeout = (): never => {
+        throw tooLate(why);
+      };
+      return within(promise, { signal, deadline: { clock, at: endsAt, onTimeout } });
+    };
+    let before = await inTime(earlier, "earlier updates of this node have not ended");
+    let hasTurn = before === undefined;
+    before ??= (await ask({ ...read, turn: "take" }, true)).values;
+    try {
+      for (;;) {
+        const changed = change(before.map(updatedBytes));
+        const value = await inTime(changed, "the function has not returned");
+        const exchange = { ...read, before, after: value && encodeBase64(value), ttlMs };
+        const result: SwapResult = await ask({ ...exchange, isSlow: hasTurn }, false);
+        if (result.isDone) return result.values;
+        hasTurn = true;
+        if (clock.now() >= endsAt) throw tooLate("others have changed it again and again");
+        before = result.values;
+      }
+    } catch (error) {
+      // If this is lost, the turn ends by its time.
+      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: RESPONSE_MS }).catch(noop);
+      throw error;
+    }
+  }
+
+  async #ask(
+    asked: AskedUpdate,
+    options: RequestOptions & { timeoutMs: number },
+  ): Promise<unknown> {
+    const { rings, requests } = this.#node;
+    const endsAt = later(rings.clock.now(), options.timeoutMs);
+    for (let limits = options; ;) {
+      const { rule } = this.#replicas();
+      const ownerOf = (): string => {
+        const replicas = this.#replicas();
+        if (replicas.rule !== rule) throw OTHER_POLICY;
+        return replicas.ownerOf(options.timeoutMs);
+      };
+      const key = cutText(` ${asked.key}`, MAX_UNITS);
+      try {
+        return await requests.requestVia(ownerOf, UPDATE_REQUESTS, key, { ...asked, rule }, limits);
+      } catch (error) {
+        if (error !== OTHER_POLICY) throw error;
+        limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
+      }
+    }
+  }
+
+  #leftMs(endsAt: number): number {
+    return Math.max(1, Math.ceil(endsAt - this.#node.rings.clock.now()));
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * What shared maps, sets and counters have in common: reads are local, writes go through the machine, changes are watched.
+ *
+ *     write ──▶ this node, at once ──▶ all other replicas, at once; after a fault, eventually
+ *                  │
+ *     read  ◀──────┴──▶ watchers
+ *
+ * @module
+ */
+import { abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import type {
+  KindLabel,
+  MapEvent,
+  MapRowChange,
+  MapStore,
+} from "../../protocols/maps/replication/index.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { asObject } from "../rings/ring-options.ts";
+import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
+import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
+import type { OwnUpdates } from "./own-updates.ts";
+import type { AskedWrite } from "./map-writes.ts";
+import type { CheckedWriteOptions } from "./write-options.ts";
+
+/** A map, set or counter that a node has open. */
+export interface MapView {
+  readonly name: string;
+  /** Of a map, what it does about conflicts; otherwise `set` or `counter`. */
+  readonly kind: KindLabel;
+  /** How many keys have a value, or how many elements a set has. */
+  readonly keys: number;
+  /** Memory that it takes, as `maps.maxBytes` estimates it, with deleted keys that are still remembered. */
+  readonly bytes: number;
+  /** Keys with several values. */
+  readonly conflicts: number;
+  /** Deleted keys that are still remembered, because other nodes may not have seen the deletion. */
+  readonly deleted: number;
+  /** The other living members that have it open. */
+  readonly holders: readonly string[];
+  /** Writes of this node since it was opened, and changes by all nodes. */
+  readonly writes: number;
+  readonly changes: number;
+  readonly watchers: number;
+  /** Changes that iterators have missed because they were too slow. */
+  readonly missed: number;
+}
+
+const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
+
+/** What a shared value needs of its node. */
+export interface SharedPorts {
+  readonly kind: KindLabel;
+  /**
+   * Returns a promise if there is something to wait for.
+   * @throws HearsayError if the machine refuses the write
+   */
+  write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined;
+  /** @throws HearsayError `ERR_STATE` if the node has no requests */
+  updates(): OwnUpdates;
+  store(): MapStore | undefined;
+  holders(): readonly string[];
+  ready(options: AbortOptions): Promise<void>;
+  /** This node no longer holds it. */
+  close(options: CloseOptions): Promise<void>;
+  /** The encoding cannot read the value of a key. */
+  undecodable(key: string, error: unknown): void;
+  onError(error: unknown): void;
+  readonly buffer: EventBuffer;
+}
+
+/** Deletions of `clear` that are under way at a time. Far below `MAX_AWAITED`. */
+const CLEARED_AT_ONCE = 1000;
+
+type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
+
+export abstract class SharedValue<C extends { readonly type: string }> {
+  readonly name: string;
+  protected readonly ports: SharedPorts;
+  readonly #emitter: Emitter<C>;
+  /** The types of its changes. */
+  readonly #types: readonly C["type"][];
+  /** Encoded size of the change that is being delivered. */
+  #bytes = 0;
+  #writes = 0;
+  #changes = 0;
+  #watchers = 0;
+  /** Why it cannot be written any more. */
+  #ended: string | undefined;
+
+  constructor(name: string, ports: SharedPorts, types: readonly C["type"][]) {
+    this.name = name;
+    this.ports = ports;
+    this.#types = types;
+    this.#emitter = new Emitter(ports.onError, () => this.#bytes);
+  }
+
+  /**
+   * Resolves when the snapshot is loaded and this node has caught up with another replica, if one has entries. From then on it
+   * gets every write at once. It waits for a silent replica until that is declared dead. You can read and write before that.
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.ports.ready(options);
+  }
+
+  /** Calls `handler` for every change from now on, until you call the returned function. */
+  watch(handler: (change: C) => void): Unsubscribe {
+    const offs = this.#types.map((type) => this.#emitter.on(type, handler));
+    this.#watchers++;
+    let watches = true;
+    return () => {
+      if (!watches) return;
+      watches = false;
+      this.#watchers--;
+      for (const off of offs) off();
+    };
+  }
+
+  /**
+   * All changes from now on, for `for await`. A reader that lags by more than `buffer` holds misses the oldest changes. It then
+   * gets an item `missed` with their number, and should read the current values.
+   */
+  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
+    this.#watchers++;
+    return this.#emitter.events({ ...this.ports.buffer, ...buffer }, () => {
+      this.#watchers--;
+    });
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<C | MissedEvents> {
+    return this.changes();
+  }
+
+  /** What this node knows about the map, set or counter: its size, conflicts, and the other nodes that have it. */
+  view(): MapView {
+    const store = this.store;
+    return {
+      name: this.name,
+      kind: this.ports.kind,
+      keys: store?.size ?? 0,
+      bytes: store?.room.bytes ?? 0,
+      conflicts: [...(store?.conflicts() ?? [])].length,
+      deleted: store?.map.tombstones ?? 0,
+      holders: store === undefined ? [] : this.ports.holders(),
+      writes: this.#writes,
+      changes: this.#changes,
+      watchers: this.#watchers,
+      missed: this.#emitter.missed,
+    };
+  }
+
+  /** @internal */
+  deliver({ changes, isLocal }: Changed): void {
+    this.#changes += changes.length;
+    if (this.#watchers === 0) return;
+    for (const change of changes) {
+      this.#bytes = change.values.reduce((sum, { length }) => sum + length, change.key.length);
+      const told = this.told(change, isLocal);
+      if (told !== undefined) this.#emitter.emit(told);
+    }
+  }
+
+  /**
+   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. It waits up to a second
+   * until another node has the latest writes, and reports `trouble` if none confirms them. The same name can be opened again.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  async close(options: CloseOptions = {}): Promise<void> {
+    CLOSE_OPTIONS.resolve(options);
+    if (this.#ended !== undefined) return;
+    this.end(`${JSON.stringify(this.name)} is closed: open it again`);
+    await this.ports.close(options);
+  }
+
+  /** @internal Ends every iterator. Later writes are refused with the first reason. */
+  end(reason: string): void {
+    this.#ended ??= reason;
+    this.#emitter.close();
+  }
+
+  /** `undefined` while the node does not run, and after `close`. */
+  protected get store(): MapStore | undefined {
+    return this.#ended === undefined ? this.ports.store() : undefined;
+  }
+
+  /** The change as watchers get it; `undefined` if its value cannot be read. */
+  protected abstract told(change: MapRowChange, isLocal: boolean): C | undefined;
+
+  /** @throws HearsayError `ERR_STATE` */
+  protected checkOpen(): void {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+  }
+
+  /** Returns a promise if there is something to wait for. */
+  protected write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
+    this.checkOpen();
+    const pending =
+      options.signal === undefined
+        ? this.ports.write(asked, options)
+        : abortable(async () => this.ports.write(asked, options), options);
+    if (pending !== undefined) return this.#counted(pending);
+    this.#writes++;
+    return undefined;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  protected chosenKeys(options: KeyOptions): IterableIterator<string> {
+    return this.#keysWith(KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED)).prefix);
+  }
+
+  /** Deletes the chosen keys that are here now, but for those that are written before their turn. */
+  protected async deleteChosen(asked: ClearOptions): Promise<void> {
+    const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
+    // A prefix that a program has forgotten to fill must not delete everything.
+    if ("prefix" in asked && asked.prefix === undefined)
+      throw optionError("prefix", "text", undefined);
+    this.checkOpen();
+    const stampOf = (key: string): number => this.store?.map.rowsAt(key)[0]?.order ?? 0;
+    const keys = [...this.#keysWith(prefix)];
+    const stamps = keys.map(stampOf);
+    for (let first = 0; first < keys.length; first += CLEARED_AT_ONCE) {
+      const deletions = keys.slice(first, first + CLEARED_AT_ONCE).map(async (key, i) => {
+        if (stampOf(key) > (stamps[first + i] as number)) return;
+        await this.write({ type: "delete", key }, options);
+      });
+      await Promise.all(deletions);
+    }
+  }
+
+  *#keysWith(prefix: string): IterableIterator<string> {
+    for (const key of this.store?.keys() ?? []) if (key.startsWith(prefix)) yield key;
+  }
+
+  async #counted(pending: Promise<void>): Promise<void> {
+    await pending;
+    this.#writes++;
+  }
+}

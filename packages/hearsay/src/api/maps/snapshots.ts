@@ -1,0 +1,227 @@
+/**
+ * Snapshots of maps in a store of the user's: read when a map is opened, written when it has changed.
+ *
+ *     open ───▶ read ──▶ whole ──▶ the map
+ *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
+ *                └──▶ unreadable, or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
+ *     change ─▶ write ─▶ failed ──▶ reported once, tried again
+ *     close ──▶ delete
+ *
+ * No failure here makes a map fail: the other nodes hold it, too.
+ * @module
+ */
+import type { Crc32 } from "../../core/codec/index.ts";
+import { joinSaved } from "../../protocols/maps/crdt/index.ts";
+import type { Delta, Snapshot } from "../../protocols/maps/crdt/index.ts";
+import type { ReportedSnapshot } from "../../protocols/membership/diagnosis/index.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
+import { writeMapSnapshot } from "../../protocols/maps/replication/index.ts";
+import type {
+  MapSnapshots,
+  MapStore,
+  SnapshotRead,
+  SnapshotStore,
+} from "../../protocols/maps/replication/index.ts";
+import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
+
+export interface SnapshotsPorts {
+  readonly store: SnapshotStore;
+  readonly trouble: (error: HearsayError) => void;
+  readonly wallMs: () => number;
+  readonly crc32: Crc32 | undefined;
+}
+
+/** Of one node, since it was made. */
+export interface SnapshotStats {
+  /** Snapshots that were written. */
+  readonly written: number;
+  /** Reads and writes that have failed. */
+  readonly failures: number;
+  /** Damaged snapshots that were set aside. */
+  readonly damaged: number;
+  /** Maps whose snapshot cannot be read or written at present. */
+  readonly failing: number;
+}
+
+/** @internal Of a node that keeps none. */
+export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0, failing: 0 };
+
+export class Snapshots implements MapSnapshots {
+  readonly #ports: SnapshotsPorts;
+  /** By map. Each was reported. */
+  readonly #troubles = new Map<string, ReportedSnapshot>();
+  readonly #decoder: SnapshotDecoder;
+  #written = 0;
+  #failures = 0;
+  #damaged = 0;
+
+  constructor(ports: SnapshotsPorts) {
+    this.#ports = ports;
+    this.#decoder = new SnapshotDecoder(ports.crc32);
+  }
+
+  get stats(): SnapshotStats {
+    const [written, failures, damaged] = [this.#written, this.#failures, this.#damaged];
+    return { written, failures, damaged, failing: this.#troubles.size };
+  }
+
+  /** Maps whose snapshot cannot be read or written at present. */
+  get troubles(): readonly ReportedSnapshot[] {
+    return [...this.#troubles.values()];
+  }
+
+  /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
+  async maps(): Promise<readonly string[] | undefined> {
+    try {
+      const maps = await this.#ports.store.maps();
+      this.#troubles.delete(ALL);
+      return maps;
+    } catch (error) {
+      this.#failed(ALL, "read", error);
+      return undefined;
+    }
+  }
+
+  /** The node has written its last snapshot. */
+  async close(): Promise<void> {
+    try {
+      await this.#ports.store.close?.();
+    } catch (error) {
+      this.#report("the store of snapshots cannot be closed", error);
+    }
+  }
+
+  read(store: MapStore, done: (read: SnapshotRead) => void): void {
+    const refused = (error: unknown): SnapshotRead => {
+      if (!(error instanceof NoRoomError)) throw error;
+      this.#failed(store.name, "read", error);
+      return "unreadable";
+    };
+    void this.#read(store)
+      .catch(refused)
+      .then((read) => {
+        if (read !== "unreadable") this.#troubles.delete(store.name);
+        this.#decoder.release(store);
+        done(read);
+      });
+  }
+
+  write(store: MapStore, done: (isWritten: boolean) => void): void {
+    void this.#write(store).then(done);
+  }
+
+  delete(store: MapStore, done: () => void): void {
+    void this.#delete(store.name).then(done);
+  }
+
+  /** Never rejects. */
+  async #delete(map: string): Promise<void> {
+    this.#troubles.delete(map);
+    try {
+      await this.#ports.store.delete?.(map);
+    } catch (error) {
+      this.#failures++;
+      this.#report(`the snapshot of map ${map}, which is closed, cannot be deleted`, error);
+    }
+  }
+
+  /** @throws NoRoomError */
+  async #read(store: MapStore): Promise<SnapshotRead> {
+    const map = store.name;
+    let bytes: Uint8Array | undefined;
+    try {
+      bytes = await this.#ports.store.read(map);
+    } catch (error) {
+      this.#failed(map, "read", error);
+      return "unreadable";
+    }
+    const previous = bytes === undefined ? await this.#previous(store) : undefined;
+    if (bytes === undefined) return previous ?? "none";
+    let snapshot: Snapshot<unknown>;
+    try {
+      snapshot = this.#decoder.decode(store, bytes);
+    } catch (error) {
+      if (error instanceof NoRoomError) throw error;
+      await this.#setAside(map, "cannot be used", error);
+      return (await this.#previous(store)) ?? "none";
+    }
+    const { head, damage, saved } = snapshot;
+    if (head !== undefined && head.of !== map) {
+      await this.#setAside(map, `is one of map ${head.of}`);
+      return (await this.#previous(store)) ?? "none";
+    }
+    if (damage === undefined) return saved;
+    const older = await this.#previous(store);
+    const rest = older === undefined ? "" : ", and the snapshot before it completes them";
+    await this.#setAside(
+      map,
+      `is damaged (${damage}): ${saved.rows.length} keys could be read${rest}`,
+    );
+    return older === undefined ? saved : joinSaved(older, saved);
+  }
+
+  /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
+  async #previous(store: MapStore): Promise<Delta<unknown> | undefined> {
+    try {
+      const bytes = await this.#ports.store.readPrevious?.(store.name);
+      if (bytes === undefined) return undefined;
+      const { head, saved } = this.#decoder.decode(store, bytes);
+      return head === undefined || head.of === store.name ? saved : undefined;
+    } catch (error) {
+      if (error instanceof NoRoomError) throw error;
+      return undefined;
+    }
+  }
+
+  /** Never rejects. */
+  async #write(store: MapStore): Promise<boolean> {
+    const { name } = store;
+    const writtenAtMs = Math.max(0, Math.floor(this.#ports.wallMs()));
+    try {
+      await this.#ports.store.write(name, writeMapSnapshot(store, writtenAtMs, this.#ports.crc32));
+    } catch (error) {
+      this.#failed(name, "write", error);
+      return false;
+    }
+    this.#written++;
+    this.#troubles.delete(name);
+    return true;
+  }
+
+  #failed(map: string, act: "read" | "write", error: unknown): void {
+    this.#failures++;
+    const reason = error instanceof Error ? error.message : String(error);
+    const known = this.#troubles.get(map);
+    if (known?.act === act && known.reason === reason) return;
+    const isReported = [...this.#troubles.values()].some((one) => one.reason === reason);
+    this.#troubles.set(map, { map, act, reason });
+    if (isReported) return;
+    const then =
+      act === "read"
+        ? "it stays as it is, and the node tries again; until then the map has no new snapshot"
+        : "the node tries again";
+    const what = map === ALL ? "the snapshots of maps" : `the snapshot of map ${map}`;
+    this.#report(`${what} cannot be ${PARTICIPLES[act]}: ${then}`, error);
+  }
+
+  async #setAside(map: string, what: string, error?: unknown): Promise<void> {
+    this.#damaged++;
+    let kept = "";
+    try {
+      const where = await this.#ports.store.setAside?.(map);
+      if (where !== undefined) kept = `; it is kept at ${where}`;
+    } catch {
+      // The damage is reported, and the next snapshot replaces the file.
+    }
+    this.#report(`the snapshot of map ${map} ${what}${kept}`, error);
+  }
+
+  #report(message: string, cause?: unknown): void {
+    const why = cause instanceof Error ? `: ${cause.message}` : "";
+    this.#ports.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
+  }
+}
+
+/** Stands for the list of all snapshots. */
+const ALL = "*";
+const PARTICIPLES = { read: "read", write: "written" } as const;

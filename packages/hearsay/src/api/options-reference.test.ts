@@ -1,0 +1,299 @@
+/**
+ * Makes `docs/options.md` of the interfaces of options, their documentation, and the defaults that a node uses.
+ * `npx vitest run reference -u` writes it anew.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { resolveAveragingConfig } from "../protocols/state/aggregation/index.ts";
+import { resolvePushSumConfig } from "../../../simulator/src/research/aggregation/index.ts";
+import { resolveAntiEntropyConfig } from "../protocols/maps/anti-entropy/index.ts";
+import { resolveKeyedStoreLimits } from "../../../simulator/src/research/anti-entropy/index.ts";
+import {
+  resolveMailConfig,
+  resolvePlumtreeConfig,
+  resolveRumorConfig,
+} from "../protocols/topics/broadcast/index.ts";
+import { resolveTreeConfig } from "../../../simulator/src/research/broadcast/index.ts";
+import { resolveCompositionConfig } from "../core/composition/index.ts";
+import { resolveCrdtLimits } from "../protocols/maps/crdt/index.ts";
+import { resolveDetectionConfig } from "../protocols/membership/detection/index.ts";
+import type { OptionTable } from "../core/kernel/index.ts";
+import { MEMBERSHIP_PRESETS } from "../protocols/membership/swim/index.ts";
+import type { MembershipConfig } from "../protocols/membership/swim/index.ts";
+import { resolveMessagingConfig } from "../protocols/messages/messaging/index.ts";
+import {
+  resolveHyParViewConfig,
+  resolvePeerSamplingConfig,
+  RANDOM_LINKS_DEFAULTS,
+} from "../protocols/topics/overlay/index.ts";
+import { resolveRequestsConfig } from "../protocols/messages/requests/index.ts";
+import { resolveStateConfig } from "../protocols/state/scuttlebutt/index.ts";
+import { AGGREGATES_DEFAULTS } from "./aggregates/aggregates.ts";
+import { DEFAULT_EVENT_BUFFER } from "./options/resolve-options.ts";
+import { cell, optionsOf, shown } from "./test/source-docs.ts";
+import { PLUMTREE_ON_SOCKETS, SWAPPING } from "./topics/delivery-options.ts";
+
+interface Group {
+  readonly title: string;
+  readonly intro?: string;
+  /** File and interface, each from the library's sources. */
+  readonly from: readonly (readonly [path: string, name: string])[];
+  /** What a node uses; without it, the comments name the defaults. */
+  readonly defaults?: object;
+  /** Options that a node sets itself. */
+  readonly without?: readonly string[];
+}
+
+const GROUPS: readonly Group[] = [
+  {
+    title: "createNode",
+    from: [
+      ["api/options/node-options.ts", "NodeOptions"],
+      ["api/options/encryption-options.ts", "WireOptions"],
+      ["protocols/membership/swim/hooks.ts", "MembershipHooks"],
+    ],
+  },
+  { title: "encryption", from: [["api/options/encryption-options.ts", "EncryptionOptions"]] },
+  {
+    title: "membership: timing",
+    intro: "The same on every node. The preset sets them all.",
+    from: [["protocols/membership/swim/config.ts", "ClusterOptions"]],
+    defaults: MEMBERSHIP_PRESETS.lan,
+  },
+  {
+    title: "membership: limits",
+    from: [["protocols/membership/swim/config.ts", "MembershipNodeOptions"]],
+    defaults: MEMBERSHIP_PRESETS.lan,
+  },
+  {
+    title: "membership: Lifeguard",
+    intro: "[How it works](protocols/lifeguard.md).",
+    from: [["protocols/membership/swim/config.ts", "LifeguardOptions"]],
+    defaults: MEMBERSHIP_PRESETS.lan,
+  },
+  {
+    title: "membership: healing and history",
+    intro: "[How it works](protocols/healing.md).",
+    from: [["protocols/membership/swim/config.ts", "HealingOptions"]],
+    defaults: MEMBERSHIP_PRESETS.lan,
+  },
+  {
+    title: "composition",
+    intro: "With `tcpOnly` the defaults are 1,024 links, 1,024 streams, and 768 of one address.",
+    from: [["core/composition/config.ts", "CompositionConfig"]],
+    defaults: resolveCompositionConfig(),
+  },
+  {
+    title: "messaging",
+    from: [["protocols/messages/messaging/config.ts", "MessagingConfig"]],
+    defaults: resolveMessagingConfig(),
+  },
+  {
+    title: "requests",
+    from: [["protocols/messages/requests/config.ts", "RequestsConfig"]],
+    defaults: resolveRequestsConfig(),
+  },
+  {
+    title: "eventBuffer",
+    from: [["api/events/emitter.ts", "EventBuffer"]],
+    defaults: DEFAULT_EVENT_BUFFER,
+  },
+  { title: "recording", from: [["core/recording/recorder.ts", "RecordingOptions"]] },
+  { title: "topics", from: [["api/topics/delivery-options.ts", "TopicsOptions"]] },
+  {
+    title: "topics: plumtree",
+    from: [["protocols/topics/broadcast/plumtree/config.ts", "PlumtreeConfig"]],
+    defaults: resolvePlumtreeConfig(PLUMTREE_ON_SOCKETS),
+  },
+  {
+    title: "topics: randomLinks",
+    from: [["protocols/topics/overlay/random-links/config.ts", "RandomLinksConfig"]],
+    defaults: RANDOM_LINKS_DEFAULTS,
+  },
+  {
+    title: "topics: hyparview",
+    from: [["protocols/topics/overlay/hyparview/config.ts", "HyParViewConfig"]],
+    defaults: resolveHyParViewConfig(SWAPPING),
+  },
+  {
+    title: "topics: repair",
+    from: [["protocols/topics/broadcast/repair/config.ts", "RepairOptions"]],
+    without: ["sampler", "overlay"],
+  },
+  {
+    title: "topics: ordered",
+    from: [["protocols/topics/broadcast/order/config.ts", "OrderOptions"]],
+    without: ["topics"],
+  },
+  {
+    title: "topics: rumor",
+    from: [["protocols/topics/broadcast/rumor/config.ts", "RumorConfig"]],
+    defaults: resolveRumorConfig(),
+  },
+  {
+    title: "topics: mail",
+    from: [["protocols/topics/broadcast/mail/config.ts", "MailConfig"]],
+    defaults: resolveMailConfig(),
+  },
+  { title: "maps", from: [["api/maps/map-options.ts", "MapsOptions"]] },
+  {
+    title: "maps: limits",
+    intro:
+      "Also the option `limits` of the types in `hearsay/crdt`, which count refusals in `refusals`.",
+    from: [["protocols/maps/crdt/limits.ts", "CrdtLimits"]],
+    defaults: resolveCrdtLimits(),
+  },
+  {
+    title: "maps: antiEntropy",
+    from: [["protocols/maps/anti-entropy/config.ts", "AntiEntropyConfig"]],
+    defaults: resolveAntiEntropyConfig(),
+  },
+  {
+    title: "state",
+    from: [["protocols/state/scuttlebutt/config.ts", "StateConfig"]],
+    defaults: resolveStateConfig(),
+  },
+  {
+    title: "aggregates",
+    from: [["protocols/state/aggregation/config.ts", "AveragingConfig"]],
+    defaults: resolveAveragingConfig(AGGREGATES_DEFAULTS),
+  },
+  {
+    title: "detection",
+    from: [["protocols/membership/detection/config.ts", "DetectionConfig"]],
+    defaults: resolveDetectionConfig(),
+  },
+  {
+    title: "detection: phi",
+    from: [["protocols/membership/detection/phi-config.ts", "PhiConfig"]],
+    defaults: resolveDetectionConfig().phi,
+  },
+  { title: "serf", from: [["api/serf/serf-options.ts", "SerfOptions"]] },
+  {
+    title: "node.topic(name, options)",
+    from: [["api/topics/topic-options.ts", "TopicOptions"]],
+  },
+  {
+    title: "node.map(name, options)",
+    from: [["api/maps/open-options.ts", "MapOptions"]],
+  },
+  {
+    title: "map.set(key, value, options)",
+    from: [
+      ["api/maps/write-options.ts", "WriteOptions"],
+      ["api/maps/write-options.ts", "SetOptions"],
+    ],
+  },
+  {
+    title: "node.aggregate(name, value, options)",
+    from: [["api/aggregates/aggregates.ts", "AggregateOptions"]],
+  },
+  {
+    title: "node.ring(name, options)",
+    from: [["api/rings/ring-options.ts", "RingOptions"]],
+  },
+  {
+    title: "node.request(name, key, value, options)",
+    intro: "Also of `requestTo`, `stream` and `streamFrom`.",
+    from: [
+      ["api/requests/request-options.ts", "RequestOptions"],
+      ["core/kernel/waiting.ts", "AbortOptions"],
+    ],
+  },
+  {
+    title: "node.serf.query(name, payload, options)",
+    from: [["api/serf/call-options.ts", "SerfQueryOptions"]],
+  },
+  {
+    title: "KeyedStore",
+    intro: "The option `limits` of a store of `hearsay/anti-entropy`.",
+    from: [
+      ["../../simulator/src/research/anti-entropy/keyed-store-options.ts", "KeyedStoreLimits"],
+    ],
+    defaults: resolveKeyedStoreLimits(),
+  },
+  {
+    title: "PeerSampling",
+    from: [["protocols/topics/overlay/sampling/config.ts", "PeerSamplingConfig"]],
+    defaults: resolvePeerSamplingConfig(),
+  },
+  {
+    title: "PushSum",
+    from: [["../../simulator/src/research/aggregation/push-sum-config.ts", "PushSumConfig"]],
+    defaults: resolvePushSumConfig(),
+  },
+  {
+    title: "SpanningTree",
+    from: [["../../simulator/src/research/broadcast/tree-config.ts", "TreeConfig"]],
+    defaults: resolveTreeConfig(),
+  },
+  {
+    title: "Trial",
+    intro:
+      "What `runCampaign` and `runTrial` of `hearsay/sim` [test](testing.md#find-faults-that-you-did-not-think-of).",
+    from: [["../../simulator/src/campaign/trial.ts", "Trial"]],
+  },
+  {
+    title: "runCampaign(trial, options)",
+    from: [
+      ["../../simulator/src/campaign/program-campaign.ts", "ProgramCampaignOptions"],
+      ["../../simulator/src/campaign/trial-plan.ts", "TrialPlanOptions"],
+    ],
+  },
+];
+
+/** The options of an interface, each with its row in the smallest table of the file that has them all. */
+async function describe([path, name]: Group["from"][number]) {
+  const options = optionsOf(`hearsay/src/${path}`, name);
+  const exported: object = await import(fileURLToPath(new URL(`../${path}`, import.meta.url)));
+  const tables = Object.entries(exported)
+    .filter(([key]) => key.endsWith("_OPTIONS"))
+    .map(([, table]) => (table as OptionTable<Record<string, unknown>>).rows)
+    .filter((rows) => options.every((option) => option.name in rows));
+  const [rows] = tables.toSorted((a, b) => Object.keys(a).length - Object.keys(b).length);
+  return options.map((option) => Object.assign(option, { accepts: rows?.[option.name]?.expected }));
+}
+
+async function section({ title, intro, from, defaults, without = [] }: Group): Promise<string> {
+  const all = (await Promise.all(from.map(describe))).flat();
+  const options = all.filter(({ name }) => !without.includes(name));
+  const rows = options.map(({ name, meaning, byDefault = "", accepts = "" }) => {
+    expect(meaning, `${title}.${name} needs a comment`).not.toBe("");
+    const value = defaultOf(name, meaning, defaults) ?? byDefault;
+    return `| \`${name}\` | ${cell(value)} | ${cell(accepts)} | ${cell(meaning)} |`;
+  });
+  const table = [
+    "| option | default | accepts | meaning |",
+    "| --- | --- | --- | --- |",
+    ...rows,
+  ].join("\n");
+  return [`## ${title}`, ...(intro === undefined ? [] : [intro]), table].join("\n\n");
+}
+
+function defaultOf(
+  name: string,
+  meaning: string,
+  defaults: object | undefined,
+): string | undefined {
+  if (defaults === undefined || !Object.hasOwn(defaults, name)) return undefined;
+  const value: unknown = Reflect.get(defaults, name);
+  if (typeof value === "object" || value === undefined) return undefined;
+  if (defaults !== MEMBERSHIP_PRESETS.lan) return shown(value, meaning);
+  const others = (["wan", "local"] as const).flatMap((preset) => {
+    const other = MEMBERSHIP_PRESETS[preset][name as keyof MembershipConfig];
+    return other === value ? [] : [`${preset} ${shown(other, meaning)}`];
+  });
+  return [shown(value, meaning), ...others].join("; ");
+}
+
+test("docs/options.md is made from the options", async () => {
+  const page = `# Options
+
+All options of \`createNode({ name, membership: { … }, … })\`, each group with the name of its option. Defaults are those of the preset \`lan\`; other presets are named if they differ. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
+
+${(await Promise.all(GROUPS.map(section))).join("\n\n")}
+`;
+  const file = fileURLToPath(new URL("../../../../docs/options.md", import.meta.url));
+  await expect(page).toMatchFileSnapshot(file);
+});

@@ -1,0 +1,44 @@
+/**
+ * The option `discovery` in each of its forms, as one provider.
+ * @module
+ */
+import { HearsayError, optionError, splitHostPort } from "../../core/kernel/index.ts";
+import type { Discovery } from "../../core/kernel/index.ts";
+
+/** A text such as `"auto"` or `"dns:app.internal"`, a list of `host[:port]`, a function that returns such a list, or a provider. */
+export type DiscoveryOption = string | readonly string[] | Discovery["find"] | Discovery;
+
+/** Whether this names one node: a host, with or without a port. @internal */
+export function isHostPort(entry: unknown): entry is string {
+  // A DNS name has at most 253 characters; the rest is room for a port.
+  const split = typeof entry === "string" && entry.length <= 300 ? splitHostPort(entry) : undefined;
+  return split !== undefined && split.port !== 0 && !/[,;/]/u.test(split.host);
+}
+
+/**
+ * @param option names it in errors
+ * @throws HearsayError `ERR_OPTION`
+ * @internal
+ */
+export function providerOf(given: DiscoveryOption, option = "discovery"): Discovery {
+  if (typeof given === "function") return { name: "the program's function", find: given };
+  if (Array.isArray(given)) return listOf(given as readonly unknown[], option);
+  const provider = given as Partial<Discovery> | null;
+  if (typeof provider?.find === "function" && typeof provider.name === "string") {
+    return provider as Discovery;
+  }
+  // Only the type: it may be a pool or a connection string, with a password.
+  const expected = "a list, a function, or a provider with `name` and `find`";
+  const message = `${option}: expected ${expected}, got a value of the type ${typeof given}`;
+  throw new HearsayError("ERR_OPTION", message, { option, expected, received: typeof given });
+}
+
+function listOf(given: readonly unknown[], option: string): Discovery {
+  const entries = Array.from(given, (entry, i) => {
+    if (isHostPort(entry)) return entry;
+    throw optionError(`${option}[${i}]`, "one host[:port], such as node1.example:7946", entry);
+  });
+  const name =
+    entries.length > 3 ? `a list of ${entries.length}` : `the list [${entries.join(", ")}]`;
+  return { name, find: () => entries };
+}

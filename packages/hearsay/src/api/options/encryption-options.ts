@@ -1,0 +1,180 @@
+/**
+ * Checks the options for keys, labels and allowed addresses. No message and no field of an error
+ * ever contains a key.
+ * @module
+ */
+import { labelBytes, MAX_KEYS, NO_LABEL, parseKey } from "../../core/codec/index.ts";
+import type { KeyInput, LabelRule, PayloadVersion } from "../../core/codec/index.ts";
+import {
+  HearsayError,
+  isWithin,
+  option,
+  optionError,
+  optionTable,
+  parseCidr,
+} from "../../core/kernel/index.ts";
+import type { Address, OptionTable } from "../../core/kernel/index.ts";
+import { secretsIn } from "./secret.ts";
+
+export interface EncryptionOptions {
+  /**
+   * Keys of 16, 24 or 32 bytes, or the same in base64; at most 16. The first encrypts, all decrypt.
+   * The same on every node. Make one with `hearsay keygen` or `openssl rand -base64 32`.
+   */
+  readonly keys: readonly KeyInput[];
+  /**
+   * Whether packets without encryption are refused. Switch it off only while you introduce
+   * encryption, see docs/guides/security.md. @default true
+   */
+  readonly verifyIncoming?: boolean;
+  /** Whether packets are encrypted. @default true */
+  readonly verifyOutgoing?: boolean;
+  /**
+   * Version of memberlist's protocol, 1 to 5. With 1, the node writes the older encrypted format,
+   * for clusters that only read that. @default 2
+   */
+  readonly protocolVersion?: number;
+}
+
+/** Options of what travels between nodes: encryption, label, addresses, compression. */
+export interface WireOptions {
+  /**
+   * A text of at least 24 characters that all nodes share; `new,old` while it changes. It encrypts all traffic, and keeps other
+   * processes out. `false` lets a node with `discovery` listen on the network without one. @default with `discovery`,
+   * `HEARSAY_SECRET`; else none
+   */
+  readonly secret?: string | false | undefined;
+  /**
+   * Keys that all nodes share. Without a key, a process can neither read nor join. @default no
+   * encryption
+   */
+  readonly encryption?: EncryptionOptions;
+  /**
+   * Text of 1 to 255 bytes; the same on every node. Packets with another label, or none, are
+   * dropped. It is not a secret. memberlist has labels since 0.3.0, Serf's agent has none. @default
+   * none
+   */
+  readonly label?: string;
+  /** Whether a proxy checks and removes the label. @default false */
+  readonly skipInboundLabelCheck?: boolean;
+  /** Whether packets are compressed if that makes them shorter. @default false */
+  readonly compression?: boolean;
+  /**
+   * Address ranges such as `10.0.0.0/8` or `fd00::/8`. Packets from other addresses are dropped,
+   * and members there refused. @default all addresses
+   */
+  readonly allow?: readonly string[];
+}
+
+export interface ResolvedWireOptions {
+  readonly encryption:
+    | {
+        readonly keys: readonly Uint8Array[];
+        /** In place of keys, the newest first. */
+        readonly secrets?: readonly string[];
+        readonly verifyIncoming: boolean;
+        readonly verifyOutgoing: boolean;
+        readonly version: PayloadVersion;
+      }
+    | undefined;
+  readonly label: LabelRule;
+  readonly compression: boolean;
+  /** Whether this address may take part; `undefined` when all may. */
+  readonly allows: ((address: Address) => boolean) | undefined;
+}
+
+/** Options after their table has checked them. Those in `Defaulted` always have a value. */
+export type Filled<T, Defaulted extends keyof T> = {
+  readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
+};
+
+export type FilledWireOptions = Filled<WireOptions, "skipInboundLabelCheck" | "compression">;
+
+const KEYS = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
+
+export const ENCRYPTION_OPTIONS: OptionTable<Required<EncryptionOptions>> = optionTable<
+  Required<EncryptionOptions>
+>(
+  {
+    // The option has no default, and its error must not show the value.
+    keys: option.unchecked(KEYS, undefined as never),
+    verifyIncoming: option.boolean(true),
+    verifyOutgoing: option.boolean(true),
+    // memberlist's default, `ProtocolVersion2Compatible`.
+    protocolVersion: option.integer(1, 5, 2),
+  },
+  {
+    group: "encryption",
+    isQualified: true,
+    check: ({ keys }) => {
+      if (Array.isArray(keys) && keys.length > 0 && keys.length <= MAX_KEYS) return;
+      throw keysError("encryption.keys", KEYS, keys);
+    },
+  },
+);
+
+export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWireOptions>({
+  // `resolveWireOptions` checks the first three while it converts them.
+  secret: option.unchecked("a string of at least 24 characters, or false", undefined),
+  encryption: option.unchecked("an object with keys", undefined),
+  label: option.unchecked("a string of 1 to 255 bytes", undefined),
+  skipInboundLabelCheck: option.boolean(false),
+  compression: option.boolean(false),
+  allow: option.rule(
+    "an array of ranges such as 10.0.0.0/8, one at least",
+    (value) => Array.isArray(value) && value.length > 0,
+    undefined,
+  ),
+});
+
+/** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
+export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOptions {
+  const { label, allow, compression, skipInboundLabelCheck: skipInboundCheck } = options;
+  if (skipInboundCheck && label === undefined) {
+    throw optionError("skipInboundLabelCheck", "a label to go with it", label);
+  }
+  return {
+    encryption: encryptionOf(options),
+    label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
+    compression,
+    allows: allow && addressFilter(allow),
+  };
+}
+
+function encryptionOf(options: FilledWireOptions): ResolvedWireOptions["encryption"] {
+  const { secret, encryption } = options;
+  if (secret !== undefined && secret !== false) {
+    if (encryption !== undefined) throw keysError("encryption", "none beside a secret", encryption);
+    const secrets = secretsIn(secret);
+    return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
+  }
+  if (encryption === undefined) return undefined;
+  if (typeof encryption !== "object" || encryption === null) {
+    throw keysError("encryption", "an object with keys", encryption);
+  }
+  const { keys, protocolVersion, ...verify } = ENCRYPTION_OPTIONS.resolve(encryption);
+  return {
+    keys: keys.map((key, i) => parseKey(key, `encryption.keys[${i}]`)),
+    ...verify,
+    version: protocolVersion === 1 ? 0 : 1,
+  };
+}
+
+/**
+ * As `optionError`, but the received value is not shown, because it may be a key in the wrong
+ * place.
+ */
+function keysError(name: string, expected: string, value: unknown): HearsayError {
+  const received = Array.isArray(value) ? `an array of ${value.length}` : typeof value;
+  const message = `${name}: expected ${expected}, got ${received}`;
+  return new HearsayError("ERR_OPTION", message, { option: name, expected, received });
+}
+
+function addressFilter(allow: readonly string[]): (address: Address) => boolean {
+  const ranges = allow.map((text: unknown, i) => {
+    const range = typeof text === "string" ? parseCidr(text) : undefined;
+    if (range !== undefined) return range;
+    throw optionError(`allow[${i}]`, "a range such as 10.0.0.0/8 or fd00::/8", text);
+  });
+  return (address) => isWithin(address, ranges);
+}

@@ -1,0 +1,46 @@
+/**
+ * Values outside the declared types that version 0.3 accepted, and that programs may rely on.
+ * @module
+ */
+import { expect, test } from "vitest";
+import { resolveKeyedStoreLimits } from "../../../../simulator/src/research/anti-entropy/keyed-store-options.ts";
+import { resolveRumorConfig } from "../../protocols/topics/broadcast/rumor/config.ts";
+import { resolveCrdtLimits } from "../../protocols/maps/crdt/limits.ts";
+import { resolvePhiConfig } from "../../protocols/membership/detection/phi-config.ts";
+import { resolvePeerSamplingConfig } from "../../protocols/topics/overlay/sampling/config.ts";
+import { CLOSE_OPTIONS, UPDATE_OPTIONS } from "../maps/write-options.ts";
+import { checkTopics } from "../topics/delivery-options.ts";
+import { checkNodeOptions } from "./resolve-options.ts";
+
+const CASES: [name: string, resolve: (given: never) => unknown, given: unknown, result: object][] =
+  [
+    ["phi", resolvePhiConfig, { threshold: "9" }, { threshold: 9 }],
+    ["CRDT limits", resolveCrdtLimits, false, resolveCrdtLimits()],
+    ["KeyedStore limits", resolveKeyedStoreLimits, null, resolveKeyedStoreLimits()],
+    ["KeyedStore limits", resolveKeyedStoreLimits, { other: 1 }, resolveKeyedStoreLimits()],
+    [
+      "peer sampling",
+      resolvePeerSamplingConfig,
+      { other: 1, removesSilent: 0 },
+      { removesSilent: 0 },
+    ],
+    ["rumors", resolveRumorConfig, { resetOnNeed: 0 }, { resetOnNeed: 0 }],
+    ["topics", checkTopics, { repair: true }, { repair: true }],
+    ["map.close", CLOSE_OPTIONS.resolve, { keepSnapshot: 1 }, { keepSnapshot: 1 }],
+    ["map.update", UPDATE_OPTIONS.resolve, { timeoutMs: null }, UPDATE_OPTIONS.defaults],
+  ];
+
+test.each(CASES)("%s accepts a value that 0.3 accepted (case %#)", (_, resolve, given, result) => {
+  expect(resolve(given as never)).toMatchObject(result);
+});
+
+test("an undefined option of peer sampling gets the value of the preset", () => {
+  const config = resolvePeerSamplingConfig({ preset: "cyclon", healing: undefined as never });
+  expect(config).toEqual(resolvePeerSamplingConfig({ preset: "cyclon" }));
+});
+
+test.each(["recording", "topics", "maps"])("an unknown option of %s is refused", (group) => {
+  expect(() => checkNodeOptions({ name: "a", [group]: { other: 1 } })).toThrow(
+    expect.objectContaining({ code: "ERR_OPTION", option: `${group}.other` }),
+  );
+});

@@ -1,0 +1,229 @@
+/**
+ * Keeps the table of presence in step with the other members, on one channel for all rooms.
+ *
+ *     up ──▶ send all own entries, then each change        message ──▶ the sender's entries        down ──▶ drop them
+ *
+ * The channel loses, repeats and reorders nothing between `up` and `down`. So there are no versions, repairs or timers here, and an
+ * entry cannot outlast the conversation with the process that tracks it.
+ * @see docs/presence.md
+ * @module
+ */
+import { HearsayError, Waiters } from "../../core/kernel/index.ts";
+import type { NodeChannels } from "../channels/node-channels.ts";
+import type { ReliableChannel } from "../channels/reliable-channel.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import { memoryOf, PresenceTable } from "./presence-table.ts";
+import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
+
+/** The present state of an entry of the sender. A number alone says that the entry is gone. */
+type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];
+
+interface Message {
+  readonly rows: readonly Row[];
+  /** The receiver has all entries of the sender now. */
+  readonly isWhole: boolean;
+}
+
+type Watcher = (changes: readonly PresenceChange[]) => void;
+
+/**
+ * Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`.
+ * Room for about 80,000 small entries.
+ */
+const MAX_TRACKED_BYTES: number = 32 << 20;
+/**
+ * A message takes no further rows beyond this memory of their entries. Parsing one message must not
+ * block the event loop.
+ */
+const MESSAGE_BYTES: number = 256 << 10;
+
+/** @internal */
+export class NodePresence implements Subsystem {
+  readonly table: PresenceTable = new PresenceTable((room) => this.#watchers.has(room));
+  readonly #self: string;
+  readonly #host: Pick<SubsystemHost, "trouble" | "threw">;
+  readonly #channels: NodeChannels;
+  readonly #watchers = new Map<string, Set<Watcher>>();
+  /** The members that are up, each with whether all its entries have come. */
+  readonly #members = new Map<string, boolean>();
+  /** Own entries that have changed since the last message. */
+  readonly #unsent = new Set<number>();
+  /** Calls of `ready` that wait for the entries of a member. */
+  readonly #changed = new Waiters();
+  /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */
+  readonly #pending: { room: string; watcher: Watcher; changes: readonly PresenceChange[] }[] = [];
+  #channel: ReliableChannel<Message> | undefined;
+  #refs = 0;
+  #isDue = false;
+  #error: Error | undefined;
+
+  constructor(
+    self: string,
+    host: Pick<SubsystemHost, "trouble" | "threw">,
+    channels: NodeChannels,
+  ) {
+    this.#self = self;
+    this.#host = host;
+    this.#channels = channels;
+  }
+
+  /** @throws HearsayError `ERR_STATE` after the node has stopped */
+  open(): ReliableChannel<Message> {
+    return (this.#channel ??= this.#channels.open<Message>("hearsay.presence", {
+      up: (member) => this.#onUp(member),
+      message: (message, member) => this.#receive(message, member),
+      down: (member) => this.#onDown(member),
+    }));
+  }
+
+  async ready(): Promise<void> {
+    await this.open().ready();
+    while ([...this.#members.values()].includes(false)) {
+      await this.#changed.wait();
+    }
+    if (this.#error !== undefined) throw this.#error;
+  }
+
+  /**
+   * Adds an own entry, or with `ref` replaces one. Returns its number.
+   * @throws HearsayError `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  track(room: string, key: string, meta: string, ref: number = ++this.#refs): number {
+    if (this.#error !== undefined) throw this.#error;
+    this.#put({ member: this.#self, ref, room, key, meta });
+    this.#unsent.add(ref);
+    this.#flushSoon();
+    return ref;
+  }
+
+  untrack(ref: number): void {
+    this.table.remove(this.#self, ref);
+    this.#unsent.add(ref);
+    this.#flushSoon();
+  }
+
+  /** The watcher gets what happens after this call, and nothing that the table has already. */
+  watch(room: string, watcher: Watcher): Unsubscribe {
+    this.#collect();
+    const watchers = this.#watchers.get(room) ?? new Set();
+    this.#watchers.set(room, watchers.add(watcher));
+    return () => {
+      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(room);
+    };
+  }
+
+  start(): void {}
+
+  deliver(): boolean {
+    return false;
+  }
+
+  close(error: Error): void {
+    this.#error = error;
+    this.table.clear();
+    this.#members.clear();
+    this.#changed.resolve();
+  }
+
+  #onUp(member: string): void {
+    this.#members.set(member, false);
+    for (const message of this.#messages(this.table.refsOf(this.#self), true)) {
+      this.open().send(member, message).catch(this.#report);
+    }
+  }
+
+  /** @throws Error for a message that no node sends; the channel reports it */
+  #receive({ rows, isWhole }: Message, member: string): void {
+    this.#flushSoon();
+    try {
+      for (const [ref, room, key, meta] of rows) {
+        if (room === undefined) this.table.remove(member, ref);
+        else if (typeof room !== "string" || typeof key !== "string") throw new Error("no entry");
+        else this.#put({ member, ref, room, key, meta: JSON.stringify(meta) ?? "" });
+      }
+    } finally {
+      if (isWhole) this.#members.set(member, true);
+      if (isWhole) this.#changed.resolve();
+    }
+  }
+
+  #onDown(member: string): void {
+    this.#members.delete(member);
+    for (const ref of this.table.refsOf(member)) this.table.remove(member, ref);
+    this.#flushSoon();
+    this.#changed.resolve();
+  }
+
+  #put(entry: PresenceEntry): void {
+    if (this.table.bytesWith(entry) <= MAX_TRACKED_BYTES) return this.table.put(entry);
+    const message = `the entries of presence that ${entry.member} tracks would take more than ${MAX_TRACKED_BYTES} bytes: untrack some, or make their metas smaller`;
+    throw new HearsayError("ERR_QUEUE_FULL", message);
+  }
+
+  /** Changes of one turn share a message and a call of each watcher. */
+  #flushSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    void Promise.resolve().then(() => {
+      this.#isDue = false;
+      this.#publish();
+      this.#collect();
+      this.#notify();
+    });
+  }
+
+  /** A member that is not up yet gets the entries when it is. */
+  #publish(): void {
+    // Deletions go first: a receiver must not be beyond the limit between two messages.
+    const isGone = (ref: number): number => Number(!this.table.entry(this.#self, ref));
+    const refs = [...this.#unsent].sort((a, b) => isGone(b) - isGone(a));
+    this.#unsent.clear();
+    if (this.#members.size === 0 || refs.length === 0) return;
+    for (const message of this.#messages(refs, false)) {
+      this.open().publish(message).catch(this.#report);
+    }
+  }
+
+  #messages(refs: readonly number[], isAll: boolean): Message[] {
+    const messages: Message[] = [];
+    let rows: Row[] = [];
+    let bytes = 0;
+    for (const ref of refs) {
+      const entry = this.table.entry(this.#self, ref);
+      rows.push(entry === undefined ? [ref] : rowOf(entry));
+      if (entry === undefined || (bytes += memoryOf(entry)) < MESSAGE_BYTES) continue;
+      messages.push({ rows, isWhole: false });
+      [rows, bytes] = [[], 0];
+    }
+    return [...messages, { rows, isWhole: isAll }];
+  }
+
+  #collect(): void {
+    for (const [room, changes] of this.table.takeChanges()) {
+      for (const watcher of this.#watchers.get(room) ?? []) {
+        this.#pending.push({ room, watcher, changes });
+      }
+    }
+  }
+
+  #notify(): void {
+    for (const { room, watcher, changes } of this.#pending.splice(0)) {
+      try {
+        if (this.#watchers.get(room)?.has(watcher) === true) watcher(changes);
+      } catch (error) {
+        this.#host.threw("a watcher of presence", error);
+      }
+    }
+  }
+
+  /** `ERR_STATE` is no loss: when the channel closes, others drop all entries of this node. */
+  readonly #report = (error: HearsayError): void => {
+    if (error.code !== "ERR_STATE") this.#host.trouble(error);
+  };
+}
+
+function rowOf({ ref, room, key, meta }: PresenceEntry): Row {
+  return meta === "" ? [ref, room, key] : [ref, room, key, JSON.parse(meta)];
+}

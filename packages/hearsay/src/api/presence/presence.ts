@@ -1,0 +1,144 @@
+/**
+ * Who is in one room, on all instances. Made by `node.presence`.
+ *
+ * A key, such as a user, is present while at least one living member tracks it.
+ * @see docs/presence.md
+ * @module
+ */
+import { abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import type { Unsubscribe } from "../events/emitter.ts";
+import { checkShortText } from "../requests/request-options.ts";
+import { jsonText } from "../topics/topic-encoding.ts";
+import type { NodePresence } from "./node-presence.ts";
+import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
+
+/** A key that is present. */
+export interface Present<Meta = unknown> {
+  readonly key: string;
+  /** One for each time that the key is tracked, in the same order on all nodes. */
+  readonly metas: readonly Meta[];
+}
+
+/** What has changed in a room. A key is in one of the lists at most. */
+export interface PresenceDiff<Meta = unknown> {
+  /** Keys that were absent. */
+  readonly joins: readonly Present<Meta>[];
+  /** Keys that no member tracks any more, with their last metas. */
+  readonly leaves: readonly Present<Meta>[];
+  /** Keys that stay, with their new metas. */
+  readonly updates: readonly Present<Meta>[];
+}
+
+/** An entry that this node tracks. */
+export interface Tracked<Meta = unknown> {
+  /** Replaces its meta. It throws as `track` does, and does nothing after `untrack`. */
+  update(meta: Meta): void;
+  /** Removes it. It may be called twice, and after the node has ended. */
+  untrack(): void;
+}
+
+/** Bytes of the name of a room, and of a key of presence. The same as for a map's key. */
+const MAX_PRESENCE_KEY_BYTES = 1024;
+/** Characters of the meta of an entry of presence, as JSON. Every member stores every entry. */
+const MAX_META_LENGTH = 16_384;
+
+export class Presence<Meta = unknown> {
+  /** The name of the room. */
+  readonly room: string;
+  readonly #node: NodePresence;
+
+  /** @internal */
+  constructor(room: string, node: NodePresence) {
+    checkShortText("room", room, MAX_PRESENCE_KEY_BYTES);
+    this.room = room;
+    this.#node = node;
+    node.open();
+  }
+
+  /**
+   * Resolves when this node has the entries of all members that use presence. Until then, `list` may lack some.
+   * @throws HearsayError `ERR_STATE` if the node ends before; the signal's reason if it is aborted
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return abortable(() => this.#node.ready(), options);
+  }
+
+  /**
+   * Makes a key present, until `untrack` or the end of this process. Track it once for each connection.
+   * @throws HearsayError `ERR_OPTION`, also for a meta that JSON would lose; `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  track(key: string, meta?: Meta): Tracked<Meta> {
+    checkShortText("key", key, MAX_PRESENCE_KEY_BYTES);
+    let ref: number | undefined = this.#node.track(this.room, key, textOf(meta));
+    return {
+      update: (next) => {
+        if (ref !== undefined) this.#node.track(this.room, key, textOf(next), ref);
+      },
+      untrack: () => {
+        if (ref !== undefined) this.#node.untrack(ref);
+        ref = undefined;
+      },
+    };
+  }
+
+  /** All keys that are present, each once, sorted. */
+  list(): Present<Meta>[] {
+    const keys = this.keys().sort();
+    return keys.map((key) => this.get(key) as Present<Meta>);
+  }
+
+  /** @internal In no order. The agent lists a large room in parts. */
+  keys(): string[] {
+    return this.#node.table.keys(this.room);
+  }
+
+  /** One key; `undefined` if it is absent. */
+  get(key: string): Present<Meta> | undefined {
+    const entries = this.#node.table.entries(this.room, key);
+    return entries.length === 0 ? undefined : presentOf(key, entries);
+  }
+
+  /**
+   * Calls back with the joins, leaves and updates after this call, also those of this node. An exception is a `trouble`.
+   * @returns a function that ends the calls
+   * @throws HearsayError `ERR_OPTION`
+   */
+  watch(watcher: (diff: PresenceDiff<Meta>) => void): Unsubscribe {
+    if (typeof watcher !== "function") throw optionError("watcher", "a function", watcher);
+    return this.#node.watch(this.room, (changes) => watcher(diffOf(changes)));
+  }
+}
+
+function diffOf<Meta>(changes: readonly PresenceChange[]): PresenceDiff<Meta> {
+  const [joins, leaves, updates]: [Present<Meta>[], Present<Meta>[], Present<Meta>[]] = [
+    [],
+    [],
+    [],
+  ];
+  for (const { key, before, after } of changes) {
+    if (after.length === 0) leaves.push(presentOf(key, before));
+    else (before.length === 0 ? joins : updates).push(presentOf(key, after));
+  }
+  return { joins, leaves, updates };
+}
+
+function presentOf<Meta>(key: string, entries: readonly PresenceEntry[]): Present<Meta> {
+  const metas = entries.map(({ meta }) => (meta === "" ? undefined : JSON.parse(meta)) as Meta);
+  return { key, metas };
+}
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE` */
+function textOf(meta: unknown): string {
+  let text;
+  try {
+    text = meta === undefined ? "" : jsonText(meta);
+  } catch (cause) {
+    const details = { option: "meta", expected: "a value that JSON keeps", cause };
+    throw new HearsayError("ERR_OPTION", `meta: ${(cause as Error).message}`, details);
+  }
+  if (text.length <= MAX_META_LENGTH) return text;
+  const expected = `at most ${MAX_META_LENGTH} characters of JSON`;
+  const message = `meta: expected ${expected}, got ${text.length}. Keep large values in a map`;
+  throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, { expected, received: text.length });
+}

@@ -1,0 +1,111 @@
+/**
+ * When a node knows its cluster well enough to say who owns what.
+ *
+ *     start ──▶ waiting ──state of another member──▶ ready by "joined"
+ *                 ├── no seeds, or none but this node ──▶ ready by "first"
+ *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
+ *
+ * @module
+ */
+import { Latch, later, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
+import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Clock } from "../host/clock.ts";
+import type { ReadyBy, ReadyEvent } from "../events/node-events.ts";
+import { noop } from "../noop.ts";
+
+export interface ReadinessPorts {
+  readonly clock: Clock;
+  readonly hasSeeds: boolean;
+  /** Discovery decides when the node is ready. */
+  readonly hasDiscovery: boolean;
+  readonly aloneAfterMs: number;
+  readonly emit: (event: ReadyEvent) => void;
+  /** The node is ready, or is no longer alone. */
+  readonly changed: () => void;
+}
+
+/** How long a message for all members waits for the node's first attempt to join. */
+export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
+
+export class Readiness implements Subsystem {
+  readonly #ports: ReadinessPorts;
+  readonly #latch = new Latch();
+  #by: ReadyBy | undefined;
+  #cancel: () => void = noop;
+  /** Set while the first attempt to join is under way. */
+  #firstJoin: Latch | undefined;
+  #cancelFirstJoin: (() => void) | undefined;
+
+  constructor(ports: ReadinessPorts) {
+    this.#ports = ports;
+  }
+
+  /** How the node became ready; `undefined` before. */
+  get by(): ReadyBy | undefined {
+    return this.#by;
+  }
+
+  async ready({ signal }: AbortOptions): Promise<ReadyBy> {
+    await this.#latch.wait({ signal });
+    return this.#by as ReadyBy;
+  }
+
+  start(): void {
+    const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#ports;
+    if (!hasSeeds && !hasDiscovery) return this.become("first");
+    if (this.#by === undefined) this.#firstJoin = new Latch();
+    if (hasDiscovery || aloneAfterMs === Infinity) return;
+    const at = later(clock.now(), aloneAfterMs);
+    this.#cancel = clock.wake(at, () => this.become("alone"));
+  }
+
+  /**
+   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is not under way. Until then, a
+   * message for all members would reach none.
+   */
+  firstJoin(): Promise<void> | undefined {
+    if (this.#firstJoin === undefined) return undefined;
+    const { clock } = this.#ports;
+    this.#cancelFirstJoin ??= clock.wake(later(clock.now(), FIRST_JOIN_MS), () => this.tried());
+    return this.#firstJoin.wait();
+  }
+
+  /** An attempt to join has ended, with or without success. */
+  tried(): void {
+    this.#cancelFirstJoin?.();
+    this.#firstJoin?.resolve();
+    this.#firstJoin = undefined;
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const isJoined = event.type === "join" && isFromState(event as MemberEvent);
+    if (isJoined && !this.#ports.hasDiscovery) this.become("joined");
+    return false;
+  }
+
+  close(error: Error): void {
+    this.#cancel();
+    this.tried();
+    this.#latch.reject(error);
+  }
+
+  /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
+  become(by: ReadyBy): void {
+    const before = this.#by;
+    if (before !== undefined && (before !== "alone" || by === "alone")) return;
+    this.#by = by;
+    this.#cancel();
+    this.tried();
+    this.#ports.changed();
+    if (before !== undefined) return;
+    this.#latch.resolve();
+    this.#ports.emit({ type: "ready", by });
+  }
+}
+
+/** Whether this member came with a whole list of members, in a state exchange. Gossip names only single members. */
+function isFromState({ reason, isSelf }: MemberEvent): boolean {
+  return isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";
+}

@@ -1,0 +1,26 @@
+/**
+ * What all rings of a node share. `Rings` implements it.
+ * @module
+ */
+import type { MemberView } from "../../protocols/membership/swim/index.ts";
+import type { Groups } from "../agreement/groups.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Clock } from "../host/clock.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { ReportedHalt } from "../../protocols/membership/diagnosis/index.ts";
+
+export interface RingContext {
+  readonly self: string;
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly groups: Groups;
+  readonly buffer: EventBuffer;
+  readonly joinTime: { readonly isAway: boolean };
+  readonly haltMs: number;
+  forget(ring: { readonly name: string }): void;
+  visibleMembers(): readonly MemberView[];
+  reportHalt(message: string, why: string): void;
+}
+
+/** A halt, without the member that has it. */
+export type OwnHalt = Omit<ReportedHalt, "member">;

@@ -1,0 +1,170 @@
+/**
+ * The options of a ring.
+ * @module
+ */
+import type { QuorumRule } from "../../protocols/locks/agreement/index.ts";
+import {
+  checkInteger,
+  checkNames,
+  HearsayError,
+  option,
+  optionError,
+  optionTable,
+} from "../../core/kernel/index.ts";
+import type { AbortOptions, Arbiter, OptionRow, OptionTable } from "../../core/kernel/index.ts";
+import type { OwnerRules } from "../../protocols/locks/ownership/index.ts";
+import { checkShortText } from "../requests/request-options.ts";
+
+/**
+ * What happens in a split brain. Which sides of a partition act: all, the one with the majority of
+ * the agreed members, the one with the oldest member, none, each with at least `quorum` members, or
+ * the one that an arbiter names.
+ */
+export type RingPolicy =
+  | "all"
+  | "majority"
+  | "oldest"
+  | "none"
+  | { readonly quorum: number }
+  | { readonly arbiter: Arbiter };
+
+/** Options of one ring. Nodes with other options name other owners, so they must be the same on every node. */
+export interface RingOptions {
+  /**
+   * Only members with these tags own keys, such as `{ role: "worker" }`. Set it if some members do
+   * not run your program, for example agents. @default all members
+   */
+  readonly tags?: Readonly<Record<string, string>>;
+  /**
+   * Name of the tag with a member's weight. With `cores: "8"` a member owns twice as many keys as
+   * with `cores: "4"`, and with `"0"` none. Members without the tag have weight 1. @default all
+   * members have the same weight
+   */
+  readonly weightTag?: string;
+  /**
+   * Which sides of a partition name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
+   * the one with the `oldest` member; `none`; each side with `{ quorum: 3 }` members; or the one that an `{ arbiter }` names.
+   * See docs/run-it-once.md. @default "all"
+   */
+  readonly policy?: RingPolicy;
+}
+
+/** @internal */
+export interface ResolvedRingOptions extends OwnerRules {
+  readonly policy: RingPolicy;
+  readonly rule: QuorumRule;
+  /** The same text for the same options. */
+  readonly fingerprint: string;
+}
+
+const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
+/** The quorum of a policy. A larger one is refused. Above any cluster. */
+const MAX_QUORUM = 65_536;
+
+/** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The same as for a topic. */
+const MAX_RING_BYTES = 128;
+
+const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
+
+/** The row of the option `policy`, which jobs, locks and maps also have. @internal */
+export const POLICY_OPTION: OptionRow<RingPolicy | undefined> = option.parsed<
+  RingPolicy | undefined
+>(EXPECTED_POLICY, (_, policy) => (ruleOf(policy as RingPolicy), policy as RingPolicy), undefined);
+
+/** The row of the option `tags`, which jobs and locks also have. @internal */
+export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOptions["tags"]>(
+  "an object of strings",
+  (name, tags) => {
+    if (typeof tags !== "object" || tags === null) throw optionError(name, "an object", tags);
+    for (const [tag, value] of Object.entries(tags)) {
+      if (typeof value !== "string") throw optionError(`${name}.${tag}`, "text", value);
+    }
+    return tags as RingOptions["tags"];
+  },
+  undefined,
+);
+
+/** The row of the option `ring` of jobs and locks. @internal */
+export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<string | undefined>(
+  `text of 1 to ${MAX_RING_BYTES} bytes`,
+  (_, name) => (checkRingName(name), name as string),
+  undefined,
+);
+
+/** The row of the option `signal`. @internal */
+export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
+  "an AbortSignal",
+  (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",
+  undefined,
+);
+
+/** Options after their table has resolved them: those without a default are `undefined`. @internal */
+export type Resolved<T, Defaulted extends keyof T = never> = {
+  readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
+};
+
+export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = optionTable<
+  Resolved<RingOptions, "policy">
+>(
+  {
+    tags: TAGS_OPTION,
+    weightTag: option.rule(
+      "the name of a tag",
+      (tag) => typeof tag === "string" && tag !== "",
+      undefined,
+    ),
+    policy: { ...(POLICY_OPTION as OptionRow<RingPolicy>), default: "all" },
+  },
+  { group: "ring" },
+);
+
+/** The last argument of a call. @throws HearsayError `ERR_OPTION` if it is not an object */
+export function asObject<T>(options: T, expected = "an object"): T {
+  if (typeof options === "object" && options !== null) return options;
+  throw optionError("options", expected, options);
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
+  const { tags = {}, weightTag, policy } = RING_OPTIONS.resolve(asObject(options));
+  const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
+  const rule = ruleOf(policy);
+  const fingerprint = JSON.stringify([sorted, weightTag, rule]);
+  const own = typeof policy === "object" ? { ...policy } : policy;
+  return { tags: new Map(sorted), weightTag, policy: own, rule, fingerprint };
+}
+
+function ruleOf(policy: RingPolicy): QuorumRule {
+  if (typeof policy !== "object" || policy === null) {
+    if (POLICIES.has(policy)) return policy;
+    throw optionError("policy", EXPECTED_POLICY, policy);
+  }
+  if ("arbiter" in policy) {
+    checkNames(policy, { arbiter: true }, "policy");
+    const { read, swap } = (policy.arbiter ?? {}) as Partial<Arbiter>;
+    if (typeof read === "function" && typeof swap === "function") return "arbiter";
+    throw optionError("policy.arbiter", "an object with read and swap", policy.arbiter);
+  }
+  if ("swap" in policy) throw optionError("policy", "{ arbiter }", "the arbiter itself");
+  checkNames(policy, { quorum: true }, "policy");
+  checkInteger("policy.quorum", policy.quorum, 1, MAX_QUORUM);
+  return policy.quorum;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkRingName(name: unknown): void {
+  checkShortText("ring", name, MAX_RING_BYTES);
+}
+
+/**
+ * A ring that is open already keeps its options. A caller that opens it again may leave them out or
+ * give the same.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkSameRing(name: string, open: ResolvedRingOptions, asked: RingOptions): void {
+  const { fingerprint } = resolveRingOptions(asked);
+  if (Object.keys(asked).length === 0 || fingerprint === open.fingerprint) return;
+  const message = `ring ${name} is open already with other options: use the same, or another name`;
+  const details = { option: "options", expected: open.fingerprint, received: fingerprint };
+  throw new HearsayError("ERR_OPTION", message, details);
+}

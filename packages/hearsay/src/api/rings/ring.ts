@@ -1,0 +1,336 @@
+/**
+ * A ring: which living member owns which key. Made by `node.ring`.
+ *
+ *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
+ *                                                                             └── differs from the last one ──▶ watchers
+ *
+ * @see docs/ownership.md
+ * @module
+ */
+import type { Halt } from "../../protocols/locks/agreement/index.ts";
+import { checkInteger, HearsayError, Latch, optionError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import {
+  hasTags,
+  isLivingMember,
+  makeView,
+  NO_VIEW,
+  ownerIn,
+  sameView,
+} from "../../protocols/locks/ownership/index.ts";
+import type {
+  CurrentOwners,
+  NoOwnerReason,
+  Refused,
+} from "../../protocols/locks/ownership/index.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import type { Group } from "../agreement/group.ts";
+import { runsOnce } from "../locks/ticks.ts";
+import type { OnceOptions } from "../locks/ticks.ts";
+import { HaltWatch } from "./halt-watch.ts";
+import type { OwnHalt } from "./ring-context.ts";
+import { LeasedViewSource } from "./leased-view-source.ts";
+import type { ResolvedRingOptions } from "./ring-options.ts";
+import { ringViewOf } from "./ring-view.ts";
+import type { RingView } from "./ring-view.ts";
+import type { RingContext } from "./ring-context.ts";
+
+/** The owner of a key before and after a change. */
+export interface KeyMove {
+  /** `undefined` if this node named no owner. */
+  readonly from: string | undefined;
+  /** `undefined` if this node names no owner now. */
+  readonly to: string | undefined;
+}
+
+/** Keys of a ring have moved. */
+export interface RingChange {
+  readonly type: "moved";
+  readonly ring: string;
+  /** Members that can own keys since this change. */
+  readonly joined: readonly string[];
+  /** Members that no longer can. */
+  readonly left: readonly string[];
+  /** Whether this node names owners now. If not, it must not act for any key, and `owner` says why. */
+  readonly hasOwners: boolean;
+  /** The owner of a key before and now; `undefined` if it has not changed. */
+  readonly moveOf: (key: string) => KeyMove | undefined;
+}
+
+const PAUSED: Refused<NoOwnerReason> = {
+  why: "paused",
+  words: "this node was paused, and has not read yet what has happened since",
+};
+
+/** Owners that one call returns. Above any cluster. */
+const MAX_OWNERS = 65_536;
+
+export class Ring {
+  /** The name that the ring was opened with. */
+  readonly name: string;
+  /** @internal */
+  readonly options: ResolvedRingOptions;
+  readonly #rings: RingContext;
+  readonly #group: Group | undefined;
+  /** With a policy, the owners come from the agreed view. */
+  readonly #leased: LeasedViewSource | undefined;
+  readonly #watch: HaltWatch;
+  readonly #emitter: Emitter<RingChange>;
+  readonly #ready = new Latch();
+  /** Without a policy, the owners come from the members that the node sees. */
+  #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
+  #isSeenStale = true;
+  /** The owners of which watchers were notified last. */
+  #notified: CurrentOwners | undefined;
+  #isWarned = false;
+  #isEnded = false;
+  #isClosed = false;
+
+  /** `group` is `undefined` for the ring that requests follow when none is open. */
+  constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
+    this.name = name;
+    this.options = options;
+    this.#rings = rings;
+    this.#group = group;
+    this.#leased =
+      group && options.rule !== "all" ? new LeasedViewSource(group, rings.self) : undefined;
+    this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
+    this.#emitter = new Emitter((error) => rings.host.threw("a watcher of a ring", error));
+    group?.watch(() => {
+      this.expire();
+      this.refresh();
+    });
+  }
+
+  /**
+   * Resolves when this node names owners for the first time: it has joined its cluster or is the first node of it, and its policy lets
+   * it act.
+   * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.#ready.wait({ signal: options.signal });
+  }
+
+  /**
+   * The name of the member that owns a key. Nodes that see the same members name the same owner.
+   * @throws HearsayError `ERR_NO_OWNER` if this node names no owner now, with the reason; `ERR_OPTION`, `ERR_STATE`
+   */
+  owner(key: string): string {
+    const owner = this.#ownerOf(key);
+    if (typeof owner === "string") return owner;
+    const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${owner.words}`;
+    throw new HearsayError("ERR_NO_OWNER", message, { received: owner.why });
+  }
+
+  /**
+   * The owner of a key and those next in line, at most `count`: if the owner dies, the second one owns the key.
+   * @throws HearsayError as `owner` does
+   */
+  owners(key: string, count: number): string[] {
+    checkInteger("count", count, 1, MAX_OWNERS);
+    this.owner(key);
+    return this.#current().view.owners.owners(key, count);
+  }
+
+  /** Whether this node owns a key, and may act for it. False while it names no owner, and while it does not run. */
+  isMine(key: string): boolean {
+    if (this.#isClosed || this.#rings.host.running === undefined) {
+      checkKey(key);
+      return false;
+    }
+    return this.#ownerOf(key) === this.#rings.self;
+  }
+
+  /**
+   * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
+   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, it waits. While a member of hearsay 0.1 or 0.2 is alive, it
+   * resolves with false.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
+   */
+  once(key: string, options: OnceOptions = {}): Promise<boolean> {
+    return runsOnce(this.group, key, options, this.#rings.clock);
+  }
+
+  /** Names of the members that can own keys, in order. */
+  get members(): string[] {
+    if (this.#isClosed || this.#rings.host.running === undefined) return [];
+    return this.#current().view.owners.candidates.map(({ name }) => name);
+  }
+
+  /** Calls `handler` whenever keys move, until you call the returned function. */
+  watch(handler: (change: RingChange) => void): Unsubscribe {
+    return this.#emitter.on("moved", handler);
+  }
+
+  /**
+   * All changes from now on, for `for await`. A reader that lags by more than `buffer` holds misses the oldest changes, and gets an
+   * item `missed` with their number.
+   */
+  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
+    return this.#emitter.events({ ...this.#rings.buffer, ...buffer });
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<RingChange | MissedEvents> {
+    return this.changes();
+  }
+
+  /** Ends watchers and iterators, and frees the ring on this node. `node.ring` opens it again. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
+    this.#group?.close();
+    this.#rings.forget(this);
+  }
+
+  /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
+  get settleMs(): number {
+    return 0;
+  }
+
+  /** @internal @deprecated Use `owners`. */
+  rankOf(key: string, most: number): number {
+    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#rings.self);
+    return rank === -1 ? most : rank;
+  }
+
+  /** @internal What its members agree on. */
+  get group(): Group {
+    return this.#group as Group;
+  }
+
+  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. */
+  get leaseMs(): number {
+    return this.group.leaseMs;
+  }
+
+  /** @internal Why this node names no owner for any key. */
+  get refusal(): Refused<NoOwnerReason> | undefined {
+    return this.#current().view.refusal;
+  }
+
+  /** @internal */
+  get view(): RingView {
+    return ringViewOf(this.group, this.#watch.forMs);
+  }
+
+  /** @internal Its halt, once that is reported as a `trouble` event. */
+  get lastingHalt(): OwnHalt | undefined {
+    const halt = this.#watch.isReported ? this.#halt : undefined;
+    return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
+  }
+
+  /** @internal Members may have changed: invalidates the cached owners. */
+  expire(): void {
+    this.#isSeenStale = true;
+    this.#leased?.expire();
+  }
+
+  /** @internal Informs the watchers of what has changed. */
+  refresh(): void {
+    if (this.#isEnded || this.#rings.host.running === undefined) return;
+    const { rule } = this.options;
+    if (typeof rule === "number" && !this.#isWarned) this.#checkQuorum(rule);
+    this.#watch.set(this.#group?.isHalted === true);
+    const before = this.#notified;
+    const now = this.#current();
+    if (now === before) return;
+    this.#notified = now;
+    if (now.view.refusal === undefined) this.#ready.resolve();
+    const change = before && this.#changeOf(before, now);
+    if (change !== undefined) this.#emitter.emit(change);
+  }
+
+  /** @internal */
+  end(error: Error): void {
+    this.#isEnded = true;
+    this.#watch.set(false);
+    this.#ready.reject(error);
+    this.#emitter.close();
+  }
+
+  #ownerOf(key: string): string | Refused<NoOwnerReason> {
+    checkKey(key);
+    const owned = this.#current();
+    // A lease ends by itself during a pause.
+    const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
+    return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
+  }
+
+  /** Returns the same object as long as no key moves. */
+  #current(): CurrentOwners {
+    if (this.#isClosed) {
+      throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
+    }
+    if (this.#leased !== undefined) return this.#leased.current();
+    if (this.#isSeenStale) {
+      const rings = this.#rings;
+      const isReady = rings.groups.readiness.by !== undefined;
+      const view = isReady ? makeView(rings.visibleMembers(), this.options) : NO_VIEW;
+      // Most changes of members move no key, and then no watcher is called.
+      if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
+      this.#isSeenStale = false;
+    }
+    return this.#seen;
+  }
+
+  get #halt(): Halt | undefined {
+    return this.#group?.isHalted === true ? this.#group.halt : undefined;
+  }
+
+  #report(forMs: number): void {
+    const halt = this.#halt;
+    if (halt === undefined) return;
+    const since = `has halted here for ${Math.round(forMs / 1000)} s`;
+    this.#rings.reportHalt(`ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`, halt.why);
+  }
+
+  /** Warns if a partition could leave a quorum on both sides: a split brain. */
+  #checkQuorum(quorum: number): void {
+    const { name, options } = this;
+    const { length } = this.#rings
+      .visibleMembers()
+      .filter((member) => isLivingMember(member) && hasTags(member, options));
+    if (length < 2 * quorum) return;
+    this.#isWarned = true;
+    const least = Math.floor(length / 2) + 1;
+    const message =
+      `ring ${name} has ${length} members and the quorum ${quorum}: when the network is cut, two sides can have it. ` +
+      `Set at least ${least} on all nodes`;
+    const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
+    this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+
+  /** `undefined` if no key has moved. */
+  #changeOf(before: CurrentOwners, now: CurrentOwners): RingChange | undefined {
+    const weights = new Map(
+      before.view.owners.candidates.map(({ name, weight }) => [name, weight]),
+    );
+    const joined: string[] = [];
+    const wasHeldBack = before.earlier.length > 0 && now.earlier.length < before.earlier.length;
+    let isSame = before.view.refusal?.why === now.view.refusal?.why && !wasHeldBack;
+    for (const { name, weight } of now.view.owners.candidates) {
+      const known = weights.get(name);
+      if (known === undefined) joined.push(name);
+      if (known !== weight) isSame = false;
+      weights.delete(name);
+    }
+    const left = [...weights.keys()];
+    if (isSame && left.length === 0) return undefined;
+    const nameIn = (owned: CurrentOwners, key: string): string | undefined => {
+      const owner = ownerIn(owned, this.#rings.self, key);
+      return typeof owner === "string" ? owner : undefined;
+    };
+    const moveOf = (key: string): KeyMove | undefined => {
+      const [from, to] = [nameIn(before, key), nameIn(now, key)];
+      return from === to ? undefined : { from, to };
+    };
+    const hasOwners = now.view.refusal === undefined;
+    return { type: "moved", ring: this.name, joined, left, hasOwners, moveOf };
+  }
+}
+
+function checkKey(key: unknown): void {
+  if (typeof key !== "string") throw optionError("key", "text", key);
+}

@@ -1,0 +1,175 @@
+/**
+ * The keys of the whole cluster, changed from one member: `node.serf.keys`.
+ *
+ *     install new ──▶ use new ──▶ remove old          each reaches every member, Serf agents too
+ *
+ * Any process that can send an encrypted packet may ask, because it has a key already. While plain
+ * packets are accepted or sent, no process may.
+ * @module
+ */
+import { encodeBase64, parseKey } from "../../core/codec/index.ts";
+import type { KeyInput, Keyring } from "../../core/codec/index.ts";
+import { cutText, HearsayError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import {
+  decodeKeyAnswer,
+  decodeKeyRequest,
+  encodeKeyAnswer,
+  encodeKeyRequest,
+} from "../../protocols/serf/index.ts";
+import type { KeyAnswer } from "../../protocols/serf/index.ts";
+import type { SerfQuery } from "./serf-query.ts";
+
+/** The result of a change or a listing of keys. */
+export interface ClusterKeys {
+  /** Members that were asked. */
+  readonly members: number;
+  readonly answered: number;
+  readonly failed: number;
+  /** Why members have failed, by name. */
+  readonly messages: ReadonlyMap<string, string>;
+  /** How many members have each key, in base64. Only of `list`. */
+  readonly keys: ReadonlyMap<string, number>;
+}
+
+/** Applies changes that members ask for. Keys are in base64. */
+export interface KeyChanges {
+  /** Adds a key to read with. */
+  install(key: string): void;
+  /** Encrypts with an installed key from now on. */
+  use(key: string): void;
+  /** Forgets a key; one that is not there is no error. */
+  remove(key: string): void;
+}
+
+/** Whether unencrypted packets are refused. */
+export interface KeyRules {
+  readonly verifyIncoming: boolean;
+  readonly verifyOutgoing: boolean;
+}
+
+type Action = "install" | "use" | "remove" | "list";
+
+const ACTIONS: ReadonlyMap<string, Action> = new Map([
+  ["_serf_install-key", "install"],
+  ["_serf_use-key", "use"],
+  ["_serf_remove-key", "remove"],
+  ["_serf_list-keys", "list"],
+]);
+
+const NO_KEY = new Uint8Array(0);
+
+type Ask = (name: string, payload: Uint8Array, options: AbortOptions) => SerfQuery;
+
+export class SerfKeys {
+  readonly #keyring: Keyring | undefined;
+  readonly #rules: KeyRules | undefined;
+  readonly #ask: Ask;
+  #changes: KeyChanges | undefined;
+
+  /** @internal */
+  constructor(keyring: Keyring | undefined, rules: KeyRules | undefined, ask: Ask) {
+    this.#keyring = keyring;
+    this.#rules = rules;
+    this.#ask = ask;
+    this.#changes = keyring;
+  }
+
+  /**
+   * Gives every member a new key, which can then decrypt. @throws HearsayError `ERR_KEY`,
+   * `ERR_STATE`
+   */
+  install(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_install-key", parseKey(key), options);
+  }
+
+  /**
+   * Makes every member encrypt with a key.
+   * @throws HearsayError `ERR_KEY` unless all living members have the key: the others could not
+   * read the packets
+   */
+  async use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    const bytes = parseKey(key);
+    const { members, answered, keys } = await this.list(options);
+    const having = keys.get(encodeBase64(bytes)) ?? 0;
+    if (having < members) {
+      const facts = `${having} of ${members} members have the key, ${answered} have answered`;
+      throw new HearsayError("ERR_KEY", `use: ${facts}: install it on all of them first`);
+    }
+    return this.#request("_serf_use-key", bytes, options);
+  }
+
+  /**
+   * Removes a key that is not in use from every member. @throws HearsayError `ERR_KEY`, `ERR_STATE`
+   */
+  remove(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_remove-key", parseKey(key), options);
+  }
+
+  /**
+   * The keys of all members. They travel encrypted, and only to this node. @throws HearsayError
+   * `ERR_STATE`
+   */
+  list(options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#request("_serf_list-keys", NO_KEY, options);
+  }
+
+  /**
+   * Lets `changes` apply the changes that members ask for, for example to store them in a file. If
+   * it throws, the member gets the error as the answer.
+   */
+  applyWith(changes: KeyChanges): void {
+    if (this.#keyring !== undefined) this.#changes = changes;
+  }
+
+  /** @internal */
+  answer(query: string, payload: Uint8Array): Uint8Array | undefined {
+    const action = ACTIONS.get(query);
+    if (action === undefined) return undefined;
+    const answer: KeyAnswer = { result: true, message: "", keys: undefined, primaryKey: "" };
+    try {
+      if (action === "list") return encodeKeyAnswer({ ...answer, ...this.#secrets() });
+      this.#apply(action, encodeBase64(decodeKeyRequest(payload) ?? NO_KEY));
+      return encodeKeyAnswer(answer);
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error);
+      // Cut, so that the answer fits into Serf's 1,024 bytes.
+      return encodeKeyAnswer({ ...answer, result: false, message: cutText(message, 200) });
+    }
+  }
+
+  #apply(action: Exclude<Action, "list">, key: string): void {
+    this.#need();
+    this.#changes?.[action](key);
+  }
+
+  #secrets(): Pick<KeyAnswer, "keys" | "primaryKey"> {
+    const keys = this.#need().secrets().map(encodeBase64);
+    return { keys, primaryKey: keys[0] ?? "" };
+  }
+
+  #need(): Keyring {
+    if (this.#keyring === undefined) {
+      throw new HearsayError("ERR_KEY", "Keyring is empty (encryption not enabled)");
+    }
+    if (this.#rules?.verifyIncoming === true && this.#rules.verifyOutgoing) return this.#keyring;
+    const message = "refused while packets in clear are accepted or sent";
+    throw new HearsayError("ERR_KEY", message);
+  }
+
+  async #request(name: string, key: Uint8Array, options: AbortOptions): Promise<ClusterKeys> {
+    const query = this.#ask(name, encodeKeyRequest(key), options);
+    const messages = new Map<string, string>();
+    const keys = new Map<string, number>();
+    let [answered, failed] = [0, 0];
+    for await (const { from, payload } of query) {
+      const answer = decodeKeyAnswer(payload);
+      answered++;
+      if (answer?.result !== true) failed++;
+      const message = answer === undefined ? "the answer cannot be read" : answer.message;
+      if (message !== "") messages.set(from, message);
+      for (const one of answer?.keys ?? []) keys.set(one, (keys.get(one) ?? 0) + 1);
+    }
+    return { members: answered + query.unanswered.length, answered, failed, messages, keys };
+  }
+}

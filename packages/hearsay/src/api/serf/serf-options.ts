@@ -1,0 +1,85 @@
+/**
+ * Options of Serf's layer.
+ * @module
+ */
+import { option, optionTable } from "../../core/kernel/index.ts";
+import type { Instant, OptionTable } from "../../core/kernel/index.ts";
+import type { MemberView } from "../../protocols/membership/swim/index.ts";
+import { SERF_DEFAULTS } from "../../protocols/serf/index.ts";
+import type { PatternMatcher, SerfConfig } from "../../protocols/serf/index.ts";
+
+/** Options of `node.serf`. */
+export interface SerfOptions {
+  /**
+   * Bytes of the largest event, encoded; the same on every node. Events above 1,300
+   * bytes arrive late. @default 512
+   */
+  readonly maxEventBytes?: number;
+  /** Bytes of the largest query and answer, encoded. @default 1024 */
+  readonly maxQueryBytes?: number;
+  /**
+   * Whether the node keeps network coordinates like Serf agents, from which `node.serf.rtt`
+   * estimates round-trip times. They add 134 bytes to each ack, and the node emits events `probed`.
+   * @default false
+   */
+  readonly coordinates?: boolean;
+  /**
+   * Finds a regular expression of RE2 in a text, for filters of queries by tag. Expressions come
+   * from other members, so it must take linear time: use `re2js`, not `RegExp`. For what it does not
+   * understand it returns `undefined`, and such a query is refused. Without a matcher, only plain text
+   * matches; other filters match no node, and are counted as `unreadableFilter`.
+   */
+  readonly matchPattern?: PatternMatcher;
+  /**
+   * Ms after which `members()` no longer lists a dead member, like Serf's `reconnect_timeout`.
+   * `membership.goneMs` limits it. @default Infinity
+   */
+  readonly reapDeadMs?: number;
+  /** The same for a member that has left, like Serf's `tombstone_timeout`. @default Infinity */
+  readonly reapLeftMs?: number;
+}
+
+export interface ResolvedSerfOptions {
+  readonly config: Partial<SerfConfig>;
+  readonly matchPattern: PatternMatcher | undefined;
+  /** Whether `members()` lists this member. */
+  readonly isListed: (member: MemberView, now: Instant) => boolean;
+}
+
+// Below it, the fixed fields leave no room for a name.
+const MIN_BYTES = 64;
+
+/** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to; Serf's `UserEventSizeLimit`. */
+const MAX_BYTES = 9216;
+
+const LISTED_MS = option.rule<number>(
+  `a whole number in 0..${Number.MAX_SAFE_INTEGER}, or Infinity`,
+  (ms) => ms === Infinity || (Number.isSafeInteger(ms) && (ms as number) >= 0),
+  Infinity,
+);
+
+type AllSerfOptions = Required<Omit<SerfOptions, "matchPattern">> &
+  Pick<ResolvedSerfOptions, "matchPattern">;
+
+export const SERF_OPTIONS: OptionTable<AllSerfOptions> = optionTable<AllSerfOptions>(
+  {
+    maxEventBytes: option.integer(MIN_BYTES, MAX_BYTES, SERF_DEFAULTS.maxEventBytes),
+    maxQueryBytes: option.integer(MIN_BYTES, MAX_BYTES, SERF_DEFAULTS.maxQueryBytes),
+    coordinates: option.boolean(SERF_DEFAULTS.coordinates),
+    matchPattern: option.function(undefined),
+    reapDeadMs: LISTED_MS,
+    reapLeftMs: LISTED_MS,
+  },
+  { needsObject: true, group: "serf", isQualified: true },
+);
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
+  const { matchPattern, reapDeadMs, reapLeftMs, ...config } = SERF_OPTIONS.resolve(options);
+  const listedMs = { alive: Infinity, suspect: Infinity, dead: reapDeadMs, left: reapLeftMs };
+  return {
+    config,
+    matchPattern,
+    isListed: ({ state, stateChangedAt }, now) => now - stateChangedAt <= listedMs[state],
+  };
+}

@@ -1,0 +1,41 @@
+/**
+ * Connects the host of maps to a node's driver, clock and snapshots.
+ * @module
+ */
+import { later } from "../../core/kernel/index.ts";
+import { NodeMapHost } from "../../protocols/maps/replication/index.ts";
+import type { MapNode, SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { Ports } from "../host/clock.ts";
+import { Snapshots } from "../maps/snapshots.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
+
+const TENANT = "antiEntropy";
+
+export function makeMapHost(
+  host: SubsystemHost,
+  { clock, crc32 }: Ports,
+  hasSeeds: boolean,
+  store: SnapshotStore | undefined,
+): NodeMapHost<Snapshots> {
+  // For platforms that only know the second of their boot.
+  const wallOrigin = 1000 * clock.epochSeconds() - clock.now();
+  const wallMs = (): number => clock.wallMs?.() ?? wallOrigin + clock.now();
+  const node: MapNode = {
+    now: () => clock.now(),
+    wallMs,
+    after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
+    nextTurn: (callback) => clock.afterIo(callback, () => 0),
+    machine: () => host.running?.antiEntropy,
+    send: (command) => host.running?.driver.command(TENANT, command),
+    ask: (command, done) => host.ask(TENANT, command, done),
+    isAlone: () => {
+      const membership = host.running?.membership;
+      // The count first: the list copies each member.
+      if (hasSeeds || membership === undefined || membership.aliveCount > 1) return false;
+      return membership.members().length === 1;
+    },
+    isJoining: () => host.firstJoin() !== undefined,
+  };
+  const trouble = (error: Error): void => host.trouble(error);
+  return new NodeMapHost(node, store && new Snapshots({ store, trouble, crc32, wallMs }));
+}

@@ -1,0 +1,71 @@
+/**
+ * Makes the parts that decide which node may act: the node's readiness, its part in agreement, and
+ * its rings, jobs and locks.
+ * @module
+ */
+import { timingOf } from "../../protocols/locks/agreement/index.ts";
+import { resolveMembershipConfig } from "../../protocols/membership/swim/index.ts";
+import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import { Groups } from "../agreement/groups.ts";
+import type { Ports } from "../host/clock.ts";
+import { Halts } from "../rings/halts.ts";
+import { Readiness } from "../rings/readiness.ts";
+import { Rings } from "../rings/rings.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+import { Locks } from "../locks/locks.ts";
+import { Singles } from "../locks/singles.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+
+type Options = Pick<
+  CheckedNodeOptions,
+  "name" | "seeds" | "discovery" | "aloneAfterMs" | "eventBuffer" | "membership"
+>;
+
+export interface Ownership {
+  readonly groups: Groups;
+  readonly rings: Rings;
+  readonly singles: Singles;
+  readonly halts: Halts;
+  readonly locks: Locks;
+  readonly readiness: Readiness;
+}
+
+export function makeOwnership(
+  { name, seeds, discovery, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  { clock }: Ports,
+  host: SubsystemHost,
+  store: SnapshotStore | undefined,
+  requests: () => NodeRequests | undefined,
+): Ownership {
+  const membership = resolveMembershipConfig(asked);
+  const { leaseMs } = timingOf(membership.probeIntervalMs);
+  const readiness: Readiness = new Readiness({
+    clock,
+    hasSeeds: seeds.length > 0,
+    hasDiscovery: discovery !== undefined,
+    aloneAfterMs,
+    emit: (event) => host.emit(event),
+    changed: () => {
+      const { driver, directory } = host.running ?? {};
+      if (discovery !== undefined && readiness.by === "joined" && directory !== undefined) {
+        driver?.command(directory.name, { type: "survey" });
+      }
+      rings.ready();
+      groups.refresh();
+    },
+  });
+  const groups: Groups = new Groups(host, clock, readiness, store, leaseMs);
+  const halted = (): void => halts.answer();
+  const rings: Rings = new Rings({
+    self: name,
+    groups,
+    membership,
+    buffer: eventBuffer,
+    requests,
+    halted,
+  });
+  const singles = new Singles(rings);
+  const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
+  return { groups, rings, singles, halts, locks: new Locks(rings), readiness };
+}

@@ -1,0 +1,172 @@
+/**
+ * Makes the subsystems of a node, each with what it asks of the node.
+ * @module
+ */
+import { areSerfs } from "../../protocols/membership/swim/index.ts";
+import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { Requests } from "../../protocols/messages/requests/index.ts";
+import type { ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
+import type { Groups } from "../agreement/groups.ts";
+import { Aggregates } from "../aggregates/aggregates.ts";
+import type { Ports } from "../host/clock.ts";
+import { NodeChannels } from "../channels/node-channels.ts";
+import type { SubsystemHost } from "./subsystem-host.ts";
+import { Maps, withinHeap } from "../maps/index.ts";
+import type { ResolvedMaps } from "../maps/index.ts";
+import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
+import { makeMapHost } from "./make-map-host.ts";
+import { NodeState } from "../methods/node-state.ts";
+import type { StateOptions } from "../methods/node-state.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { NodePresence } from "../presence/node-presence.ts";
+import { NodeRequests } from "../requests/node-requests.ts";
+import type { Locks } from "../locks/locks.ts";
+import type { Singles } from "../locks/singles.ts";
+import { NodeSerf } from "../serf/node-serf.ts";
+import { isLargeCluster } from "../methods/pacing.ts";
+import type { Halts } from "../rings/halts.ts";
+import type { Readiness } from "../rings/readiness.ts";
+import type { Rings } from "../rings/rings.ts";
+import { makeOwnership } from "./make-ownership.ts";
+import { Topics } from "../topics/topics.ts";
+
+export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
+
+/** A subsystem that the options leave out is not made. */
+export interface MadeSubsystems {
+  readonly topics: Topics | undefined;
+  readonly aggregates: Aggregates | undefined;
+  readonly state: NodeState | undefined;
+  readonly maps: Maps | undefined;
+  readonly requests: NodeRequests | undefined;
+  readonly channels: NodeChannels;
+  readonly presence: NodePresence;
+  readonly serf: NodeSerf | undefined;
+  readonly readiness: Readiness;
+  readonly groups: Groups;
+  readonly rings: Rings;
+  readonly singles: Singles;
+  readonly locks: Locks;
+  readonly halts: Halts;
+}
+
+/** Reports a message or a value that its encoding did not read. */
+type Undecodable = (what: Readonly<Record<string, unknown>>, message: string) => void;
+
+export function makeSubsystems(
+  options: SubsystemOptions,
+  ports: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+): MadeSubsystems {
+  const { topics, aggregates, state, maps, requests } = options;
+  const place = maps?.snapshots;
+  const store = typeof place === "string" ? ports.snapshots?.(place) : place;
+  const ownership = makeOwnership(options, ports, host, store, () => nodeRequests);
+  const { rings, readiness } = ownership;
+  const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable, readiness);
+  const nodeRequests: NodeRequests | undefined =
+    requests && makeRequests(options, ports, host, rings);
+  const channels = new NodeChannels({ host, clock: ports.clock, readiness });
+  if (nodeRequests !== undefined) sharedMaps?.connect({ rings, requests: nodeRequests });
+  return {
+    ...ownership,
+    topics: topics && new Topics(options, ports, host, undecodable, channels),
+    aggregates: aggregates && makeAggregates(options, ports, host),
+    state: state && makeState(options, state, ports, host, undecodable),
+    maps: sharedMaps,
+    requests: nodeRequests,
+    channels,
+    presence: new NodePresence(options.name, host, channels),
+    serf: areSerfs(options.applicationVersions)
+      ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
+      : undefined,
+  };
+}
+
+function makeAggregates(
+  { eventBuffer }: SubsystemOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+): Aggregates {
+  return new Aggregates({
+    command: (command) => host.running?.driver.command("averaging", command),
+    result: (aggregate, inProgress) => {
+      return host.running?.averaging?.result(aggregate, clock.now(), inProgress);
+    },
+    onError: (error) => host.threw("the function of an aggregate", error),
+    buffer: eventBuffer,
+  });
+}
+
+function makeRequests(
+  { name: self, tracing }: SubsystemOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+  rings: Rings,
+): NodeRequests {
+  const machine = (): Requests => host.need().requests as Requests;
+  return new NodeRequests({
+    self,
+    tracing,
+    now: () => clock.now(),
+    isLargeCluster: () => isLargeCluster(host.need().membership),
+    isRunning: () => host.running !== undefined,
+    checksOwner: (name) => name === UPDATE_REQUESTS,
+    endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
+    command: (command) => host.need().driver.post(machine().name, command),
+    ring: (name) => rings.followed(name),
+    maxValueBytes: () => machine().maxValueBytes,
+    whenRead: (callback) => host.need().driver.whenRead(callback),
+  });
+}
+
+function makeState(
+  { logger, eventBuffer }: SubsystemOptions,
+  options: StateOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+): NodeState {
+  return new NodeState(options, {
+    machine: () => host.need().exchange as ThreeWayExchange,
+    now: () => clock.now(),
+    command: (command) => host.need().driver.command("state", command),
+    undecodable: (member, key, err) => {
+      undecodable({ member, key, err }, "a value of a member's state does not decode");
+    },
+    defended: (generation) => {
+      const message = "others held more for our state than we have written: it begins anew";
+      logger.warn({ generation }, message);
+    },
+    onError: (error) => host.threw("a watcher of the state", error),
+    buffer: eventBuffer,
+  });
+}
+
+function makeMaps(
+  { eventBuffer, seeds, discovery }: SubsystemOptions,
+  options: ResolvedMaps,
+  store: SnapshotStore | undefined,
+  ports: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+  readiness: Readiness,
+): Maps {
+  const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
+  return new Maps({
+    options: withinHeap(options, ports.heapBytes),
+    host: mapHost,
+    snapshots: mapHost.snapshots,
+    rng: ports.rng,
+    readiness: discovery === undefined ? undefined : readiness,
+    trouble: (error) => host.trouble(error),
+    firstJoin: () => host.firstJoin(),
+    ready: (map, from) => host.emit({ type: "mapReady", map, from }),
+    undecodable: (map, key, err) => {
+      undecodable({ map, key, err }, "a value of a map does not decode");
+    },
+    onError: (error) => host.threw("a watcher or merge function of a map", error),
+    buffer: eventBuffer,
+  });
+}

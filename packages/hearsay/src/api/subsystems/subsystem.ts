@@ -1,0 +1,14 @@
+/**
+ * A feature of a node, such as topics, aggregates or maps, which starts and stops with the node.
+ * @module
+ */
+import type { NodeEvent } from "../../core/kernel/index.ts";
+
+export interface Subsystem {
+  /** The node runs: from now on commands arrive. */
+  start(): void;
+  /** Takes an event of the node's machine; false if it is none of its own. */
+  deliver(event: NodeEvent): boolean;
+  /** The node was stopped: ends whatever waits. */
+  close(error: Error): void;
+}

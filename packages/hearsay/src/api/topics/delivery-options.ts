@@ -1,0 +1,143 @@
+/**
+ * Options of the protocols that carry a node's topics.
+ * @module
+ */
+import {
+  resolveMailConfig,
+  resolveOrderOptions,
+  resolvePlumtreeConfig,
+  resolveRepairConfig,
+  resolveRumorConfig,
+} from "../../protocols/topics/broadcast/index.ts";
+import type {
+  MailConfig,
+  OrderOptions,
+  PlumtreeConfig,
+  RepairOptions,
+  RumorConfig,
+} from "../../protocols/topics/broadcast/index.ts";
+import {
+  MINUTE_MS,
+  option,
+  optionError,
+  optionTable,
+  ROUND_TRIP_MS,
+} from "../../core/kernel/index.ts";
+import type { OptionRow, OptionTable } from "../../core/kernel/index.ts";
+import {
+  HYPARVIEW,
+  RANDOM_LINKS,
+  resolveHyParViewConfig,
+  resolveRandomLinksConfig,
+} from "../../protocols/topics/overlay/index.ts";
+import type { HyParViewConfig, RandomLinksConfig } from "../../protocols/topics/overlay/index.ts";
+import type { PubSubConfig } from "../../protocols/topics/pubsub/index.ts";
+
+/** How a topic's publications travel, which decides the guarantees: see docs/topics.md. */
+export type Delivery = "tree" | "flood" | "rumor" | "mail";
+
+/** Options of all topics of a node. */
+export interface TopicsOptions {
+  /**
+   * Which links carry floods; the same on every node. `randomLinks`: a few links to random members.
+   * `hyparview`: partial views, for thousands of nodes. No link opens until a node opens a topic
+   * with the delivery `flood`. @default "randomLinks"
+   */
+  readonly overlay?: "randomLinks" | "hyparview";
+  /** Options of the overlay `randomLinks`. */
+  readonly randomLinks?: Partial<RandomLinksConfig>;
+  /** Options of the overlay `hyparview`. */
+  readonly hyparview?: Partial<HyParViewConfig>;
+  /** Options of the delivery `tree`. Only `announceEveryMs` and `graftAfterMs` have an effect. */
+  readonly plumtree?: Partial<PlumtreeConfig>;
+  /**
+   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
+   * arrive in order. @default "none"
+   */
+  readonly order?: "none" | "sender";
+  /** @deprecated Has no effect, like `order`. */
+  readonly ordered?: Omit<OrderOptions, "topics">;
+  /**
+   * Limits of the log from which missed messages are repaired. Only `maxCount` and `maxBytes` have
+   * an effect, and the default of `maxCount` is 16,384.
+   */
+  readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
+  /** Options of the delivery `rumor`. */
+  readonly rumor?: Partial<RumorConfig>;
+  /** Options of the delivery `mail`. */
+  readonly mail?: Partial<MailConfig>;
+}
+
+/** The protocol's own table checks the contents, when the size of a packet is known. */
+function nested(): OptionRow<undefined> {
+  return option.unchecked("an object", undefined);
+}
+
+export const TOPICS_OPTIONS: OptionTable<TopicsOptions> = optionTable<TopicsOptions>(
+  {
+    overlay: option.oneOf([RANDOM_LINKS, HYPARVIEW], RANDOM_LINKS),
+    randomLinks: nested(),
+    hyparview: nested(),
+    plumtree: nested(),
+    order: option.oneOf(["none", "sender"], "none"),
+    ordered: nested(),
+    repair: nested(),
+    rumor: nested(),
+    mail: nested(),
+  },
+  { group: "topics", isQualified: true },
+);
+
+/** For links with a delay of milliseconds: announcements are batched, and a graft follows quickly. */
+export const PLUMTREE_ON_SOCKETS: Partial<PlumtreeConfig> = {
+  announceEveryMs: 50,
+  graftAfterMs: ROUND_TRIP_MS,
+};
+
+/**
+ * Without swaps, a cluster can stay split into two overlays with full views. Once a minute costs
+ * little.
+ */
+export const SWAPPING: Partial<HyParViewConfig> = { swapMs: MINUTE_MS };
+
+/** The checked options of each protocol. */
+export type DeliveryConfigs = Required<
+  Omit<TopicsOptions, "order" | "ordered" | "plumtree" | "repair">
+> & {
+  readonly pubSub: PubSubConfig;
+};
+
+/** Messages in the log of streams: four seconds at 4,000 a second. */
+const LOGGED_MESSAGES = 16_384;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function deliveryConfigs(options: TopicsOptions, packetBytes: number): DeliveryConfigs {
+  const { overlay = RANDOM_LINKS } = options;
+  const isHyParView = overlay === HYPARVIEW;
+  const plumtree = resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, ...options.plumtree });
+  const repair = resolveRepairConfig({ packetBytes, ...options.repair });
+  resolveOrderOptions({ ...options.ordered });
+  const { announceEveryMs, graftAfterMs } = plumtree;
+  const maxCount = options.repair?.maxCount ?? LOGGED_MESSAGES;
+  return {
+    pubSub: { announceEveryMs, graftAfterMs, maxCount, maxBytes: repair.maxBytes },
+    overlay,
+    hyparview: isHyParView ? resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }) : {},
+    randomLinks: isHyParView ? {} : resolveRandomLinksConfig(options.randomLinks ?? {}),
+    rumor: resolveRumorConfig({ packetBytes, ...options.rumor }),
+    mail: resolveMailConfig({ packetBytes, ...options.mail }),
+  };
+}
+
+/**
+ * Checks what can be checked before a node is made.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkTopics(topics: TopicsOptions | false): TopicsOptions | undefined {
+  if (topics === false) return undefined;
+  if (typeof topics !== "object" || topics === null) {
+    throw optionError("topics", "an object, or false for none", topics);
+  }
+  TOPICS_OPTIONS.resolve(topics);
+  return topics;
+}

@@ -1,0 +1,111 @@
+/**
+ * The options of a topic. They belong to the topic, not to the node: a library that is given a node can ask for what it needs.
+ * @module
+ */
+import { MAX_TOPIC_BYTES } from "../../protocols/topics/broadcast/index.ts";
+import { utf8Size } from "../../core/codec/index.ts";
+import {
+  checkNames,
+  HearsayError,
+  option,
+  optionError,
+  optionTable,
+} from "../../core/kernel/index.ts";
+import type { OptionTable } from "../../core/kernel/index.ts";
+import type { Delivery } from "./delivery-options.ts";
+import { jsonEncoding } from "./topic-encoding.ts";
+import type { TopicEncoding } from "./topic-encoding.ts";
+
+export interface TopicOptions<T> {
+  /**
+   * How messages of this node travel; subscribers need no setting. `tree`: to the subscribers, with
+   * repair. `flood`: to all connected nodes, with a copy on each link. `rumor`: to nearly all, in
+   * datagrams. `mail`: one datagram to each member. @default "tree"
+   */
+  readonly delivery?: Delivery;
+  /** Two functions between a value and its bytes; the same on every node. @default JSON */
+  readonly encoding?: TopicEncoding<T>;
+  /**
+   * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
+   * arrive in order. @default the node's option `topics.order`, which is "none"
+   */
+  readonly order?: "none" | "sender";
+  /**
+   * Whether subscribers also get messages that were published before the topic was opened here, if
+   * living publishers or subscribers still have them. With `false`, a restarted node does not deliver old messages again.
+   * @default true
+   */
+  readonly history?: boolean;
+  /**
+   * Ms for which other nodes wait for an announced message of this node before they request it.
+   * With less, lost messages arrive earlier, and more messages are sent twice.
+   * @default the node's option `topics.plumtree.graftAfterMs`, which is 250
+   */
+  readonly askAfterMs?: number;
+}
+
+export interface ResolvedTopicOptions<T> {
+  readonly delivery: Delivery;
+  readonly encoding: TopicEncoding<T>;
+  readonly order: "none" | "sender";
+  readonly history: boolean;
+  readonly askAfterMs: number | undefined;
+}
+
+function isEncoding(value: unknown): boolean {
+  const { encode, decode } = (value ?? {}) as Partial<TopicEncoding<unknown>>;
+  return typeof encode === "function" && typeof decode === "function";
+}
+
+export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = optionTable<
+  ResolvedTopicOptions<unknown>
+>(
+  {
+    delivery: option.oneOf(["tree", "flood", "rumor", "mail"], "tree"),
+    encoding: option.rule("an object with functions encode and decode", isEncoding, jsonEncoding()),
+    order: option.oneOf(["none", "sender"], "none"),
+    history: option.boolean(true),
+    askAfterMs: option.integer(1, 600_000, undefined),
+  },
+  { group: "topic" },
+);
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveTopicOptions<T>(
+  options: TopicOptions<T>,
+  nodeOrder: "none" | "sender",
+): ResolvedTopicOptions<T> {
+  const { order = nodeOrder } = options;
+  return TOPIC_OPTIONS.resolve({ ...options, order }) as ResolvedTopicOptions<T>;
+}
+
+/**
+ * An open topic already has its options. Open it again without them, or with the same ones.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkSameOptions<T>(
+  topic: string,
+  open: ResolvedTopicOptions<T>,
+  asked: TopicOptions<T>,
+): void {
+  checkNames(asked, TOPIC_OPTIONS.rows, "topic");
+  for (const name of Object.keys(TOPIC_OPTIONS.rows) as (keyof TopicOptions<T>)[]) {
+    if (asked[name] === undefined || asked[name] === open[name]) continue;
+    const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
+    const message =
+      `topic ${topic} is open already with another ${name}: ` +
+      `use the same, or a topic with another name`;
+    throw new HearsayError("ERR_OPTION", message, {
+      option: name,
+      expected: shown(open[name]),
+      received: shown(asked[name]),
+    });
+  }
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkTopicName(name: unknown): void {
+  const expected = `text of 1 to ${MAX_TOPIC_BYTES} bytes`;
+  if (typeof name !== "string" || name === "") throw optionError("topic", expected, name);
+  if (utf8Size(name) > MAX_TOPIC_BYTES) throw optionError("topic", expected, name);
+}

@@ -1,0 +1,334 @@
+/**
+ * A topic: every subscriber gets what any node publishes on it.
+ *
+ *     publish ── encoding ──▶ the nodes that want it ── encoding ──▶ subscribers
+ *
+ * Made by `node.topic`. Typed by an encoding of the user's; JSON if none is given.
+ * @module
+ */
+import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
+import { abortable, HearsayError, NEVER, option, optionTable } from "../../core/kernel/index.ts";
+import type { AbortOptions, Instant, OptionTable } from "../../core/kernel/index.ts";
+import { unpackPayloads } from "../../protocols/topics/pubsub/index.ts";
+import type { RunReceived } from "../../protocols/topics/pubsub/index.ts";
+import { Emitter } from "../events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { decodeWith } from "./topic-encoding.ts";
+import type { ResolvedTopicOptions } from "./topic-options.ts";
+
+/** A publication of any node, this one included. */
+export interface TopicMessage<T> {
+  readonly type: "message";
+  readonly topic: string;
+  readonly value: T;
+  /** Name of the node that has published it. */
+  readonly origin: string;
+  /** Counts the origin's publications, of all topics, from 1. */
+  readonly number: number;
+  /** Links that it has crossed; 0 at its origin. */
+  readonly hops: number;
+}
+
+/** Messages of one publisher that a subscriber will not get. */
+export interface MissedMessages extends MissedEvents {
+  readonly topic: string;
+  /** Name of the node that has published them. */
+  readonly origin: string;
+}
+
+/** Options of `topic.subscribe`. */
+export interface SubscribeOptions {
+  /** Called in the place of messages that no node can repair. @default the node reports `trouble` with `ERR_MISSED` */
+  readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
+}
+
+export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<SubscribeOptions>(
+  { onMissed: option.function(undefined) },
+  { group: "subscribe" },
+);
+
+/** The node that has opened a topic. */
+export interface TopicOwner {
+  readonly publications: {
+    /** Sends bytes at once, or resolves when the links have taken them. */
+    publish(
+      topic: string,
+      payload: Uint8Array,
+      options: ResolvedTopicOptions<unknown>,
+    ): Promise<void> | undefined;
+  };
+  readonly clock: { now(): Instant };
+  readonly host: { trouble(error: Error): void; threw(what: string, error: unknown): void };
+  readonly buffer: EventBuffer;
+  /** Reports a message that the encoding does not read. */
+  readonly undecodable: (facts: Readonly<Record<string, unknown>>, message: string) => void;
+  /** Resolves when the other members know whether this node wants the topic's messages. */
+  ready(topic: string, options: AbortOptions): Promise<void>;
+  /** Schedules a call of `decide` for the end of the current tick. */
+  reconsider(topic: string): void;
+  /** Frees the topic's name. Resolves when the receivers have its publications. */
+  closeTopic(topic: string): Promise<void>;
+}
+
+/** A topic that a node has opened or knows of, with its counters. */
+export interface TopicView {
+  readonly name: string;
+  /** Whether this node's application has opened it. */
+  readonly open: boolean;
+  /** Published from here. */
+  readonly published: number;
+  /** Publications that wait for a link, or for room in the links. */
+  readonly waiting: number;
+  /** Come from others, or from here. */
+  readonly delivered: number;
+  /** Handlers and iterators. */
+  readonly subscribers: number;
+  /** Messages that no node could repair, and those that iterators were too slow for. */
+  readonly missed: number;
+}
+
+const PUBLISHED = /* @__PURE__ */ Promise.resolve();
+
+export class Topic<T = unknown> {
+  readonly name: string;
+  /** @internal */
+  readonly options: ResolvedTopicOptions<T>;
+  readonly #owner: TopicOwner;
+  readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
+  /** Encoded size of the message that is being delivered. */
+  #bytes = 0;
+  #published = 0;
+  #waiting = 0;
+  /** Earlier messages are not delivered. */
+  #since: number = NEVER;
+  /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
+  #isUsed = false;
+  /** The last result of `decide`. */
+  #wantsMessages = true;
+  /** Why nothing can be published any more. */
+  #ended: string | undefined;
+  #closed: Promise<void> | undefined;
+  #delivered = 0;
+  #subscribers = 0;
+  /** Handlers without `onMissed`. */
+  #withoutOnMissed = 0;
+  #lost = 0;
+
+  constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
+    this.name = name;
+    this.options = options;
+    this.#owner = owner;
+    this.#emitter = new Emitter(
+      (error) => owner.host.threw("a subscriber of a topic", error),
+      () => this.#bytes,
+    );
+  }
+
+  /**
+   * Publishes a value to all subscribers. Resolves when there is room for it, so a program that
+   * awaits it publishes no faster than the subscribers read. Own subscribers get it at once.
+   * @param options a `signal` ends the wait; the value may be published all the same, unless the signal was aborted before the call
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the
+   * encoding does not take, `ERR_STATE`
+   */
+  publish(value: T, options: AbortOptions = {}): Promise<void> {
+    if (options.signal === undefined) return this.#publish(value);
+    return abortable(() => this.#publish(value), options);
+  }
+
+  /**
+   * Resolves when this node has found others, and all members know that it has the topic open. From
+   * then on its subscribers get everything that is published, or a report of what they have missed.
+   * With the delivery `flood`, it also waits for a link of the overlay.
+   * @throws HearsayError `ERR_STATE` when the node stops first
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.#owner.ready(this.name, options);
+  }
+
+  /**
+   * Closes the topic at this node, for all users here: iterators end, and handlers are not called
+   * any more. It no longer counts among the open topics, and can be opened again with other
+   * options. All that happens at once. Publications that wait still go out.
+   * @returns a promise that resolves when the subscribers have all publications, or are gone. It never rejects.
+   */
+  close(): Promise<void> {
+    if (this.#ended === undefined) {
+      this.end(`topic ${this.name} was closed: open it again first`);
+      this.#closed = this.#owner.closeTopic(this.name);
+    }
+    return this.#closed ?? Promise.resolve();
+  }
+
+  /**
+   * Calls `handler` for every message from now on, until you call the returned function.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
+    // A method that is passed as a callback gets further arguments, such as an index.
+    const { onMissed } = SUBSCRIBE_OPTIONS.resolve(
+      typeof options === "object" ? options : undefined,
+    );
+    const withoutOnMissed = onMissed === undefined ? 1 : 0;
+    const off = this.#emitter.on("message", handler);
+    const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
+    let subscribed = true;
+    this.#withoutOnMissed += withoutOnMissed;
+    this.#count(1);
+    return () => {
+      if (!subscribed) return;
+      subscribed = false;
+      this.#withoutOnMissed -= withoutOnMissed;
+      this.#count(-1);
+      off();
+      offMissed?.();
+    };
+  }
+
+  /**
+   * All messages from now on, for `for await`. If the reader is slower than `buffer` allows, the
+   * oldest are dropped, and an item `missed` has their number. Such an item also stands for messages that no node can repair.
+   */
+  messages(
+    buffer: Partial<EventBuffer> = {},
+  ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
+    this.#count(1);
+    return this.#emitter.events({ ...this.#owner.buffer, ...buffer }, () => this.#count(-1));
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
+    return this.messages();
+  }
+
+  /** Counters of this topic. */
+  view(): TopicView {
+    return {
+      name: this.name,
+      open: true,
+      published: this.#published,
+      waiting: this.#waiting,
+      delivered: this.#delivered,
+      subscribers: this.#subscribers,
+      missed: this.#lost + this.#emitter.missed,
+    };
+  }
+
+  /** @internal */
+  deliver({ origin, number, hops, payload, ageMs = 0 }: Delivered): void {
+    if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops);
+  }
+
+  /** @internal */
+  deliverRun({ origin, number, hops, payloads, ageMs }: RunReceived): void {
+    if (this.#isTooOld(ageMs)) return;
+    const { buffer, byteOffset } = payloads;
+    unpackPayloads(payloads, (start, end, index) => {
+      if (this.#ended !== undefined) return;
+      this.#emit(
+        new Uint8Array(buffer, byteOffset + start, end - start),
+        origin,
+        number + index,
+        hops,
+      );
+    });
+  }
+
+  /** @internal Messages of this publisher will not come. */
+  miss(origin: string, count: number): void {
+    const { name: topic } = this;
+    this.#lost += count;
+    this.#emitter.emit({ type: "missed", count, topic, origin });
+    if (this.#withoutOnMissed === 0) return;
+    const message =
+      `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
+      "it was further behind than topics.repair keeps, or their delivery repairs nothing. " +
+      "Pass onMissed to subscribe() to make up for such losses";
+    this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
+  }
+
+  /** @internal From now on messages can come. */
+  begin(): void {
+    this.#since = this.options.history ? -Infinity : this.#owner.clock.now();
+  }
+
+  /** @internal Returns whether others are to send the topic's messages to this node. */
+  decide(): boolean {
+    this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
+    return this.#wantsMessages;
+  }
+
+  /** @internal Ends every iterator. Later publications are refused with the first reason. */
+  end(reason: string): void {
+    this.#ended ??= reason;
+    this.#emitter.close();
+  }
+
+  #isTooOld(ageMs: number): boolean {
+    return ageMs > 0 && this.#owner.clock.now() - ageMs < this.#since;
+  }
+
+  #emit(payload: Uint8Array, origin: string, number: number, hops: number): void {
+    const { name: topic } = this;
+    this.#delivered++;
+    if (this.#subscribers === 0) return;
+    let value: T;
+    try {
+      value = decodeWith(this.options.encoding, payload);
+    } catch (error) {
+      return this.#owner.undecodable(
+        { topic, origin, err: error },
+        "a message on a topic does not decode",
+      );
+    }
+    this.#bytes = payload.length;
+    this.#emitter.emit({ type: "message", topic, value, origin, number, hops });
+  }
+
+  #count(change: number): void {
+    this.#subscribers += change;
+    this.#isUsed = true;
+    if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
+    // What was published while this node had no subscriber is not for a later subscriber.
+    if (!this.#wantsMessages) this.#since = this.#owner.clock.now();
+    this.#owner.reconsider(this.name);
+  }
+
+  /** No async function: most publications wait for nothing, and need no promise of their own. */
+  #publish(value: T): Promise<void> {
+    let sent: Promise<void> | undefined;
+    try {
+      if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+      sent = this.#owner.publications.publish(this.name, this.#encode(value), this.options);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
+    if (!this.#isUsed) this.#count(0);
+    if (sent !== undefined) return this.#await(sent);
+    this.#published++;
+    return PUBLISHED;
+  }
+
+  async #await(sent: Promise<void>): Promise<void> {
+    this.#waiting++;
+    try {
+      await sent;
+    } finally {
+      this.#waiting--;
+    }
+    this.#published++;
+  }
+
+  #encode(value: T): Uint8Array {
+    let bytes: unknown;
+    try {
+      bytes = this.options.encoding.encode(value);
+    } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
+      const message = `the encoding of topic ${this.name} does not take this value`;
+      throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
+    }
+    if (bytes instanceof Uint8Array) return bytes;
+    const message = `the encoding of topic ${this.name} gives ${typeof bytes} instead of bytes`;
+    throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
+  }
+}

@@ -1,0 +1,246 @@
+/**
+ * The topics of a node: those that its application has opened, and known ones of others.
+ * @module
+ */
+import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
+import { HearsayError, optionError, Waiters } from "../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
+import type {
+  MessagesLost,
+  RunReceived,
+  StreamsHandedOver,
+} from "../../protocols/topics/pubsub/index.ts";
+import type { NodeChannels } from "../channels/node-channels.ts";
+import type { EventBuffer } from "../events/emitter.ts";
+import type { Clock, Ports } from "../host/clock.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
+import { Publications, soon } from "./publications.ts";
+import type { TopicNode } from "./publications.ts";
+import { Topic } from "./topic.ts";
+import type { TopicOwner, TopicView } from "./topic.ts";
+import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
+import type { TopicOptions } from "./topic-options.ts";
+
+/**
+ * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Room for a topic for each user of
+ * a large server.
+ */
+const MAX_TOPICS = 131_072;
+/**
+ * Topics of others that `node.topics()` lists. Further ones are left out. Other nodes must not fill
+ * the memory of this one.
+ */
+const MAX_LISTED_TOPICS = 1024;
+
+/** A topic, whatever its type. */
+type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
+
+export class Topics implements Subsystem, TopicOwner {
+  readonly publications: Publications;
+  readonly clock: Clock;
+  readonly host: SubsystemHost;
+  readonly buffer: EventBuffer;
+  readonly undecodable: TopicOwner["undecodable"];
+  readonly #defaultOrder: "none" | "sender";
+  readonly #open = new Map<string, OpenTopic>();
+  /** Counts of received messages on topics that are not open here. */
+  readonly #unopenedCounts = new Map<string, number>();
+  /** The callers of `ready`, by topic. */
+  readonly #unready = new Map<string, Waiters>();
+  /** Topics that may have begun or ceased to want messages in the code that runs now. */
+  readonly #undeclared = new Set<string>();
+  /** Why nothing more can be opened: the node was stopped. */
+  #ended: Error | undefined;
+
+  constructor(
+    { name, eventBuffer, topics }: Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics">,
+    ports: Ports,
+    host: SubsystemHost,
+    undecodable: TopicOwner["undecodable"],
+    channels: NodeChannels,
+  ) {
+    this.publications = new Publications(name, ports, host, channels, (own) => {
+      this.#open.get(own.topic)?.deliver(own);
+    });
+    this.clock = ports.clock;
+    this.host = host;
+    this.buffer = eventBuffer;
+    this.undecodable = undecodable;
+    this.#defaultOrder = topics?.order ?? "none";
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  open<T>(name: string, options: TopicOptions<T>): Topic<T> {
+    checkTopicName(name);
+    if (typeof options !== "object" || options === null)
+      throw optionError("topic", "options in an object", options);
+    // Its type is what the application said when it opened it first.
+    const known = this.#open.get(name) as Topic<T> | undefined;
+    if (known !== undefined) {
+      checkSameOptions(name, known.options, options);
+      return known;
+    }
+    const resolved = resolveTopicOptions(options, this.#defaultOrder);
+    if (this.#open.size >= MAX_TOPICS) {
+      const message = `${MAX_TOPICS} topics are open already: close those that are no longer used`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const topic = new Topic<T>(name, resolved, this);
+    this.#open.set(name, topic);
+    this.#unopenedCounts.delete(name);
+    if (this.#ended === undefined) this.#begin(topic);
+    else topic.end(this.#ended.message);
+    return topic;
+  }
+
+  /** Open topics, and known ones of others. */
+  views(): TopicView[] {
+    const others = new Map(this.#unopenedCounts);
+    for (const name of this.host.running?.directory.names("topic") ?? []) {
+      if (others.size >= MAX_LISTED_TOPICS) break;
+      if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
+    }
+    const known = Array.from(others, ([name, delivered]) => {
+      return { name, open: false, published: 0, waiting: 0, delivered, subscribers: 0, missed: 0 };
+    });
+    return [...Array.from(this.#open.values(), (topic) => topic.view()), ...known];
+  }
+
+  start(): void {
+    for (const topic of this.#open.values()) this.#begin(topic);
+  }
+
+  deliver(event: NodeEvent): boolean {
+    switch (event.type) {
+      case "runReceived":
+        this.#open.get((event as RunReceived).topic)?.deliverRun(event as RunReceived);
+        return true;
+      case "delivered":
+        this.#onBroadcast(event as Delivered);
+        return true;
+      case "messagesLost":
+        this.#onLost(event as MessagesLost);
+        return true;
+      case "streamsHandedOver":
+        this.publications.onHandedOver((event as StreamsHandedOver).ticket);
+        return true;
+      case "linksDrained":
+      case "subscribersFree":
+        this.publications.release();
+        return true;
+      case "subscriptionsSettled":
+        this.publications.onSettled();
+        this.#resolveReady();
+        return true;
+      case "overlayStarted":
+      case "neighbourUp":
+        this.publications.release();
+        this.#resolveReady();
+        return event.type === "overlayStarted";
+      default:
+        return false;
+    }
+  }
+
+  /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
+  handOn(): Promise<void> {
+    return this.publications.handOn(undefined);
+  }
+
+  /** Describes what `handOn` still waits for. */
+  unconfirmed(): string[] {
+    const waiting = this.views().filter((view) => view.waiting > 0);
+    const descriptions = [
+      ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
+      ...this.publications.awaited.map((member) => `messages to ${member}`),
+    ];
+    return descriptions.length > 0 ? descriptions : ["the latest publications"];
+  }
+
+  close(error: Error): void {
+    this.#ended = error;
+    this.publications.close(error);
+    for (const waiters of this.#unready.values()) waiters.reject(error);
+    for (const topic of this.#open.values()) topic.end(error.message);
+  }
+
+  ready(name: string, { signal }: AbortOptions): Promise<void> {
+    if (this.#ended !== undefined) return Promise.reject(this.#ended);
+    const waiters = this.#unready.get(name) ?? new Waiters();
+    const ready = waiters.wait({ signal });
+    if (this.#isReady(name)) waiters.resolve();
+    else this.#unready.set(name, waiters);
+    return ready;
+  }
+
+  reconsider(name: string): void {
+    if (this.host.running === undefined) return;
+    if (this.#undeclared.size === 0) soon(this.clock, () => this.#declare());
+    this.#undeclared.add(name);
+  }
+
+  closeTopic(name: string): Promise<void> {
+    const { published, waiting } = (this.#open.get(name) as OpenTopic).view();
+    this.#open.delete(name);
+    // At once: if the topic is opened again, that is a new subscription.
+    this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
+    return published + waiting === 0 ? Promise.resolve() : this.publications.handOn(name);
+  }
+
+  /** A message that goes to all nodes. */
+  #onBroadcast(event: Delivered): void {
+    const { topic: name, origin, epoch, number, hops } = event;
+    const topic = this.#open.get(name);
+    if (topic === undefined) {
+      const count = this.#unopenedCounts.get(name);
+      if (count === undefined && this.#unopenedCounts.size >= MAX_LISTED_TOPICS) return;
+      return void this.#unopenedCounts.set(name, (count ?? 0) + 1);
+    }
+    if (hops === 0 && topic.options.delivery !== "tree") this.publications.name(event);
+    topic.deliver(event);
+    if (hops === 0) return;
+    this.publications.command({ type: "arrived", topic: name, origin, epoch, number });
+  }
+
+  #onLost(event: MessagesLost): void {
+    const { topic, origin, epoch, from, to, count } = event;
+    this.#open.get(topic)?.miss(origin, count);
+    this.host.emit({ type: "skipped", origin, epoch, from, to, topic, count });
+  }
+
+  #begin(topic: OpenTopic): void {
+    topic.begin();
+    this.reconsider(topic.name);
+    const node = this.host.running as TopicNode | undefined;
+    if (topic.options.delivery !== "flood") return;
+    node?.driver.command(node.broadcast.overlay.name, { type: "flood" });
+  }
+
+  /** Deferred, so that a node which opens a topic and publishes at once never subscribes. */
+  #declare(): void {
+    const names = [...this.#undeclared];
+    this.#undeclared.clear();
+    this.publications.command({ type: "wake" });
+    for (const topic of names) {
+      const isSubscribed = this.#open.get(topic)?.decide() ?? false;
+      this.publications.command({ type: "subscribe", topic, isSubscribed });
+    }
+    this.#resolveReady();
+  }
+
+  #isReady(name: string): boolean {
+    const node = this.host.running as TopicNode | undefined;
+    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
+    return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
+  }
+
+  #resolveReady(): void {
+    for (const [name, waiters] of this.#unready) {
+      if (this.#isReady(name)) waiters.resolve();
+      if (waiters.size === 0) this.#unready.delete(name);
+    }
+  }
+}

@@ -1,0 +1,488 @@
+/**
+ * Sessions: one reliable, ordered channel to each peer, for all tenants of a node. `core/kernel/session.ts` has their promises.
+ *
+ *     tenant ─ post ─▶ SendQueue ─▶ Routes: which link? ─▶ LinkPool ─▶ link ─▶ (Forwarder) ─▶ Reassembly ─▶ tenant
+ *                         ▲                                                                  │
+ *                         └────────────────────── acknowledgement ───────────────────────────┘
+ *
+ * Each end of a session has a random id, and accepts only frames that name it. A new process, or a
+ * node that has ended the session, answers `reset`. So no piece is delivered twice. Data is sent
+ * only when both ids are known.
+ *
+ * Tenants and links can call at any time, so those calls only queue work. `settle` does it when the
+ * node has handled its input.
+ * @see RFC 9293, 3.5.1, half-open connections
+ * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
+ * @module
+ */
+import { earlier, invariant, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
+import type { SessionUse, Tenant } from "../../kernel/index.ts";
+import type { Inbox } from "../inbox.ts";
+import type { LinkInput, Links } from "../links.ts";
+import type { NodeCall } from "../node-call.ts";
+import { Forwarder } from "./forwarder.ts";
+import { IDLE_MS, LinkPool, openingPing, SESSIONS } from "./link-pool.ts";
+import { Reassembly } from "./reassembly.ts";
+import { Routes } from "./routes.ts";
+import { BOOKKEEPING_BYTES } from "./send-queue.ts";
+import type { SentPiece } from "./send-queue.ts";
+import { isRelayed, newSession } from "./session.ts";
+import type { Session, TenantQuota } from "./session.ts";
+import { DATA, FORWARD, FORWARDED, MAX_HEADER_BYTES, readHeader, readPieces } from "./wire.ts";
+import { readRelayed, RESET, REST, SESSION_FRAME, SESSION_PING, SESSION_PONG } from "./wire.ts";
+import { UNREACHABLE, unwrap } from "./wire.ts";
+import type { Header } from "./wire.ts";
+
+/** Bytes of a data frame: what Node.js reads from a socket at once. */
+const FRAME_BYTES: number = 64 << 10;
+/**
+ * A link with so many unsent bytes gets no more pieces. Half of `HIGH_WATER_BYTES`, so that
+ * sessions alone do not congest it.
+ */
+const LINK_BYTES: number = 128 << 10;
+/**
+ * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
+ * It bounds the memory that non-members can take.
+ */
+const MAX_NON_MEMBER_SESSIONS = 1024;
+/**
+ * Links that are dialed for sessions, unless a tenant sets a limit. Half of the default `maxLinks`,
+ * which leaves room for links that peers dial.
+ */
+const DEFAULT_LINKS = 512;
+
+/**
+ * Delayed acknowledgements: one waits so long for data to piggyback on, unless so many bytes have
+ * arrived. A `flush` gets one at once. A tenth of `STALL_MS`, and an eighth of `WINDOW_BYTES`, so
+ * that the sender never waits for it.
+ */
+const ACK_DELAY_MS = 100;
+const ACK_BYTES: number = 128 << 10;
+/**
+ * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
+ * (`overLimit`). Two messages of the largest size, 64 MiB.
+ */
+const MAX_EXCESS_BYTES: number = 128 << 20;
+
+const NO_COUNTS = { received: 0, count: 0 };
+
+export class Sessions {
+  /** The node reads the members and the broken links from the routes, and lets the pool make room. */
+  readonly routes: Routes;
+  readonly pool: LinkPool;
+  readonly #tenants: readonly Tenant[];
+  readonly #peers: Peers;
+  readonly #links: Links;
+  readonly #call: NodeCall;
+  readonly #inbox: Inbox;
+  readonly #isUsed: boolean;
+  /** Bytes of the pieces in one frame. */
+  readonly #room: number;
+  /** Work for `settle`. It is empty between two inputs. */
+  readonly #deferred: (() => void)[] = [];
+  private readonly sessions = new Map<PeerId, Session>();
+  private readonly reassembly = new Reassembly();
+  private readonly forwarder: Forwarder;
+  private readonly due: Session[] = [];
+  /** Sessions that wait for a link to drain. */
+  private readonly blocked = new Set<Session>();
+  /** Peers with a delayed acknowledgement, and when it is sent. */
+  private readonly delayedAcks = new Set<PeerId>();
+  private ackAt: Instant = NEVER;
+  private sweepAt: Instant = NEVER;
+
+  constructor(
+    tenants: readonly Tenant[],
+    peers: Peers,
+    links: Links,
+    inbox: Inbox,
+    call: NodeCall,
+    maxFrameBytes: number,
+  ) {
+    const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
+    const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
+    this.#tenants = tenants;
+    this.#peers = peers;
+    this.#links = links;
+    this.#inbox = inbox;
+    this.#call = call;
+    this.#isUsed = uses.length > 0;
+    this.#room = Math.min(FRAME_BYTES, maxFrameBytes) - MAX_HEADER_BYTES;
+    this.pool = new LinkPool(maxHeld, peers, links, this.sessions, call);
+    this.forwarder = new Forwarder(peers, links, this.pool);
+    this.routes = new Routes(peers, links, this.pool, this.sessions, call, {
+      wake: (session) => this.#wake(session),
+      end: (session, reason) => this.#end(session, reason),
+    });
+  }
+
+  get deadline(): Instant {
+    const timers = earlier(this.routes.deadline, this.ackAt);
+    return earlier(timers, earlier(this.pool.deadline, this.sweepAt));
+  }
+
+  /** Names of the peers that have not acknowledged everything. */
+  unflushed(): string[] {
+    const busy = [...this.sessions.values()].filter(({ queue }) => !queue.isEmpty);
+    return busy.map(({ peer }) => this.#peers.nameOf(peer));
+  }
+
+  // Called by tenants.
+
+  post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
+    const session = this.#use(peer);
+    session.queue.post(tenant, flow, ticket, message);
+    if (this.#charge(session, tenant, message.length)) return;
+    this.#deferred.push(() => this.#end(session, "overLimit"));
+  }
+
+  recall(tenant: number, peer: PeerId, ticket: number): void {
+    const session = this.sessions.get(peer);
+    if (session === undefined) return;
+    const posted = session.queue.recall(tenant, MAIN_FLOW, ticket);
+    this.#call.deliverSession(tenant, { type: "recalled", peer, ticket, wasSent: !posted });
+    if (posted !== undefined) this.#refund(session, tenant, posted.bytes.length, true);
+  }
+
+  flush(tenant: number, peer: PeerId, ticket: number): void {
+    const session = this.#use(peer);
+    this.#quotaOf(session, tenant);
+    session.queue.flush(tenant, ticket);
+  }
+
+  expect(tenant: number, peer: PeerId, isExpected: boolean): void {
+    const session = isExpected ? this.#use(peer) : this.sessions.get(peer);
+    if (session !== undefined) this.#quotaOf(session, tenant).isExpecting = isExpected;
+  }
+
+  isRelayed(peer: PeerId): boolean {
+    const session = this.sessions.get(peer);
+    return session !== undefined && isRelayed(session);
+  }
+
+  hurry(peer: PeerId): void {
+    if (this.sessions.get(peer)?.queue.isEmpty !== false) return;
+    this.#deferred.push(() => this.routes.hurry(peer));
+  }
+
+  handleSignal(signal: NodeSignal): void {
+    if (!this.#isUsed) return;
+    const { peer } = signal;
+    if (signal.type === "peerUp") this.routes.members.add(peer);
+    if (signal.type !== "peerDown") return;
+    this.routes.members.delete(peer);
+    // A member that leaves finishes its work first.
+    if (signal.reason !== "left") this.#deferred.push(() => this.#onDeath(peer));
+  }
+
+  // Called by links.
+
+  /** A first ping, to go with the hello of a dial: it saves a round trip. */
+  opening(peer: PeerId): Uint8Array | undefined {
+    const session = this.sessions.get(peer);
+    return session && openingPing(session);
+  }
+
+  /** `wasUp` distinguishes a link that has ended from a dial that has failed. */
+  handleLink(input: LinkInput, wasUp: boolean): void {
+    if (this.sessions.size === 0 && this.pool.isEmpty) return;
+    if (input.type === "linkUp") this.pool.linkUp(input.peer);
+    if (input.type === "linkDown") this.pool.linkDown(input.peer);
+    this.#deferred.push(() => this.#onLink(input, wasUp));
+  }
+
+  /** A frame of a session or of a relay has come on the link of this peer. @throws DecodeError */
+  receive(link: PeerId, bytes: Uint8Array): void {
+    if (this.#deferred.length > 0) this.#runDeferred();
+    if (!this.#links.hasSessions(link)) return this.#call.drop("noLink");
+    this.pool.touch(link, false);
+    if (bytes[0] === SESSION_FRAME) return this.#onFrame(link, link, bytes);
+    const { kind, name, frame } = readRelayed(bytes);
+    const peer = this.routes.peerNamed(name);
+    if (kind === FORWARD) return this.forwarder.forward(link, name, peer, frame);
+    if (peer === NO_PEER || peer === link) return this.#call.drop("stranger");
+    if (kind === FORWARDED) return this.#onFrame(peer, link, frame);
+    const session = this.sessions.get(peer);
+    const isUnreachable = kind === UNREACHABLE;
+    if (session && (isUnreachable || session.route === link)) {
+      this.routes.relayFailed(session, link, isUnreachable);
+    }
+  }
+
+  // Called by the node.
+
+  timeout(): void {
+    const { now } = this.#call;
+    if (this.ackAt <= now) this.#sendDelayedAcks();
+    this.routes.timeout();
+    if (this.sweepAt <= now) this.#sweep();
+  }
+
+  /**
+   * Does the deferred work, and sends what can be sent.
+   * @param mayWait another input follows at once
+   */
+  settle(mayWait: boolean): void {
+    if (mayWait && this.#deferred.length === 0) return;
+    do {
+      while (this.#deferred.length + this.due.length > 0) {
+        this.#runDeferred();
+        const session = this.due.pop();
+        if (session !== undefined) this.#advance(session);
+      }
+      this.pool.serve();
+    } while (this.#deferred.length + this.due.length > 0);
+    if (this.sweepAt !== NEVER || (this.sessions.size === 0 && this.pool.isEmpty)) return;
+    this.sweepAt = later(this.#call.now, IDLE_MS / 2);
+  }
+
+  #use(peer: PeerId): Session {
+    const session = this.sessions.get(peer) ?? this.#begin(peer);
+    this.#wake(session);
+    return session;
+  }
+
+  #accept(peer: PeerId): Session | undefined {
+    const hasRoom = this.sessions.size < this.routes.members.size + MAX_NON_MEMBER_SESSIONS;
+    if (hasRoom || this.routes.members.has(peer)) return this.#begin(peer);
+    this.#call.drop("tooManySessions");
+    return undefined;
+  }
+
+  #begin(peer: PeerId): Session {
+    const session = newSession(peer, 1 + this.#call.rng.below(0xffff_ffff), this.#call.now);
+    this.#peers.retain(peer);
+    this.sessions.set(peer, session);
+    return session;
+  }
+
+  #end(session: Session, reason: SessionEnd): void {
+    const { peer, route } = session;
+    if (this.sessions.get(peer) !== session) return;
+    // A paused process reads the reset right after the last pieces, so it does not start the work
+    // that they request.
+    if (reason !== "replaced") {
+      this.pool.send(session, route === NO_PEER ? peer : route, RESET);
+    }
+    this.sessions.delete(peer);
+    this.blocked.delete(session);
+    this.routes.forget(session);
+    this.reassembly.forget(peer);
+    this.#peers.release(peer);
+    this.#call.batch(() => {
+      for (const tenant of session.quotas.keys()) this.#closeFor(session, tenant, reason);
+    });
+  }
+
+  #wake(session: Session): void {
+    if (!session.isDue) this.due.push(session);
+    session.isDue = true;
+  }
+
+  #runDeferred(): void {
+    for (let work = this.#deferred.shift(); work !== undefined; work = this.#deferred.shift())
+      work();
+  }
+
+  #advance(session: Session): void {
+    const { peer, queue, route } = session;
+    session.isDue = false;
+    if (this.sessions.get(peer) !== session) return;
+    if (route !== peer && this.#links.lacksSessions(peer)) {
+      // If the other end is known, the session began with another process, which had sessions.
+      return this.#end(session, session.otherId === 0 ? "incapable" : "replaced");
+    }
+    if (route === NO_PEER) {
+      if (!queue.isEmpty || session.isInDoubt) this.routes.search(session);
+      return;
+    }
+    if (!queue.isReady) return;
+    if (!queue.isInFlight) this.routes.watch(session);
+    session.usedAt = this.#call.now;
+    session.isClosedOnPurpose = false;
+    while (queue.isReady) {
+      if (this.#links.backlogOf(route) >= LINK_BYTES) {
+        this.blocked.add(session);
+        return this.#links.awaitFree(SESSIONS, route);
+      }
+      this.pool.send(session, route, DATA, queue.cursor, queue.take(this.#room));
+    }
+  }
+
+  #onLink(input: LinkInput, wasUp: boolean): void {
+    const { peer } = input;
+    const session = this.sessions.get(peer);
+    if (input.type === "linkFree") {
+      for (const blocked of this.blocked) this.#wake(blocked);
+      return this.blocked.clear();
+    }
+    if (input.type === "linkUp") this.routes.linkUp(peer);
+    else this.routes.linkDown(peer, wasUp ? undefined : input.reason);
+    if (session !== undefined) this.#wake(session);
+    if (input.type === "linkDown" && wasUp) this.forwarder.linkEnded(peer);
+    else this.forwarder.linkDecided(peer);
+  }
+
+  #onDeath(peer: PeerId): void {
+    const session = this.sessions.get(peer);
+    if (session !== undefined) this.#end(session, "dead");
+    this.forwarder.forget(peer);
+    if (this.sessions.has(peer)) return;
+    this.pool.forget(peer);
+    this.routes.linkDown(peer);
+  }
+
+  /** Closes idle links, and ends the sessions of peers that are no members and have gone. */
+  #sweep(): void {
+    this.sweepAt = NEVER;
+    this.pool.closeIdle();
+    for (const session of this.sessions.values()) {
+      const { peer, usedAt } = session;
+      const isGone = !this.#links.isUp(peer) && later(usedAt, IDLE_MS) <= this.#call.now;
+      if (isGone && !this.routes.members.has(peer)) this.#end(session, "dead");
+    }
+  }
+
+  // Received frames.
+
+  /** @throws DecodeError */
+  #onFrame(peer: PeerId, route: PeerId, frame: Uint8Array): void {
+    const header = readHeader(frame);
+    const { kind, to, count } = header;
+    const session = this.#sessionOf(peer, route, header);
+    if (session === undefined) return;
+    if (kind === RESET) return this.#end(session, "replaced");
+    session.isClosedOnPurpose = kind === REST;
+    if (to !== 0) this.#onAcknowledged(session, route, header.received);
+    const isWorking = route === peer && to !== 0 && kind !== REST;
+    if (isWorking && session.route === NO_PEER) this.routes.take(session, route);
+    if (kind === DATA) this.#onData(session, route, count, frame);
+    else if (kind === SESSION_PING) this.pool.send(session, route, SESSION_PONG, count);
+    else if (kind === SESSION_PONG) {
+      const { acknowledged } = session.queue;
+      this.routes.pong(session, route, unwrap(count, acknowledged) > acknowledged);
+    }
+  }
+
+  /** Sends the delayed acknowledgements. */
+  #sendDelayedAcks(): void {
+    this.ackAt = NEVER;
+    for (const peer of this.delayedAcks) {
+      const session = this.sessions.get(peer);
+      if (session !== undefined && session.unackedBytes > 0) this.#acknowledge(session);
+    }
+    this.delayedAcks.clear();
+  }
+
+  /** The session of a frame. If there is none, the sender gets `reset` or a ping. */
+  #sessionOf(peer: PeerId, route: PeerId, { kind, from, to }: Header): Session | undefined {
+    const isOpening = to === 0 && kind === SESSION_PING;
+    const session = this.sessions.get(peer) ?? (isOpening ? this.#accept(peer) : undefined);
+    if (session !== undefined && (to === session.id || isOpening)) {
+      if (session.otherId === 0 && kind !== RESET) session.otherId = from;
+      if (session.otherId === from) return session;
+    }
+    if (kind === RESET) return undefined;
+    if (to !== 0) this.pool.sendAs(peer, route, { kind: RESET, from: to, to: from, ...NO_COUNTS });
+    // An opening frame may be stale, so it ends no session: the answer to this ping decides. After
+    // a reset, the peer can accept this node's session.
+    if (session && (isOpening || session.otherId === 0)) {
+      this.pool.send(session, route, SESSION_PING, session.queue.acknowledged);
+    }
+    return undefined;
+  }
+
+  #onAcknowledged(session: Session, route: PeerId, received: number): void {
+    const { queue } = session;
+    const count = unwrap(received, queue.acknowledged);
+    if (count <= queue.acknowledged) return;
+    const pieces = queue.acknowledge(count);
+    this.routes.progress(session, route);
+    if (!queue.isEmpty) this.#wake(session);
+    for (const piece of pieces) this.#onDelivered(session, piece);
+  }
+
+  #onData(session: Session, route: PeerId, first: number, frame: Uint8Array): void {
+    const pieces = readPieces(frame);
+    if (pieces.length === 0) return;
+    const repeats = session.received - unwrap(first, session.received);
+    if (repeats < 0) return this.#call.drop("pieceAfterGap");
+    const { peer } = session;
+    // The peer has switched to a relay, because the direct link is broken.
+    const isNewRelay = route !== peer && repeats < pieces.length && !isRelayed(session);
+    if (isNewRelay) this.routes.take(session, route);
+    session.usedAt = this.#call.now;
+    session.ackRoute = route;
+    session.unackedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
+    for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
+      session.received++;
+      if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
+      const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece);
+      if (message !== undefined) this.#inbox.posted(peer, message);
+    }
+    if (this.reassembly.isFull) {
+      this.#call.drop("tooManyParts");
+      return this.#end(session, "overLimit");
+    }
+    if (session.unackedBytes >= ACK_BYTES) return this.#acknowledge(session);
+    this.delayedAcks.add(peer);
+    this.ackAt = earlier(this.ackAt, later(this.#call.now, ACK_DELAY_MS));
+  }
+
+  #acknowledge(session: Session): void {
+    this.pool.send(session, session.ackRoute, DATA);
+  }
+
+  // Back-pressure: the unacknowledged bytes of each tenant.
+
+  #useOf(tenant: number): SessionUse {
+    const use = this.#tenants[tenant]?.wire.sessions;
+    invariant(use !== undefined, "a tenant that uses sessions says so in `wire.sessions`");
+    return use;
+  }
+
+  #quotaOf({ quotas }: Session, tenant: number): TenantQuota {
+    let quota = quotas.get(tenant);
+    if (quota === undefined) {
+      quota = { bytes: 0, isFull: false, isExpecting: false };
+      quotas.set(tenant, quota);
+    }
+    return quota;
+  }
+
+  /** Counts a message. Returns false if the tenant is far beyond its limit. */
+  #charge(session: Session, tenant: number, bytes: number): boolean {
+    const quota = this.#quotaOf(session, tenant);
+    const { fullBytes } = this.#useOf(tenant);
+    quota.bytes += BOOKKEEPING_BYTES + bytes;
+    if (quota.bytes < fullBytes) return true;
+    if (!quota.isFull)
+      this.#call.deliverSession(tenant, { type: "sessionFull", peer: session.peer });
+    quota.isFull = true;
+    return quota.bytes <= 2 * fullBytes + MAX_EXCESS_BYTES;
+  }
+
+  /** Stops counting a message or a piece. */
+  #refund(session: Session, tenant: number, bytes: number, isLast: boolean): void {
+    const quota = this.#quotaOf(session, tenant);
+    quota.bytes -= isLast ? BOOKKEEPING_BYTES + bytes : bytes;
+    if (!quota.isFull || quota.bytes > this.#useOf(tenant).fullBytes / 2) return;
+    quota.isFull = false;
+    this.#call.deliverSession(tenant, { type: "sessionFree", peer: session.peer });
+  }
+
+  /** The peer has acknowledged this piece. */
+  #onDelivered(session: Session, { tenant, ticket, bytes, isLast }: SentPiece): void {
+    if (bytes.length > 0) return this.#refund(session, tenant, bytes.length, isLast);
+    const { peer } = session;
+    this.#call.deliverSession(tenant, { type: "flushed", peer, ticket, isAcknowledged: true });
+  }
+
+  /** The session is over for this tenant. */
+  #closeFor(session: Session, tenant: number, reason: SessionEnd): void {
+    session.quotas.delete(tenant);
+    const unsent = session.queue.abandon(tenant);
+    this.#call.deliverSession(tenant, { type: "sessionDown", peer: session.peer, reason, unsent });
+  }
+}

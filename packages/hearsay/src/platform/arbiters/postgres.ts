@@ -1,0 +1,64 @@
+/**
+ * An arbiter in a table of PostgreSQL: a row for each name.
+ * @module
+ */
+import type { Arbiter } from "../../core/kernel/index.ts";
+import { crypto } from "../builtins.ts";
+import { escapeText, unescapeText } from "../services/escaping.ts";
+import { PostgresDatabase } from "../services/postgres-database.ts";
+import type { PostgresQuery } from "../services/postgres-database.ts";
+import { resultError, standbyError } from "../services/postgres-errors.ts";
+import { POSTGRES_ARBITER_OPTIONS, quotedTable } from "../services/postgres-options.ts";
+import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
+import { withArbiterErrors } from "./arbiter-error.ts";
+import { postgresStatements } from "./postgres-statements.ts";
+
+/**
+ * An arbiter in a table of PostgreSQL. It creates the table at its first call if that is missing. It holds no connection and no
+ * lock between calls. Its calls reject with `ERR_ARBITER`.
+ *
+ * @example
+ * ```ts
+ * const arbiter = postgresArbiter(new pg.Pool());
+ * node.single("billing", bill, { policy: { arbiter } });
+ * ```
+ * @param database a pool of `pg`, a client that runs no transactions, or a function that runs a statement
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function postgresArbiter(
+  database: PostgresQuery | { readonly query: PostgresQuery },
+  options: PostgresArbiterOptions = {},
+): Arbiter {
+  return withArbiterErrors("PostgreSQL", () => arbiterIn(database, options));
+}
+
+function arbiterIn(
+  database: PostgresQuery | { readonly query: PostgresQuery },
+  options: PostgresArbiterOptions,
+): Arbiter {
+  const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);
+  const table = quotedTable(names);
+  const { create, read, insert, update } = postgresStatements(table);
+  const postgres = new PostgresDatabase(database, table, create);
+  return {
+    async read(name, abort = {}) {
+      const [row] = await postgres.rows(read, [cluster, name].map(escapeText), abort);
+      const { standby, version, value } = row ?? {};
+      if (standby === "true") throw standbyError();
+      if (version === null) return undefined;
+      if (typeof version !== "string" || typeof value !== "string") {
+        throw resultError("no row with a version and a value");
+      }
+      return { version: unescapeText(version), value: unescapeText(value) };
+    },
+
+    async swap(name, version, value, abort = {}) {
+      // A counter would repeat versions after a row was deleted, or a backup restored.
+      const next = crypto().randomUUID();
+      const values = [cluster, name, next, value, ...(version === undefined ? [] : [version])];
+      const text = version === undefined ? insert : update;
+      const rows = await postgres.rows(text, values.map(escapeText), abort);
+      return rows.length === 0 ? undefined : next;
+    },
+  };
+}

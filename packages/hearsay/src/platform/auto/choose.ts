@@ -1,0 +1,151 @@
+/**
+ * Chooses the options that a program with `discovery` has left out: provider, name, port and
+ * address.
+ *
+ *     the program's options ──▶ HEARSAY_* ──▶ the platform's variables ──▶ this machine alone
+ *
+ * @see docs/discovery.md
+ * @module
+ */
+import { HearsayError, parseIp } from "../../core/kernel/index.ts";
+import type { Discovery } from "../../core/kernel/index.ts";
+import { DEFAULT_PORT, MAKE_SECRET, providerOf, secretsIn } from "../../api/index.ts";
+import type { DiscoveryOption, NodeOptions, Ports } from "../../api/index.ts";
+import { crypto, fs, os } from "../builtins.ts";
+import { localDiscovery } from "../discovery/local.ts";
+import { providerFromText } from "../discovery/provider-text.ts";
+import { keyOfSecret } from "../secret-key.ts";
+import { toAddress } from "../socket-address.ts";
+import { applicationFolder, testRunOf } from "./application.ts";
+import type { Launch } from "./application.ts";
+import { isLoopback, outerAddress } from "./network.ts";
+import { platformOf } from "./platforms.ts";
+import type { Platform } from "./platforms.ts";
+import { withVariables } from "./variables.ts";
+
+export interface Chosen<Metadata> {
+  readonly options: NodeOptions<Metadata>;
+  readonly choice: NonNullable<Ports["choice"]>;
+  /** Whether any free port will do if the usual one is taken. */
+  readonly mayMove: boolean;
+}
+
+type Given = Partial<NodeOptions<never>>;
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_KEY` */
+export function choose<Metadata>(
+  asked: Partial<NodeOptions<Metadata>>,
+  launch: Launch,
+): Chosen<Metadata> {
+  const given = withVariables(asked as Given, launch.env);
+  const platform = platformOf(launch.env, isContainer);
+  const { source, option, reason, doubt } = sourceOf(given, launch, platform);
+  const isLocal = source === "local";
+  const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
+  const { name = nameOf(platform) } = given;
+  const addresses = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : addressesOf(given, platform);
+  const localHint = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
+  requireSecret({ ...given, ...addresses }, discovery, reason, localHint);
+  const { region } = platform;
+  const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
+  const seeds = option === "seeds" ? { seeds: [] } : {};
+  return {
+    options: {
+      ...given,
+      ...addresses,
+      ...tags,
+      ...seeds,
+      name,
+      discovery,
+    } as NodeOptions<Metadata>,
+    choice: {
+      reason,
+      doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
+    },
+    mayMove: given.bind === undefined && given.advertise === undefined,
+  };
+}
+
+interface Source {
+  readonly source: DiscoveryOption;
+  /** The option that errors name. */
+  readonly option: string;
+  readonly reason: string;
+  readonly doubt?: string | undefined;
+}
+
+function sourceOf(
+  { discovery = "auto", seeds }: Given,
+  { env }: Launch,
+  platform: Platform,
+): Source {
+  const reason = "the program says so";
+  if (discovery !== "auto") return { source: discovery, option: "discovery", reason };
+  if (seeds !== undefined && seeds.length > 0) return { source: seeds, option: "seeds", reason };
+  const [text, joined] = [env["HEARSAY_DISCOVERY"], env["HEARSAY_JOIN"]];
+  if (text && text !== "auto") {
+    return { source: text, option: "HEARSAY_DISCOVERY", reason: "HEARSAY_DISCOVERY says so" };
+  }
+  if (joined) {
+    return { source: `list:${joined}`, option: "HEARSAY_JOIN", reason: "HEARSAY_JOIN says so" };
+  }
+  return { ...platform, source: platform.discovery, option: "discovery" };
+}
+
+function providerIn(source: DiscoveryOption, option: string): Discovery {
+  return typeof source === "string" ? providerFromText(source, option) : providerOf(source, option);
+}
+
+/** Nodes without a secret in common could not read each other, so they are not listed to each other. */
+function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
+  const application = cluster === undefined ? applicationFolder(launch) : `the cluster ${cluster}`;
+  const run = testRunOf(launch);
+  const secrets = typeof secret === "string" ? secretsIn(secret) : [];
+  const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
+  const identities = (keys.length > 0 ? keys : [""]).map((key) =>
+    [application, run, key].join("\n"),
+  );
+  const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
+  return localDiscovery(identities, name);
+}
+
+/** Listens on both families, and announces one. */
+function addressesOf(
+  { bind, advertise, transport }: Given,
+  { ip, prefersIpv6 }: Platform,
+): Pick<NodeOptions, "bind" | "advertise"> {
+  if (bind !== undefined || transport !== undefined) return {};
+  const [four, six] = [outerAddress(4), outerAddress(6)];
+  const named = ip !== undefined && parseIp(ip) !== undefined ? toAddress(ip, 0) : undefined;
+  const own = advertise ?? named ?? (prefersIpv6 === true ? (six ?? four) : (four ?? six));
+  const isDual = six !== undefined || own?.startsWith?.("[") === true;
+  return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
+}
+
+/** @param localHint the setting that keeps the node on this machine */
+function requireSecret(
+  options: Given,
+  discovery: Discovery,
+  reason: string,
+  localHint: string,
+): void {
+  const { bind, secret, encryption, transport } = options;
+  if ((secret ?? encryption ?? transport) !== undefined) return;
+  if (typeof bind !== "string" || isLoopback(bind)) return;
+  const expected = "a secret, for a node that listens on the network";
+  const why = `It would find others by ${discovery.name}, because ${reason}`;
+  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${localHint}`;
+  const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
+  throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
+}
+
+/** New for each process: old and new ones overlap in a deployment, and several may share a machine. */
+function nameOf({ instance }: Platform): string {
+  const machine = (instance || os().hostname().split(".")[0] || "node").slice(0, 40);
+  return `${machine}-${crypto().randomBytes(4).toString("hex")}`;
+}
+
+/** Docker and Podman leave these files. */
+function isContainer(): boolean {
+  return ["/.dockerenv", "/run/.containerenv"].some((path) => fs().existsSync(path));
+}

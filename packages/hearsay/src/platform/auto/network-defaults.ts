@@ -1,0 +1,54 @@
+/**
+ * The defaults of every node that depend on the machine's network.
+ * @module
+ */
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import { parseIp, splitHostPort } from "../../core/kernel/index.ts";
+import { DEFAULT_PORT } from "../../api/index.ts";
+import type { NodeOptions } from "../../api/index.ts";
+import { chooseAddress } from "../advertised-address.ts";
+import { toAddress } from "../socket-address.ts";
+import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
+
+/**
+ * Every IPv4 host accepts 576 bytes (RFC 791), of which headers take 28. Below that, packets are
+ * fragmented.
+ */
+const MIN_PAYLOAD_BYTES = 548;
+
+/** Leaves wrong options as they are, for their own checks. */
+export function withNetworkDefaults<Metadata>(
+  options: NodeOptions<Metadata>,
+): NodeOptions<Metadata> {
+  if (options.transport !== undefined) return options;
+  const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
+    options;
+  const { composition } = options;
+  const packetBytes = composition?.packetBytes ?? fittingPacketBytes(bind, options.advertise);
+  const isDefault = packetBytes === undefined || typeof (composition ?? {}) !== "object";
+  return { ...options, bind, ...(!isDefault && { composition: { ...composition, packetBytes } }) };
+}
+
+/** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
+function needsIpv6({ seeds, advertise }: Pick<NodeOptions, "seeds" | "advertise">): boolean {
+  if (advertise !== undefined) return ipOf(advertise)?.length === 16;
+  const ips = Array.isArray(seeds) ? seeds.map(ipOf) : [];
+  const isNeeded = ips.length > 0 && ips.every((ip) => ip?.length === 16);
+  return (isNeeded || outerAddress(4) === undefined) && outerAddress(6) !== undefined;
+}
+
+function fittingPacketBytes(bind: string, advertise: string | undefined): number | undefined {
+  if (ipOf(bind) === undefined || isLoopback(bind)) return undefined;
+  const limits = [advertise, bind].map((text) => {
+    const address = ipOf(text) && toAddress(splitHostPort(text as string)?.host as string, 0);
+    return address && maxDatagramBytes(chooseAddress(address).address);
+  });
+  const limit = limits.find((one) => one !== undefined) ?? Infinity;
+  return limit < resolveCompositionConfig().packetBytes
+    ? Math.max(limit, MIN_PAYLOAD_BYTES)
+    : undefined;
+}
+
+function ipOf(text: unknown): Uint8Array | undefined {
+  return typeof text === "string" ? parseIp(splitHostPort(text)?.host ?? "") : undefined;
+}

@@ -1,0 +1,96 @@
+/**
+ * A provider that asks DNS: for A and AAAA records, or for SRV records.
+ * @module
+ */
+import { option, optionError, optionTable, splitHostPort } from "../../core/kernel/index.ts";
+import type { AbortSignalLike, Discovery, OptionTable } from "../../core/kernel/index.ts";
+import { isHostPort } from "../../api/index.ts";
+import { dns, dnsFlags } from "../builtins.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { systemCode } from "../socket-error.ts";
+
+/** Options of `dnsDiscovery`. */
+export interface DnsDiscoveryOptions {
+  /** Whether to read SRV records, which have a port for each instance. @default false: A and AAAA */
+  readonly srv?: boolean | undefined;
+  /** `ip[:port]` of the name servers, such as Consul's `127.0.0.1:8600`. @default those of the system */
+  readonly servers?: readonly string[] | undefined;
+}
+
+export const DNS_DISCOVERY_OPTIONS: OptionTable<DnsDiscoveryOptions> =
+  optionTable<DnsDiscoveryOptions>({
+    srv: option.parsed<boolean | undefined>("true or false", (_, value) => Boolean(value), false),
+    // The resolver checks the entries.
+    servers: option.rule("an array of ip[:port]", Array.isArray, undefined),
+  });
+
+type Resolver = InstanceType<ReturnType<typeof dns>["Resolver"]>;
+
+/** A name server gives these codes for a service that has no instances yet. */
+const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
+
+/**
+ * Finds the instances behind a DNS name.
+ * @param target `name[:port]`; without a port, the instances have the one of this node's `bind`, or 7946
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}): Discovery {
+  const { srv, servers } = DNS_DISCOVERY_OPTIONS.resolve(options);
+  const split = isHostPort(target) ? splitHostPort(target) : undefined;
+  if (split === undefined || (srv && split.port !== undefined)) {
+    throw optionError("name", srv ? "a DNS name" : "name[:port], such as app.internal", target);
+  }
+  if (servers !== undefined) resolverOf(servers);
+  const { host, port } = split;
+  const find = async (signal: AbortSignalLike): Promise<string[]> => {
+    if (!srv && servers === undefined) return withPort(await bySystem(host), port);
+    const resolver = resolverOf(servers);
+    signal.addEventListener("abort", () => resolver.cancel());
+    if (!srv) return withPort(await byServers(resolver, host), port);
+    const records = await orNone(resolver.resolveSrv(host));
+    const found = records.map(async ({ name, port: its }) => {
+      // RFC 2782: the target "." says that there is no such service.
+      if (name === "" || name === ".") return [];
+      return withPort(await (servers ? byServers(resolver, name) : bySystem(name)), its);
+    });
+    return (await Promise.all(found)).flat();
+  };
+  return { name: `the DNS name ${target}`, find: ({ signal }) => find(signal) };
+}
+
+/** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
+async function bySystem(name: string): Promise<string[]> {
+  const found = await orNone(dns().lookup(name, { all: true, hints: dnsFlags().ADDRCONFIG }));
+  return found.map(({ address }) => address);
+}
+
+async function byServers(resolver: Resolver, name: string): Promise<string[]> {
+  const families = [resolver.resolve4(name), resolver.resolve6(name)];
+  return (await Promise.all(families.map((one) => orNone(one)))).flat();
+}
+
+function resolverOf(servers: readonly string[] | undefined): Resolver {
+  // Two short tries, because discovery asks again anyway.
+  const resolver = new (dns().Resolver)({ timeout: 1000, tries: 2 });
+  try {
+    if (servers !== undefined) resolver.setServers(servers);
+  } catch {
+    throw optionError("servers", "an array of ip[:port]", servers);
+  }
+  return resolver;
+}
+
+async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+  try {
+    return await records;
+  } catch (cause) {
+    const received = systemCode(cause);
+    if (NO_RECORDS.has(received)) return [];
+    const cure = "check this machine's network and DNS settings";
+    throw new ServiceFailure({ expected: "an answer of a name server", received, cure, cause });
+  }
+}
+
+export function withPort(ips: readonly string[], port: number | undefined): string[] {
+  return ips.map((ip) => (ip.includes(":") ? `[${ip}]` : ip) + (port ? `:${port}` : ""));
+}

@@ -1,0 +1,47 @@
+/**
+ * A provider that reads a file, as a template of Nomad or Consul writes it.
+ * @module
+ */
+import { resolve } from "node:path";
+import { optionError } from "../../core/kernel/index.ts";
+import type { Discovery } from "../../core/kernel/index.ts";
+import { disk } from "../builtins.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { systemCode } from "../socket-error.ts";
+
+/**
+ * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. Room for the longest list
+ * of addresses that a provider may return.
+ */
+const MAX_LIST_FILE_BYTES: number = 1 << 20;
+
+/**
+ * Finds the instances in a file, which is read anew each time: `host[:port]`, separated by lines, spaces or commas. `#` begins a
+ * comment.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function fileDiscovery(path: string): Discovery {
+  if (typeof path !== "string" || path === "") throw optionError("path", "a path", path);
+  const whole = resolve(path);
+  const find = async (): Promise<string[]> => {
+    const entries = (await textOf(whole)).replaceAll(/#.*/gu, "").split(/[\s,]+/u);
+    return entries.filter((entry) => entry !== "");
+  };
+  return { name: `the file ${whole}`, find };
+}
+
+async function textOf(path: string): Promise<string> {
+  const expected = `a file of at most ${MAX_LIST_FILE_BYTES} bytes`;
+  const cure = "write it with one host[:port] in each line, and let this user read it";
+  let received: string;
+  try {
+    // Opening a pipe would block a thread forever.
+    const stats = await disk().stat(path);
+    const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
+    if (isSound) return await disk().readFile(path, "utf8");
+    received = stats.isFile() ? `${stats.size} bytes` : "no regular file";
+  } catch (cause) {
+    received = systemCode(cause);
+  }
+  throw new ServiceFailure({ expected, received, cure });
+}

@@ -1,0 +1,80 @@
+/**
+ * A registry in a table of PostgreSQL: a row for each node, which expires by the server's clock.
+ * @module
+ */
+import { optionTable } from "../../core/kernel/index.ts";
+import type { Discovery, DiscoveryQuery, OptionTable } from "../../core/kernel/index.ts";
+import { escapeText, unescapeText } from "../services/escaping.ts";
+import { PostgresDatabase } from "../services/postgres-database.ts";
+import type { PostgresQuery } from "../services/postgres-database.ts";
+import { identifier, quotedTable } from "../services/postgres-options.ts";
+import type { PostgresTable } from "../services/postgres-options.ts";
+
+/** Options of `postgresDiscovery`. They must be the same on every node. */
+export interface PostgresDiscoveryOptions {
+  /** The name of the table, up to 63 bytes. It is quoted: capitals count, and a dot is a part of the name. @default "hearsay_nodes" */
+  readonly table?: string | undefined;
+  /** The schema of the table, which must exist. @default by the connection's `search_path` */
+  readonly schema?: string | undefined;
+}
+
+export const POSTGRES_DISCOVERY_OPTIONS: OptionTable<PostgresTable> = optionTable<PostgresTable>(
+  {
+    table: identifier("hearsay_nodes"),
+    schema: identifier(undefined),
+  },
+  { needsObject: true },
+);
+
+/**
+ * Finds the instances in a table of your database, and creates the table if it is missing. Nodes with different `cluster` names can
+ * share it.
+ *
+ * @example
+ * ```ts
+ * const node = createNode({ discovery: postgresDiscovery(new pg.Pool()) });
+ * ```
+ * @param database a pool of `pg`, a client that runs no transactions, or a function that runs a statement
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function postgresDiscovery(
+  database: PostgresQuery | { readonly query: PostgresQuery },
+  options: PostgresDiscoveryOptions = {},
+): Discovery {
+  const given = { ...options, table: options.table ?? undefined };
+  const table = quotedTable(POSTGRES_DISCOVERY_OPTIONS.resolve(given));
+  const sql = statementsOf(table);
+  const postgres = new PostgresDatabase(database, table, sql.create);
+  const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>
+    [cluster, address, name].map(escapeText);
+  return {
+    name: `the table ${table}`,
+    isRegistry: true,
+    async find(query) {
+      const key = keyOf(query);
+      // Two statements: the list must be read after the entry is committed.
+      await postgres.rows(sql.register, [...key, `${query.ttlMs}`], query);
+      const rows = await postgres.rows(sql.list, key.slice(0, 1), query);
+      return rows.map(({ address }) => unescapeText(String(address)));
+    },
+    withdraw: async (query) => void (await postgres.rows(sql.withdraw, keyOf(query), query)),
+  };
+}
+
+function statementsOf(table: string): Record<"create" | "register" | "list" | "withdraw", string> {
+  return {
+    create:
+      `CREATE TABLE IF NOT EXISTS ${table} (cluster text, address text, ` +
+      "name text NOT NULL, expires timestamptz NOT NULL, PRIMARY KEY (cluster, address))",
+    register:
+      `INSERT INTO ${table} (cluster, address, name, expires) ` +
+      "VALUES ($1, $2, $3, now() + $4::text::int * interval '1 millisecond') " +
+      "ON CONFLICT (cluster, address) DO UPDATE SET name = excluded.name, expires = excluded.expires",
+    // Nodes that sweep at once skip each other's rows, so they cannot deadlock.
+    list:
+      `WITH swept AS (DELETE FROM ${table} WHERE (cluster, address) IN (SELECT cluster, address ` +
+      `FROM ${table} WHERE cluster = $1 AND expires < now() FOR UPDATE SKIP LOCKED)) ` +
+      `SELECT address FROM ${table} WHERE cluster = $1 AND expires >= now()`,
+    withdraw: `DELETE FROM ${table} WHERE cluster = $1 AND address = $2 AND name = $3`,
+  };
+}

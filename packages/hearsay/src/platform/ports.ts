@@ -1,0 +1,45 @@
+/**
+ * What a node takes from this machine.
+ * @module
+ */
+import type { Ports } from "../api/index.ts";
+import { nodeAead, PooledNonces } from "./aead.ts";
+import { NodeClock } from "./clock.ts";
+import { nativeCrc32 } from "./crc32.ts";
+import { entropyRng } from "./entropy.ts";
+import { heapBytes } from "./heap.ts";
+import { DnsResolver } from "./resolver.ts";
+import { keyOfSecret } from "./secret-key.ts";
+import { closeOnSignals } from "./signals.ts";
+import { SnapshotFiles } from "./snapshot-files.ts";
+import { chooseAddress } from "./advertised-address.ts";
+import { tcpAlone, udpTcp } from "./udp-tcp.ts";
+import { warnOfUnusedSecret } from "./unused-secret.ts";
+
+/** Everything that a node takes from this machine. */
+export function nodePorts(): Ports {
+  return {
+    clock: new NodeClock(),
+    rng: entropyRng(),
+    resolver: new DnsResolver(),
+    aead: nodeAead,
+    nonces: new PooledNonces(),
+    keyOfSecret,
+    advertisable: (bound) => chooseAddress(bound).address,
+    otherAddresses: (bound) => chooseAddress(bound).others,
+    transport: (host, port, tcpOnly) => {
+      const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+      return tcpOnly ? tcpAlone({ bind }) : udpTcp({ bind });
+    },
+    snapshots: (directory) => new SnapshotFiles(directory),
+    unheard: ({ message, code, cause }) => {
+      const detail = cause instanceof Error ? cause.stack : undefined;
+      process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
+    },
+    warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
+    onUnencrypted: warnOfUnusedSecret,
+    onSignal: closeOnSignals,
+    crc32: nativeCrc32,
+    heapBytes,
+  };
+}

@@ -1,0 +1,104 @@
+/** The nodes of a process that choose their own options, on loopback. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
+import * as whole from "../entry/index.ts";
+import * as deferred from "../entry/loading/deferred.ts";
+import { addressPort } from "../core/kernel/index.ts";
+import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
+import { makeProcessNode } from "./process-nodes.ts";
+
+let top: string;
+let nodes: HearsayNode[];
+let warnings: unknown[][];
+
+beforeEach(() => {
+  [top, nodes, warnings] = [mkdtempSync(join(tmpdir(), "hearsay-process-")), [], []];
+  vi.stubEnv("TMPDIR", top);
+  vi.stubEnv("HEARSAY_DISCOVERY", "local");
+  vi.stubEnv("HEARSAY_BIND", undefined);
+  vi.stubGlobal(Symbol.for("hearsay.node"), undefined);
+  vi.spyOn(process, "emitWarning").mockImplementation((...args) => void warnings.push(args));
+});
+
+afterEach(async () => {
+  vi.useRealTimers();
+  await Promise.all(nodes.map((node) => node.stop()));
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
+  rmSync(top, { recursive: true });
+});
+
+function kept(node: HearsayNode): HearsayNode {
+  nodes.push(node);
+  return node;
+}
+
+test.each([
+  ["Node", deferred],
+  ["a bundler", whole],
+])("as %s loads it, sharedNode starts one node, and a new one after its end", async (_, entry) => {
+  const node = kept(entry.sharedNode());
+  expect(await node.ready()).toBe("first");
+  expect(node.address).toMatch(/^127\.0\.0\.1:/u);
+  expect(entry.sharedNode()).toBe(node);
+  await node.close();
+  expect(kept(entry.sharedNode())).not.toBe(node);
+});
+
+test("a shared node that is closed while it starts leaves no unhandled rejection", async () => {
+  const node = deferred.sharedNode();
+  const ready = node.ready().catch((error: unknown) => error);
+  await node.close();
+  expect(await ready).toMatchObject({ code: "ERR_STATE" });
+});
+
+test("the program's first node is shared, with one warning if it is never started", () => {
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  const [first] = [
+    kept(whole.createNode({ name: "a", discovery: "auto" })),
+    kept(whole.createNode()),
+  ];
+  expect([whole.sharedNode() === first, deferred.sharedNode() === first]).toEqual([true, true]);
+  vi.advanceTimersByTime(4999);
+  expect(warnings).toEqual([]);
+  vi.advanceTimersByTime(1);
+  expect(warnings).toEqual([
+    [
+      expect.stringContaining("the shared node a does not run"),
+      { type: "HearsayWarning", code: "ERR_STATE" },
+    ],
+  ]);
+});
+
+test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
+  const first = kept(whole.createNode({ ...LOOPBACK, name: "first" }));
+  await first.start();
+  // The port of the first node stands for the usual one.
+  const bind = first.address;
+  const second = makeProcessNode({ name: "second", discovery: "auto" }, (options, ports) => {
+    const { preset, membership } = LOOPBACK;
+    return new HearsayNode(resolveNodeOptions({ ...options, preset, membership, bind }), ports);
+  });
+  await kept(second).start();
+  expect(addressPort(second.address)).not.toBe(addressPort(first.address));
+  const heard: string[] = [];
+  first.on("message", ({ from }) => heard.push(from));
+  await second.join(first.address);
+  await second.send("first", Uint8Array.of(1));
+  await expect.poll(() => heard).toEqual(["second"]);
+});
+
+test("a trouble of a node with discovery is a warning of the process if nothing listens", async () => {
+  const discovery = { name: "a list", find: () => Promise.reject(new Error("it is gone")) };
+  await kept(whole.createNode({ ...LOOPBACK, discovery })).start();
+  await expect
+    .poll(() => warnings[0])
+    .toEqual([
+      expect.stringContaining("discovery by a list has failed: it is gone"),
+      { type: "HearsayWarning", code: "ERR_DISCOVERY" },
+    ]);
+});

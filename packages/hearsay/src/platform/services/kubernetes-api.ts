@@ -1,0 +1,119 @@
+/**
+ * Requests to the API server of Kubernetes, as a service account.
+ * @module
+ */
+import type { ClientRequest, IncomingMessage } from "node:http";
+import type { Agent } from "node:https";
+import { describeThrown, later, waitFor } from "../../core/kernel/index.ts";
+import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
+import { https } from "../builtins.ts";
+import { NodeClock } from "../clock.ts";
+import { ServiceFailure } from "./service-failure.ts";
+import type { KubernetesTarget } from "./kubernetes-options.ts";
+import { readAccountFile } from "./service-account.ts";
+
+export interface ApiRequest {
+  readonly method: "GET" | "POST" | "PUT";
+  readonly path: string;
+  readonly body?: object;
+}
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly text: string;
+}
+
+/**
+ * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Above the 1.5
+ * MiB that etcd stores for one object by default.
+ */
+const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
+
+/**
+ * Load balancers drop idle connections silently, so hearsay closes them first. Half of their usual
+ * minute.
+ */
+const IDLE_MS = 30_000;
+
+export class KubernetesApi {
+  readonly #target: KubernetesTarget;
+  /** Its idle connections do not keep the process alive. */
+  readonly #agent: Agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS });
+
+  constructor(target: KubernetesTarget) {
+    this.#target = target;
+  }
+
+  /** @throws ServiceFailure if no answer comes; the reason of the signal */
+  send(request: ApiRequest, { signal }: AbortOptions): Promise<ApiAnswer> {
+    const { server, timeoutMs } = this.#target;
+    const clock = new NodeClock();
+    const onTimeout = (): never => {
+      throw connectionError(new Error(`no answer in ${timeoutMs} ms`), server);
+    };
+    const start = ({ resolve, reject }: Waiter<ApiAnswer>): (() => void) => {
+      const sent = this.#begin(request);
+      let isPending = true;
+      answerTo(sent)
+        .finally(() => (isPending = false))
+        .then(resolve, (cause) => reject(connectionError(cause, server)));
+      return () => void (isPending && sent.destroy());
+    };
+    const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
+    return waitFor(start, { signal, deadline });
+  }
+
+  #begin({ method, path, body }: ApiRequest): ClientRequest {
+    const { server, serviceAccountDirectory } = this.#target;
+    // Kubernetes replaces both files while the pod runs.
+    const token = readAccountFile(serviceAccountDirectory, "token");
+    const ca = readAccountFile(serviceAccountDirectory, "ca.crt");
+    try {
+      const request = https().request(server + path, {
+        method,
+        agent: this.#agent,
+        ca,
+        // NODE_TLS_REJECT_UNAUTHORIZED=0 must not give the token to another server.
+        rejectUnauthorized: true,
+        headers: {
+          accept: "application/json",
+          authorization: `Bearer ${token}`,
+          "content-type": "application/json",
+          "user-agent": "hearsay",
+        },
+      });
+      return request.end(body && JSON.stringify(body));
+    } catch (cause) {
+      throw connectionError(cause, server);
+    }
+  }
+}
+
+function answerTo(request: ClientRequest): Promise<ApiAnswer> {
+  return new Promise((resolve, reject) => {
+    request.on("error", reject);
+    request.once("response", (response: IncomingMessage) => {
+      textOf(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), reject);
+    });
+  });
+}
+
+async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    if (bytes > MAX_API_ANSWER_BYTES) throw new Error(`more than ${MAX_API_ANSWER_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}
+
+function connectionError(cause: unknown, server: string): Error {
+  const { message, code } = describeThrown(cause);
+  const cure = /CERT|SIGNATURE/u.test(String(code))
+    ? "check that ca.crt of the service account belongs to this server"
+    : "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
+  const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
+  return new ServiceFailure({ expected: `an answer of ${server}`, received, cure, cause });
+}

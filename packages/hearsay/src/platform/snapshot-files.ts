@@ -1,0 +1,202 @@
+/**
+ * Snapshots of maps as files of a directory, one for each map.
+ *
+ *     flags.map                      the snapshot
+ *     flags.map.previous             the one before it
+ *     flags.map.4711-1.new           the next, until it is on the disk; then it becomes flags.map
+ *     flags.map.damaged              one that was damaged, for a person to look at
+ *     .lock-1a2b3c4d5e6f             the socket of the process that uses the directory; none on Windows
+ *
+ * A crash in the middle of a write leaves a whole snapshot; what it leaves behind beside it is removed at the next
+ * start. Files are readable by their owner alone.
+ * @module
+ */
+import type { FileHandle } from "node:fs/promises";
+import { join } from "node:path";
+import { HearsayError, HOUR_MS, optionError } from "../core/kernel/index.ts";
+import type { SnapshotStore } from "../protocols/maps/replication/index.ts";
+import { noop } from "../api/index.ts";
+import { disk } from "./builtins.ts";
+import { DirectoryLock } from "./directory-lock.ts";
+import { escapeCapitals } from "./snapshot-names-0.2.ts";
+import { PipeLock } from "./pipe-lock.ts";
+import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
+
+const OWNER_ONLY = 0o600;
+/** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
+const ABANDONED_MS = HOUR_MS;
+/**
+ * Pieces are gathered until there are so many bytes: fewer, larger writes. 256 KiB cost little
+ * memory.
+ */
+const WRITE_BYTES = 1 << 18;
+
+export class SnapshotFiles implements SnapshotStore {
+  readonly directory: string;
+  readonly #lock: DirectoryLock | PipeLock;
+  readonly #foldsCase: boolean;
+  #writes = 0;
+  /** While the directory is this process's. */
+  #isReady = false;
+  #preparing: Promise<void> | undefined;
+
+  /**
+   * @param foldsCase whether the file system may take `Flags` and `flags` for one name @default on macOS and Windows
+   * @throws HearsayError `ERR_OPTION`
+   */
+  constructor(
+    directory: string,
+    foldsCase: boolean = /^(?:darwin|win32)$/u.test(process.platform),
+  ) {
+    this.#foldsCase = foldsCase;
+    if (typeof directory !== "string" || directory === "") {
+      throw optionError("snapshots", "the path of a directory", directory);
+    }
+    this.directory = directory;
+    this.#lock =
+      process.platform === "win32" ? new PipeLock(directory) : new DirectoryLock(directory);
+  }
+
+  async maps(): Promise<string[]> {
+    await this.#prepare();
+    const files = await disk().readdir(this.directory);
+    return [...new Set(files.flatMap((file) => mapOfFile(file) ?? []))].toSorted();
+  }
+
+  async read(map: string): Promise<Uint8Array | undefined> {
+    return this.#read(this.#path(map));
+  }
+
+  async readPrevious(map: string): Promise<Uint8Array | undefined> {
+    return this.#read(previousOf(this.#path(map)));
+  }
+
+  async write(map: string, pieces: Iterable<Uint8Array>): Promise<void> {
+    await this.#prepare();
+    // The directory may have been removed, and the lock with it.
+    if (!(await exists(this.directory))) {
+      this.#release();
+      await this.#prepare();
+    }
+    const path = this.#path(map);
+    const temporary = `${path}.${process.pid}-${++this.#writes}.new`;
+    try {
+      const file = await disk().open(temporary, "wx", OWNER_ONLY);
+      try {
+        await writeAll(file, pieces);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      if (await exists(path)) await disk().rename(path, previousOf(path));
+      await disk().rename(temporary, path);
+    } catch (error) {
+      await disk().rm(temporary, { force: true }).catch(noop);
+      throw error;
+    }
+    await this.#syncDirectory();
+  }
+
+  async setAside(map: string): Promise<string> {
+    const path = this.#path(map);
+    const aside = `${path}.damaged`;
+    await disk().rename(path, aside);
+    return aside;
+  }
+
+  async delete(map: string): Promise<void> {
+    await this.#prepare();
+    const path = this.#path(map);
+    await disk().rm(path, { force: true });
+    await disk().rm(previousOf(path), { force: true });
+    await this.#syncDirectory();
+  }
+
+  async close(): Promise<void> {
+    await this.#preparing?.catch(noop);
+    this.#release();
+  }
+
+  async #read(path: string): Promise<Uint8Array | undefined> {
+    await this.#prepare();
+    try {
+      return await disk().readFile(path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+      throw error;
+    }
+  }
+
+  /** Makes the directory, takes its lock, and removes what a crash has left half written. */
+  async #prepare(): Promise<void> {
+    if (this.#isReady) return;
+    this.#preparing ??= this.#takeDirectory().finally(() => (this.#preparing = undefined));
+    await this.#preparing;
+  }
+
+  async #takeDirectory(): Promise<void> {
+    await disk().mkdir(this.directory, { recursive: true });
+    const outcome = await this.#lock.acquire();
+    if (outcome === "taken") {
+      const message = `another process keeps its snapshots in ${this.directory}; give each process a directory of its own`;
+      throw new HearsayError("ERR_SNAPSHOT", message);
+    }
+    this.#isReady = outcome === "held";
+    const oldest = outcome === "held" ? Infinity : Date.now() - ABANDONED_MS;
+    for (const file of await disk().readdir(this.directory)) {
+      const path = join(this.directory, file);
+      if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)
+        await disk().rm(path, { force: true });
+      else if (this.#foldsCase) await escapeCapitals(this.directory, file);
+    }
+  }
+
+  #release(): void {
+    this.#isReady = false;
+    this.#lock.release();
+  }
+
+  #path(map: string): string {
+    return join(this.directory, fileOf(map, this.#foldsCase));
+  }
+
+  /**
+   * Makes a rename survive a power cut. Errors are ignored: not all file systems support this, and
+   * the snapshot is intact either way.
+   */
+  async #syncDirectory(): Promise<void> {
+    const directory = await disk()
+      .open(this.directory, "r")
+      .catch(() => undefined);
+    await directory?.sync().catch(noop);
+    await directory?.close();
+  }
+}
+
+const TEMPORARY_FILE = /\.map\.\d+-\d+\.new$/u;
+
+async function exists(path: string): Promise<boolean> {
+  try {
+    await disk().access(path);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
+}
+
+async function writeAll(file: FileHandle, pieces: Iterable<Uint8Array>): Promise<void> {
+  let gathered: Uint8Array[] = [];
+  let bytes = 0;
+  const flush = async (): Promise<void> => {
+    if (bytes > 0) await file.writeFile(Buffer.concat(gathered));
+    gathered = [];
+    bytes = 0;
+  };
+  for (const piece of pieces) {
+    gathered.push(piece);
+    bytes += piece.length;
+    if (bytes >= WRITE_BYTES) await flush();
+  }
+  await flush();
+}

@@ -1,0 +1,66 @@
+/**
+ * Datagrams over UDP and streams over TCP at one address: what memberlist has, and what nodes use. Or streams alone.
+ * @module
+ */
+import { addressPort, parseAddress } from "../core/kernel/index.ts";
+import type { Address } from "../core/kernel/index.ts";
+import { noop, pairTransports } from "../api/index.ts";
+import type { DatagramTransport, Transport } from "../api/index.ts";
+import { ifTaken } from "./if-taken.ts";
+import { isDualStack } from "./socket-address.ts";
+import { TcpStreams } from "./tcp.ts";
+import type { TcpOptions } from "./tcp.ts";
+import { UdpDatagrams } from "./udp.ts";
+import type { UdpOptions } from "./udp.ts";
+
+/** The options of UDP and TCP, which share `bind`. */
+export interface UdpTcpOptions extends UdpOptions, TcpOptions {}
+
+// The first attempt nearly always succeeds.
+/** With port 0, how many TCP ports to try until one is free for UDP, too. */
+export const PORT_ATTEMPTS = 16;
+
+/**
+ * A transport on UDP and TCP.
+ *
+ * Port 0 takes a port that is free for both; a given port is tried once. Bound to a wildcard, it
+ * returns `0.0.0.0` or `[::]`; `advertisableAddress` chooses the address to announce.
+ *
+ * @example const transport = udpTcp({ bind: "0.0.0.0:7946" });
+ * @throws HearsayError `ERR_ADDRESS`
+ */
+export function udpTcp(options: UdpTcpOptions): Transport {
+  return onFreeFamilies(options, (chosen) =>
+    pairTransports({
+      attempts: addressPort(parseAddress(options.bind)) === 0 ? PORT_ATTEMPTS : 1,
+      streams: () => new TcpStreams(chosen),
+      datagrams: (at) => new UdpDatagrams({ ...chosen, bind: at }),
+    }),
+  );
+}
+
+/**
+ * A transport on TCP alone, for nodes that are `tcpOnly`: no UDP port is opened, and no datagram comes or goes.
+ *
+ * @throws HearsayError `ERR_ADDRESS`
+ */
+export function tcpAlone(options: TcpOptions): Transport {
+  const datagrams = (at: Address): DatagramTransport => ({
+    bind: () => Promise.resolve(at),
+    send: noop,
+    close: () => Promise.resolve(),
+  });
+  return onFreeFamilies(options, (chosen) =>
+    pairTransports({ streams: () => new TcpStreams(chosen), datagrams }),
+  );
+}
+
+/** Two nodes may have one port number, the first at `0.0.0.0` and the second at `[::]`. */
+function onFreeFamilies<Options extends TcpOptions>(
+  options: Options,
+  make: (options: Options) => Transport,
+): Transport {
+  const wanted = parseAddress(options.bind);
+  if (!isDualStack(wanted, options) || addressPort(wanted) === 0) return make(options);
+  return ifTaken(make(options), () => make({ ...options, ipv6Only: true }));
+}

@@ -1,0 +1,365 @@
+/**
+ * Agreement as a protocol of a node. For each ring, it keeps a view of the members, leases, and
+ * grants with fencing tokens. A quorum of each view decides the next one, which prevents split
+ * brain.
+ *
+ * This file carries inputs to the rings and their messages to the sessions. `index.ts` lists the
+ * files with the algorithm.
+ * @see docs/protocols/agreement.md
+ * @module
+ */
+import { Deadlines, earlier, HAS_DIRECTORY, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import { restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../../../core/kernel/index.ts";
+import type {
+  SessionEffects,
+  SessionInput,
+  Tenant,
+  TenantInput,
+} from "../../../core/kernel/index.ts";
+import type { TenantWire } from "../../../core/kernel/index.ts";
+import { askAgain, reconsider } from "./candidate.ts";
+import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import { expireLease } from "./follower.ts";
+import { viewsOf } from "./ledger.ts";
+import {
+  advance,
+  deadlineOf,
+  onRingMessage,
+  onMemberUp,
+  onMemberLost,
+  onNotice,
+  onRingCommand,
+} from "./ring-inputs.ts";
+import { newRingState } from "./ring-state.ts";
+import type { RingState, RingStep } from "./ring-state.ts";
+import { ClusterState } from "./cluster-state.ts";
+import { haltOf, mayAct } from "./halt.ts";
+import type { Halt } from "./halt.ts";
+import { Notices } from "./notices.ts";
+import { closedStatus, noticeOf } from "./status-messages.ts";
+import { timingOf } from "./timing.ts";
+import type { AgreementTiming } from "./timing.ts";
+import { restoreVoter, saveVoter } from "./voter-state.ts";
+import { AGREEMENT_MESSAGES } from "./wire.ts";
+import type { AgreementMessage, NoticeWave } from "./wire.ts";
+
+export interface AgreementParts {
+  readonly name: string;
+  readonly peers: Peers;
+  readonly probeIntervalMs: number;
+}
+
+interface Context {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: SessionEffects<AgreementMessage>;
+}
+
+/**
+ * Bytes for one member that are not acknowledged, before the session counts as full. Four times
+ * `MAX_RECORD_BYTES`, so that a snapshot fits.
+ */
+const FULL_BYTES: number = 64 << 20;
+
+const WIRE: TenantWire<AgreementMessage> = wiring({
+  messages: AGREEMENT_MESSAGES,
+  // Members without this capability count as nodes of 0.1 or 0.2, and take no part.
+  capabilities: [HAS_DIRECTORY],
+  sessions: { fullBytes: FULL_BYTES },
+});
+
+export class AgreementProtocol implements Tenant<AgreementMessage, AgreementCommand> {
+  readonly name = "hearsay.agreement";
+  readonly wire: TenantWire<AgreementMessage> = WIRE;
+  readonly cluster: ClusterState;
+  readonly #self: string;
+  readonly #peers: Peers;
+  readonly #timing: AgreementTiming;
+  private readonly rings = new Map<string, RingState>();
+  private readonly deadlines = new Deadlines<string>();
+  /** For each `forceLeave`, the members that have not answered. */
+  private readonly forceLeaves = new Map<number, Set<string>>();
+  private readonly notices: Notices;
+
+  constructor({ name, peers, probeIntervalMs }: AgreementParts) {
+    this.#self = name;
+    this.#peers = peers;
+    this.#timing = timingOf(probeIntervalMs);
+    this.cluster = new ClusterState(peers);
+    this.notices = new Notices({
+      self: name,
+      peers,
+      cluster: this.cluster,
+      noticeOf: (ring, serial) => {
+        const state = this.rings.get(ring);
+        return state && noticeOf(state, name, serial);
+      },
+    });
+  }
+
+  get deadline(): Instant {
+    return earlier(this.deadlines.next, this.notices.deadline);
+  }
+
+  /** The state of a ring. Do not change it. */
+  ring(name: string): Readonly<RingState> | undefined {
+    return this.rings.get(name);
+  }
+
+  /** Whether this node may act in a ring now. */
+  mayAct(name: string, now: Instant): boolean {
+    const ring = this.rings.get(name);
+    return ring !== undefined && mayAct(ring, now);
+  }
+
+  /** Why this node may not act, or has no coordinator. */
+  haltOf(ring: Readonly<RingState>): Halt {
+    return haltOf(ring, this.cluster, this.#self);
+  }
+
+  handle(
+    input: TenantInput<AgreementMessage, AgreementCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Context["effects"],
+  ): void {
+    const context = { now, rng, effects };
+    switch (input.type) {
+      case "message":
+        if (input.isPosted !== true) return effects.drop("notLinked");
+        return this.#onMessage(input.peer, input.message, context);
+      case "timeout":
+        return this.#onTimeout(context);
+      case "command":
+        return this.#onCommand(input.command, context);
+      case "signal":
+        return this.#onSignal(input.signal, context);
+      case "start":
+        this.cluster.startedAt = now;
+        return;
+      default:
+    }
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Context["effects"]): void {
+    this.notices.onSession(input, { now, effects });
+    if (input.type !== "sessionDown") return;
+    const { peer, reason } = input;
+    const name = this.#nameOf(peer);
+    if (name === undefined) return;
+    if (reason === "refused") this.cluster.refused(name);
+    this.#endForceLeaves(name, effects);
+    this.#eachRing({ now, rng, effects }, (step) => {
+      const wasAsked = step.ring.election?.pending.has(name) === true;
+      onMemberLost(step, name);
+      if (reason !== "replaced") return;
+      // The new process has not received the request, so its silence must not count as an answer.
+      if (wasAsked) askAgain(step, name);
+      onMemberUp(step, name);
+    });
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #onMessage(peer: PeerId, message: AgreementMessage, context: Context): void {
+    const { now, effects } = context;
+    const from = this.#peers.nameOf(peer);
+    if (from === this.#self) return effects.drop("stranger");
+    this.cluster.onMessageFrom(from, peer);
+    if (message.type === "dismissed")
+      return this.#onDismissed(from, message.id, message.isKnown, effects);
+    if (message.type === "dismiss") {
+      const isKnown = this.#dismiss(message.name, context);
+      return effects.post(peer, { type: "dismissed", id: message.id, isKnown });
+    }
+    if (message.type === "noticed") return this.notices.onEcho(peer, message, context);
+    if (message.type === "notice") return this.#onNotice(peer, message, context);
+    if (message.type === "announce") this.cluster.onAnnouncement(from, message);
+    const ring = this.rings.get(message.ring);
+    if (ring !== undefined && !ring.hasLeft)
+      return this.#step(ring, context, (step) => onRingMessage(step, from, message));
+    if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
+      effects.notify<AgreementEvent>({ type: "ringAsked", ring: message.ring, rule: message.rule });
+    }
+    if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
+    const attempt = message.type === "canvass" ? message.attempt : 0;
+    effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
+  }
+
+  #onNotice(peer: PeerId, wave: NoticeWave, context: Context): void {
+    const { notice } = wave;
+    const { ring, rule } = notice;
+    this.notices.passOn(peer, wave, context);
+    const isLatest = this.cluster.takeNotice(notice);
+    const state = this.rings.get(ring);
+    if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
+    else if (isLatest) context.effects.notify<AgreementEvent>({ type: "ringAsked", ring, rule });
+  }
+
+  #onCommand(command: AgreementCommand, context: Context): void {
+    if (command.type === "dismiss") return this.#forceLeave(command.id, command.name, context);
+    const known = this.rings.get(command.ring);
+    if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
+      return this.#open(command, context);
+    }
+    if (known !== undefined) this.#step(known, context, (step) => onRingCommand(step, command));
+  }
+
+  #open(command: OpenRingCommand, context: Context): void {
+    const ring = newRingState(command, context.now, context.rng);
+    this.rings.set(ring.name, ring);
+    this.#step(ring, context, (step) => {
+      if (command.saved !== undefined) restoreVoter(step, command.saved);
+      const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
+      if (isInUse) onRingCommand(step, { ...command, isDormant: false });
+    });
+  }
+
+  #onSignal(signal: NodeSignal, context: Context): void {
+    if (signal.type !== "peerUp" && signal.type !== "peerDown" && signal.type !== "channelsLearnt")
+      return;
+    const name = this.#nameOf(signal.peer);
+    if (name === undefined || name === this.#self) return;
+    const { oldMembers } = this.cluster;
+    if (!this.cluster.handle(signal, name, context.now)) return;
+    if (oldMembers !== this.cluster.oldMembers) {
+      context.effects.notify<AgreementEvent>({ type: "oldMembersChanged" });
+    }
+    this.notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
+    if (signal.type === "peerDown") this.#endForceLeaves(name, context.effects);
+    this.#eachRing(context, (step) => {
+      if (signal.type !== "peerDown") return onMemberUp(step, name);
+      onMemberLost(step, name);
+      reconsider(step);
+    });
+  }
+
+  #onTimeout(context: Context): void {
+    this.notices.timeout(context);
+    const due: string[] = [];
+    for (let name; (name = this.deadlines.takeDue(context.now)) !== undefined;) due.push(name);
+    for (const name of due) this.#step(this.rings.get(name) as RingState, context, () => {});
+  }
+
+  /** Goes to all members, because any of them may have a view with this name. */
+  #forceLeave(id: number, name: string, context: Context): void {
+    const { effects } = context;
+    const isKnown = this.#dismiss(name, context);
+    const others = this.cluster.participants.filter((other) => other !== name);
+    for (const other of others)
+      effects.post(this.cluster.peerOf(other), { type: "dismiss", id, name });
+    this.forceLeaves.set(id, new Set(others));
+    this.#onDismissed(this.#self, id, isKnown, effects);
+  }
+
+  /** A `forceLeave` completes when all members have answered, or when one knows the name. */
+  #onDismissed(from: string, id: number, isKnown: boolean, effects: Context["effects"]): void {
+    const pending = this.forceLeaves.get(id);
+    pending?.delete(from);
+    if (pending === undefined || (pending.size > 0 && !isKnown)) return;
+    this.forceLeaves.delete(id);
+    effects.notify<AgreementEvent>({ type: "memberDismissed", id, isKnown });
+  }
+
+  /** Stops waiting for the answers of a member. */
+  #endForceLeaves(name: string, effects: Context["effects"]): void {
+    for (const id of this.forceLeaves.keys()) this.#onDismissed(name, id, false, effects);
+  }
+
+  /** Returns whether a view that this node knows has the name. */
+  #dismiss(name: string, context: Context): boolean {
+    if (name === this.#self) return false;
+    const isInView = [...this.rings.values()].some(({ ledger, awaited }) => {
+      const members = ledger === undefined ? [] : viewsOf(ledger).flat();
+      return members.some((member) => member.name === name) || awaited?.includes(name) === true;
+    });
+    this.cluster.dismiss(name, context.now);
+    this.#eachRing(context, (step) => {
+      const awaited = step.ring.awaited?.filter((other) => other !== name);
+      step.ring.awaited = awaited?.length === 0 ? undefined : awaited;
+      reconsider(step);
+    });
+    return isInView || this.cluster.isWitness(name);
+  }
+
+  #nameOf(peer: PeerId): string | undefined {
+    return this.#peers.has(peer) ? this.#peers.nameOf(peer) : this.cluster.nameOf(peer);
+  }
+
+  #eachRing(context: Context, act: (step: RingStep) => void): void {
+    for (const ring of this.rings.values()) this.#step(ring, context, act);
+  }
+
+  /** Applies an input to a ring, and then the messages that the ring sends to itself. */
+  #step(ring: RingState, { now, rng, effects }: Context, act: (step: RingStep) => void): void {
+    const relinked = new Set<string>();
+    let isChanged = false;
+    let hasNotice = false;
+    const report = (event: AgreementEvent): void => effects.notify(event);
+    const step: RingStep = {
+      self: this.#self,
+      ring,
+      cluster: this.cluster,
+      timing: this.#timing,
+      now,
+      rng,
+      notify: (event) => {
+        if (event.type === "ringChanged") isChanged = true;
+        else report({ ...event, ring: ring.name });
+      },
+      relink: (name) => void relinked.add(name),
+      spreadNotice: () => void (hasNotice = true),
+    };
+    expireLease(step);
+    act(step);
+    do advance(step);
+    while (this.#flush(step, effects));
+    saveVoter(step);
+    if (ring.hasLeft && ring.disk.saved === ring.disk.count) {
+      this.rings.delete(ring.name);
+      report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
+    } else if (isChanged) report({ type: "ringChanged", ring: ring.name });
+    const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);
+    if (deadline === NEVER) this.deadlines.delete(ring.name);
+    else this.deadlines.set(ring.name, deadline);
+    if (hasNotice) this.notices.spread(ring.name, { now, effects });
+    for (const name of relinked) this.#relink(name, effects);
+  }
+
+  /**
+   * Sends the messages whose state is on the disk. Returns whether any went to this node itself.
+   */
+  #flush(step: RingStep, effects: Context["effects"]): boolean {
+    const { outbox, disk } = step.ring;
+    const held = outbox.findIndex(({ count }) => count > disk.saved);
+    let hasReceived = false;
+    for (const { to, message } of outbox.splice(0, held === -1 ? outbox.length : held)) {
+      if (to === this.#self) {
+        onRingMessage(step, to, message);
+        hasReceived = true;
+      } else {
+        const peer = this.cluster.peerOf(to);
+        if (peer !== NO_PEER) effects.post(peer, message);
+      }
+    }
+    return hasReceived;
+  }
+
+  /** A coordinator and its followers keep their link, so that each notices at once when the other's process ends. */
+  #relink(name: string, effects: Context["effects"]): void {
+    const peer = this.cluster.peerOf(name);
+    if (peer === NO_PEER) return;
+    const rings = [...this.rings.values()];
+    const isNeeded = rings.some(
+      ({ coordinator, lead }) => coordinator === name || lead?.followers.has(name),
+    );
+    effects.expect(peer, isNeeded);
+  }
+}

@@ -1,0 +1,82 @@
+import { expect, test } from "vitest";
+import { NodeMachine, PeerTable } from "../../../core/composition/index.ts";
+import {
+  formatChannels,
+  HAS_DIRECTORY,
+  NEVER,
+  parseAddress,
+  parseChannels,
+} from "../../../core/kernel/index.ts";
+import type { Instant, Tenant } from "../../../core/kernel/index.ts";
+import { Messaging } from "../../messages/messaging/index.ts";
+import { ClusterState } from "./cluster-state.ts";
+
+test("agreement names a member and a sender whose rows are freed, and no other peer", () => {
+  const peers = new PeerTable();
+  const intern = (name: string, port: number) =>
+    peers.intern(name, parseAddress(`10.0.0.1:${port}`));
+  const all = [intern("member", 1), intern("sender", 2), intern("stranger", 3)] as const;
+  const state = new ClusterState(peers);
+  state.handle({ type: "peerUp", peer: all[0] }, "member", 0 as Instant);
+  state.onMessageFrom("sender", all[1]);
+  for (const peer of all) peers.release(peer);
+  peers.sweep();
+  expect(all.map((peer) => state.nameOf(peer))).toEqual(["member", "sender", undefined]);
+});
+
+test("a notice that was overtaken changes no hint", () => {
+  const peers = new PeerTable();
+  const state = new ClusterState(peers);
+  for (let i = 1; i <= 20; i++) {
+    const peer = peers.intern(`n${i}`, parseAddress(`10.0.0.1:${i}`));
+    state.handle({ type: "peerUp", peer }, `n${i}`, 0 as Instant);
+  }
+  const of = { ring: "r", lineage: 7, rule: "majority" };
+  const take = (term: number, serial: number, witness: string): string | undefined => {
+    state.takeNotice({ ...of, term, serial, coordinator: `n${term}`, witnesses: [witness] });
+    return state.hintOf("r")?.witnesses[0];
+  };
+  const announce = (term: number, isOver: boolean): void => {
+    const rest = { term, isOver, witnesses: ["direct"], lastToken: 0 };
+    state.onAnnouncement(`n${term}`, { type: "announce", ...of, ...rest });
+  };
+  expect([take(2, 5, "a"), take(2, 4, "b"), take(1, 9, "c"), take(3, 2, "d")].join("")).toBe(
+    "aaad",
+  );
+  announce(3, false);
+  expect(take(3, 1, "e")).toBe("direct");
+  // A recovery can go on in a lower term.
+  announce(2, false);
+  expect(take(2, 1, "f")).toBe("f");
+  announce(2, true);
+  expect(take(2, 2, "g")).toBeUndefined();
+});
+
+const ADDRESS = parseAddress("10.0.0.1:1");
+
+/** The capability tag of a node with `Messaging` and these other tenants. */
+function tagOf(...others: Tenant[]): string {
+  const [name, peers] = ["b", new PeerTable()];
+  const tenants = [new Messaging({ name, epoch: 1, peers }), ...others];
+  return formatChannels(new NodeMachine({ name, address: ADDRESS, peers, tenants }).channels);
+}
+
+function clusterWith(tag: string): ClusterState {
+  const peers = new PeerTable();
+  const peer = peers.intern("b", ADDRESS);
+  peers.setChannels(peer, parseChannels(tag));
+  const cluster = new ClusterState(peers);
+  cluster.handle({ type: "peerUp", peer }, "b", 0 as Instant);
+  return cluster;
+}
+
+test("a node composed with messaging alone is neither an old member nor a participant", () => {
+  expect(clusterWith("m").oldMembers).toEqual(["b"]);
+  const { oldMembers, participants } = clusterWith(tagOf());
+  expect([oldMembers, participants]).toEqual([[], []]);
+});
+
+test("a node with a directory spends no metadata on its version", () => {
+  const wire = { messages: [], capabilities: [HAS_DIRECTORY] };
+  expect(tagOf({ name: "directory", wire, deadline: NEVER, handle() {} })).toBe("mA");
+});

@@ -1,0 +1,129 @@
+/**
+ * Commands and events of agreement.
+ * @module
+ */
+import type { ArbiterRecord } from "../../../core/kernel/index.ts";
+import type { Checkpoints, LedgerRecord } from "./ledger.ts";
+import type { QuorumRule } from "./quorums.ts";
+import type { KeyClaim } from "./wire.ts";
+
+export interface OpenRingCommand {
+  readonly type: "open";
+  readonly ring: string;
+  readonly rule: QuorumRule;
+  readonly isEligible: boolean;
+  readonly weight: number;
+  /**
+   * Ms since 1970. Fencing tokens begin there, so they grow even if all members have forgotten the
+   * last one.
+   */
+  readonly wallMs: number;
+  /**
+   * A dormant ring sends nothing until it is opened again without this flag, or another member asks
+   * for it.
+   */
+  readonly isDormant: boolean;
+  /** Whether `ringSave` must be done before the node's votes count. */
+  readonly hasDisk: boolean;
+  /** The bytes of the last `ringSave`. */
+  readonly saved: Uint8Array | undefined;
+}
+
+/**
+ * The outcome of `arbiterCall`. After a swap, `record` is the new one, or `undefined` if the
+ * compare-and-swap has lost.
+ */
+export interface ArbiterAnswer {
+  readonly type: "arbitrated";
+  readonly ring: string;
+  readonly id: number;
+  readonly record: ArbiterRecord | undefined;
+  readonly hasFailed: boolean;
+}
+
+export type RingCommand =
+  | OpenRingCommand
+  | ArbiterAnswer
+  | {
+      readonly type: "wish";
+      readonly ring: string;
+      readonly isEligible: boolean;
+      readonly weight: number;
+    }
+  /** Takes part in this node's own removal, once its grants are released. `ringLeft` follows. */
+  | { readonly type: "close"; readonly ring: string }
+  | { readonly type: "claim"; readonly ring: string; readonly claim: KeyClaim }
+  /** The work has ended, or is no longer wanted. */
+  | { readonly type: "release"; readonly ring: string; readonly id: number }
+  /** At the coordinator: commits records, or with none proves that it still is the coordinator. `recorded` follows. */
+  | {
+      readonly type: "record";
+      readonly ring: string;
+      readonly id: number;
+      readonly records: readonly LedgerRecord[];
+    }
+  /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
+  | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
+  /** The disk has what `ringSave` gave with this count, or nothing at all. */
+  | { readonly type: "saved"; readonly ring: string; readonly count: number };
+
+export type AgreementCommand =
+  | RingCommand
+  /** An operator says that a member has ended for good. `memberDismissed` follows. */
+  | { readonly type: "dismiss"; readonly id: number; readonly name: string };
+
+/** Why a claim ends before it is released. */
+export type ClaimEnd =
+  /** Another member has run the tick. */
+  | "taken"
+  /** The tick is older than the time for which ticks are remembered. */
+  | "late"
+  /** This node lacks the tags, or closes the ring. */
+  | "ineligible"
+  | "leaseEnded"
+  /** A member that runs hearsay 0.1 or 0.2 is alive, and may do the same work. */
+  | "olderMember"
+  /** Another member has the grant, or shall get it. */
+  | "moved";
+
+/** Records that a commit has changed. The event has them, because the ledger may be further when it is read. */
+export interface CommittedRecords {
+  readonly records: readonly LedgerRecord[];
+  readonly checkpoints: Checkpoints;
+  /** These are all records of the ledger, and this node may have missed others. */
+  readonly isWhole: boolean;
+}
+
+export type RingEvent =
+  /** View, lease, coordinator or grants may have changed. */
+  | { readonly type: "ringChanged" }
+  | { readonly type: "ringLeft"; readonly wasAwake: boolean }
+  | { readonly type: "claimGranted"; readonly id: number; readonly token: number }
+  /** If it was granted, its work must end, and then the command `release` follows. */
+  | { readonly type: "claimEnded"; readonly id: number; readonly why: ClaimEnd }
+  /** If not `isCommitted`, the records may still be committed by the next coordinator. */
+  | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
+  | ({ readonly type: "recordsChanged" } & CommittedRecords)
+  /** The ring goes on, but has lost some agreed state. */
+  | {
+      readonly type: "ringMemoryLost";
+      readonly cause: "restarted" | "dismissed" | "foundedApart";
+      readonly names: readonly string[];
+    }
+  /** Another member founds or coordinates a ring that is not open here. */
+  | { readonly type: "ringAsked"; readonly rule: string }
+  | { readonly type: "ringRuleDiffers"; readonly member: string; readonly rule: string }
+  | { readonly type: "ringSave"; readonly count: number; readonly bytes: Uint8Array }
+  /** A read; with `value`, a swap. */
+  | {
+      readonly type: "arbiterCall";
+      readonly id: number;
+      readonly version: string | undefined;
+      readonly value: string | undefined;
+    };
+
+export type AgreementEvent =
+  | (RingEvent & { readonly ring: string })
+  /** A member that runs hearsay 0.1 or 0.2 has joined, has gone, or was upgraded. */
+  | { readonly type: "oldMembersChanged" }
+  | { readonly type: "memberDismissed"; readonly id: number; readonly isKnown: boolean };

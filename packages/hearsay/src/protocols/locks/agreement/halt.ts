@@ -1,0 +1,121 @@
+/**
+ * Whether a node may act in a ring now, and if not, why, and what an operator can do.
+ * @module
+ */
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { Refused, SideRefusal } from "../ownership/index.ts";
+import { viewsOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { isLeased, isQuorum } from "./quorums.ts";
+import type { QuorumRule } from "./quorums.ts";
+import type { RingState } from "./ring-state.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import { votersOf } from "./tally.ts";
+
+/** Why a node does not act. */
+export interface Halt extends Refused<SideRefusal | "notReady"> {
+  readonly cure: string;
+  /** Members whose return, or removal by an operator, would end it. */
+  readonly missing: readonly string[];
+}
+
+/** Names in a sentence about a halt. The others are counted. A message of one line. */
+const MAX_LISTED = 5;
+const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
+const CONNECT =
+  "If it lasts, check that the members can reach each other by TCP, and that none hangs";
+
+const DISK_HALT: Halt = {
+  why: "noLease",
+  words: "this node waits for its disk to store its votes, and is silent until then",
+  cure: "Mend the disk, or start this node without it",
+  missing: [],
+};
+
+export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
+  if (ring.committed === undefined) return false;
+  return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
+}
+
+/** Nodes of 0.1 and 0.2 take no part in agreement, and may act by rules of their own. */
+export function oldMembersHalt(names: readonly string[]): Halt {
+  const words = `${listed(names)} must be upgraded from hearsay 0.1 or 0.2`;
+  const cure = "Upgrade them to 0.3 first: see docs/upgrading.md";
+  return { why: "olderMember", words, cure, missing: [] };
+}
+
+/** For a node that may not act, or that has no coordinator. */
+export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: string): Halt {
+  const { rule, ledger, awaited } = ring;
+  if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
+  if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
+  const isHere = ({ name, seat }: ViewMember): boolean => {
+    if (name === self) return seat === ring.seat;
+    return cluster.living.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
+  };
+  const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
+  // Members that restarted without their state cannot vote while others are missing. So elections
+  // can fail although enough members are present.
+  const isStuck = ring.coordinator === undefined && ring.failures > 0;
+  const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
+  // In the middle of a change both views count, and an operator must learn of all that are missing at once.
+  const waiting = (short.length === 0 && isStuck ? views : short).flat();
+  const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
+  const voters = [...new Map(needed.map((one) => [one.seat, one])).values()];
+  // An earlier process of this node cannot vote, but an operator can neither bring it back nor
+  // remove it.
+  const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
+  const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
+  if (missing.length > 0) {
+    const seen = `${voters.filter(isSeen).length} of ${voters.length} agreed members`;
+    const words = `this node sees ${seen}, without ${listed(missing)}`;
+    return { why: whyOf(rule), words, cure: REMOVE, missing };
+  }
+  if (awaited !== undefined && awaited.length > 0) {
+    const words = `the ring may go on at ${listed(awaited)}, which this node does not see`;
+    return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
+  }
+  const seen = ledger?.members.filter(isHere).length ?? 0;
+  if (typeof rule === "number" && seen < rule) {
+    const words = `this node sees fewer members with the ring open than the quorum, which is ${rule}`;
+    return { why: "noQuorum", words, cure: "Start more members", missing };
+  }
+  if (awaited !== undefined && isLeased(rule)) {
+    const words = "the agreed members that this node sees have no quorum";
+    return {
+      why: whyOf(rule),
+      words,
+      cure: "Their own trouble names those that are missing",
+      missing,
+    };
+  }
+  const unanswered = [...ring.unanswered];
+  const waits = unanswered.length > 0 ? `, and waits for an answer of ${listed(unanswered)}` : "";
+  if (ring.committed === undefined) {
+    const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
+    return { why: "notAgreed", words, cure: CONNECT, missing };
+  }
+  const lack = isLeased(rule) ? "the lease of this node has ended" : "this node has no coordinator";
+  return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
+}
+
+function arbitratedHalt({ arbitration: { leader }, run, committed }: Readonly<RingState>): Halt {
+  const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
+  const words = isOthers
+    ? `this node has no lease: when it last read the arbiter, ${leader.coordinator} was the coordinator`
+    : "this node has no lease: the arbiter has not confirmed one";
+  const cure = "Check that the arbiter answers, and that all members are in one cluster";
+  return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };
+}
+
+function whyOf(rule: QuorumRule): SideRefusal {
+  if (typeof rule === "number") return "noQuorum";
+  if (rule === "oldest") return "withoutOldest";
+  return rule === "none" ? "memberMissing" : "minority";
+}
+
+/** Some names, for a message. */
+export function listed(names: readonly string[]): string {
+  const shown = names.slice(0, MAX_LISTED).join(", ");
+  return names.length > MAX_LISTED ? `${shown} and ${names.length - MAX_LISTED} more` : shown;
+}

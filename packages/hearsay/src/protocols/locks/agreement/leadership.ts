@@ -1,0 +1,171 @@
+/**
+ * How a candidate becomes the coordinator, and how the coordinator publishes a ledger.
+ * @module
+ */
+import { later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
+import { takeChange } from "./follower.ts";
+import { emptyLedger, snapshotOf } from "./ledger.ts";
+import type { Grant, LedgerChange, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "./limits.ts";
+import { isLeased } from "./quorums.ts";
+import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
+import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
+import { announceTo, announceToAll } from "./status-messages.ts";
+import { supportersOf } from "./tally.ts";
+import type { ElectionResult } from "./tally.ts";
+
+/** What a publication changes. */
+export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
+
+interface TermStart {
+  /** When all leases of earlier terms have ended. */
+  readonly leasesEndAt: Instant;
+  /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
+  readonly members?: readonly ViewMember[];
+  /** What its voters remember of a ring that has ended. */
+  readonly ticks?: readonly Grant[];
+}
+
+/**
+ * Voters that an announcement names. One is enough to prevent a second founding, and some may
+ * leave.
+ */
+const MAX_WITNESSES = 5;
+
+/** With an arbiter there is only one history. */
+const ARBITRATED_LINEAGE = 1;
+
+export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
+  const { ring, now, timing } = step;
+  const supporters = [...supportersOf(step, election)];
+  const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
+  if (result.type === "elected")
+    return becomeCoordinator(step, { leasesEndAt: later(now, leasesMs) });
+  const before = ring.ledger?.members ?? [];
+  // A process that has given up its ledger votes with a new seat.
+  const seats = new Map(supporters.map(([, { run, seat }]) => [run, seat]));
+  const remaining = before.map((member) => {
+    return {
+      ...member,
+      seat: seats.get(member.run) ?? member.seat,
+      isVoter: seats.has(member.run),
+    };
+  });
+  const hasRemaining = remaining.some(({ isVoter }) => isVoter);
+  const newcomers = supporters
+    .filter(
+      ([name, { wish }]) =>
+        wish.isEligible || (name === step.self && !hasRemaining && before.length > 0),
+    )
+    .filter(([, { run }]) => before.every((member) => member.run !== run))
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, { seat, run, wish }]) => {
+      const settledWeight = before.length === 0 ? wish.weight : 0;
+      return { name, seat, run, weight: wish.weight, settledWeight, isVoter: true };
+    });
+  if (result.type === "recovered" && result.lost.length > 0) {
+    const cause = result.isByOperator ? "dismissed" : "restarted";
+    step.notify({ type: "ringMemoryLost", cause, names: result.lost });
+  }
+  // Voters that lost their state cannot report the leases that they helped to grant. All such
+  // leases end within `graceMs`.
+  const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
+  const ticks = supporters.flatMap(([, status]) => status.ticks);
+  becomeCoordinator(step, { leasesEndAt, members: [...remaining, ...newcomers], ticks });
+}
+
+/**
+ * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
+ * that the ledger is the latest.
+ */
+export function becomeCoordinator(step: RingStep, start: TermStart): void {
+  const { ring, cluster, now } = step;
+  const { leasesEndAt, members, ticks = ring.ledger === undefined ? ring.ticks : [] } = start;
+  const near = new Set(ring.election?.asked);
+  ring.election = undefined;
+  ring.campaignAt = NEVER;
+  ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
+  const ledger = ring.ledger ?? emptyLedger();
+  for (const tick of ticks) if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
+  const elders = cluster.oldMembers;
+  if (members === undefined) {
+    const { lastToken, prior } = ledger;
+    const none = { members: [], removed: [], grants: [], released: [], records: [] };
+    publish(step, ring.lead, { ...none, lastToken, elders }, prior);
+  } else {
+    const founded = ring.rule === "arbiter" ? ARBITRATED_LINEAGE : drawTimed(step);
+    const { lineage, version } = ledger.position;
+    const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
+    const position = { lineage: lineage === 0 ? founded : lineage, ...next };
+    // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
+    // admitted.
+    if (lacksStore(ledger, ring.told)) ledger.records.delete(CHECKPOINTS_KEY);
+    takeChange(step, { ...snapshotOf(ledger), position, members, prior: members, elders });
+  }
+  ring.lead.witnesses = witnessesOf(step);
+  for (const { name } of ledger.members) near.add(name);
+  announceTo(step, [step.self]);
+  announceToAll(step, near);
+}
+
+export function publish(
+  step: RingStep,
+  lead: CoordinatorState,
+  edit: LedgerEdit,
+  prior?: readonly ViewMember[],
+): void {
+  const { ring } = step;
+  const { lineage, version, id: baseId } = ledgerPositionOf(ring);
+  const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
+  const change = { ...edit, position, baseId, prior };
+  takeChange(step, change);
+  lead.isPriorCommitSent = false;
+  if (lead.committedVersion === 0) lead.opening = change;
+  for (const name of lead.followers.keys()) sendTo(step, name, { type: "publish", change });
+}
+
+/** The voters that announcements name, so that a ring with quorums is not founded twice. */
+export function witnessesOf({ ring: { rule, ledger } }: RingStep): string[] {
+  if (rule === "all" || rule === "arbiter" || ledger === undefined) return [];
+  const voters = ledger.members.filter(({ isVoter }) => isVoter);
+  return voters.slice(0, MAX_WITNESSES).map(({ name }) => name);
+}
+
+function newLead(
+  now: Instant,
+  inheritedEndAt: Instant,
+  floor: number,
+  hasBeats: boolean,
+): CoordinatorState {
+  return {
+    electedAt: now,
+    followers: new Map(),
+    closed: new Set(),
+    opening: undefined,
+    committedVersion: 0,
+    isDue: true,
+    isPriorCommitSent: false,
+    reviewAt: now,
+    witnesses: [],
+    floor,
+    strangersFloor: 0,
+    reweighedIn: new Map(),
+    ticksEndAt: new Map(),
+    writes: [],
+    writing: [],
+    checkpoint: { series: "", number: 0, covered: undefined, dueAt: now },
+    round: 0,
+    confirmedRound: 0,
+    leasedRound: 0,
+    beats: 0,
+    unconfirmedBeats: 0,
+    beatAt: hasBeats ? now : NEVER,
+    extraRoundAt: NEVER,
+    finalPoll: undefined,
+    admitsAt: -Infinity as Instant,
+    inheritedEndAt,
+    leasesEndAt: new Map(),
+  };
+}

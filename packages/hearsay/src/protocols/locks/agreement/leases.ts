@@ -1,0 +1,156 @@
+/**
+ * The coordinator's heartbeats ("beats"), and the leases that they grant.
+ *
+ *     follower ── stamp ──▶ coordinator ── round r ──▶ a quorum answers ──▶ the stamp goes back, as a lease
+ *
+ * The quorum has answered after the stamp was taken, and had voted for no later term. Each later
+ * coordinator needs the vote of one of these members, and learns from it how long this lease can
+ * last. So leases outlive their coordinator, and its crash stops no other member.
+ * @module
+ */
+import { earlier, later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { viewsOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { isLeased, isQuorum, minMembers } from "./quorums.ts";
+import { ledgerPositionOf, sendTo } from "./ring-state.ts";
+import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
+import { becomeLeaderless } from "./roles.ts";
+import { votersOf } from "./tally.ts";
+import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
+import type { AgreementTiming } from "./timing.ts";
+
+/** Sends a round if one is due. A coordinator whose rounds get no quorum resigns, so that its followers are free to vote. */
+export function beat(step: RingStep, lead: CoordinatorState): void {
+  const { now, timing } = step;
+  if (now < earlier(lead.beatAt, lead.extraRoundAt)) return;
+  if (now >= lead.beatAt) {
+    if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeLeaderless(step, timing.beatMs);
+    lead.beatAt = later(now, timing.beatMs);
+    lead.beats++;
+    lead.isDue = true;
+    for (const follower of lead.followers.values()) follower.missedBeats++;
+  }
+  lead.extraRoundAt = NEVER;
+  const round = ++lead.round;
+  for (const follower of lead.followers.values()) {
+    follower.offer ??= { ...follower.latest, round };
+    sendBeat(step, lead, follower);
+  }
+}
+
+/** Schedules an extra round if a follower's lease could end before the next regular one. */
+export function scheduleExtraRound(
+  step: RingStep,
+  lead: CoordinatorState,
+  follower: Follower,
+): void {
+  if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
+  // Each round costs a message to every follower, so many followers share one.
+  const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
+  lead.extraRoundAt = earlier(lead.extraRoundAt, later(step.now, waitMs));
+}
+
+/** A follower has answered this round. */
+export function countRound(step: RingStep, lead: CoordinatorState, round: number): void {
+  if (round <= lead.leasedRound || step.ring.rule === "arbiter") return;
+  if (hasQuorum(step, lead, (follower) => follower.round >= round)) confirmRound(step, lead, round);
+}
+
+/** No later coordinator had been elected when this round began. */
+export function confirmRound(step: RingStep, lead: CoordinatorState, round: number): void {
+  if (round > lead.confirmedRound) lead.unconfirmedBeats = 0;
+  lead.confirmedRound = Math.max(lead.confirmedRound, round);
+  if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
+  lead.leasedRound = Math.max(lead.leasedRound, round);
+  for (const follower of lead.followers.values()) {
+    const { offer } = follower;
+    if (offer === undefined || offer.round > round) continue;
+    const isUrgent = isLeaseShort(step, lead, follower);
+    follower.offer = undefined;
+    follower.granted = offer.stamp;
+    lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
+    if (isUrgent && follower.missedBeats <= 1) sendBeat(step, lead, follower);
+  }
+}
+
+/** Whether the followers that pass a test are a quorum of each view that may be in force. */
+export function hasQuorum(
+  { ring: { ledger, rule }, cluster, now, timing }: RingStep,
+  lead: CoordinatorState,
+  passes: (follower: Follower) => boolean,
+  views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
+): boolean {
+  const seats = new Set<number>();
+  for (const follower of lead.followers.values()) if (passes(follower)) seats.add(follower.seat);
+  // Without leases, each side is its own quorum.
+  const isHere = ({ name, seat }: ViewMember): boolean => {
+    const follower = lead.followers.get(name);
+    if (follower !== undefined) return follower.seat === seat;
+    if (cluster.isGone(name) || lead.closed.has(name)) return false;
+    return cluster.living.has(name) || now < unlistedUntil(lead, timing);
+  };
+  return views.every((view) => {
+    const side = isLeased(rule) ? view : view.filter(isHere);
+    return isQuorum(
+      rule,
+      votersOf(side, ({ seat }) => seats.has(seat)),
+    );
+  });
+}
+
+/** Without a policy, a member that membership does not list counts until then. It may have died before this node joined. */
+export function unlistedUntil({ electedAt }: CoordinatorState, timing: AgreementTiming): Instant {
+  return later(electedAt, timing.graceMs);
+}
+
+/** Whether at least the fixed quorum of members passes a test. True under the other policies. */
+export function meetsFixedQuorum(
+  { ring }: RingStep,
+  lead: CoordinatorState,
+  passes: (follower: Follower) => boolean,
+): boolean {
+  const min = minMembers(ring.rule);
+  if (min === 0) return true;
+  return (
+    [...lead.followers.values()].filter((one) => one.wish.isEligible && passes(one)).length >= min
+  );
+}
+
+export function isAnswering({ missedBeats }: Follower): boolean {
+  return missedBeats <= SILENT_BEATS;
+}
+
+/** Whether a member has stopped answering. One that has not enrolled gets as much time as any other. */
+export function isSilent(
+  { cluster }: RingStep,
+  lead: CoordinatorState,
+  { name, run }: ViewMember,
+): boolean {
+  const follower = lead.followers.get(name);
+  if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
+  return cluster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;
+}
+
+/** When the lease of a run has surely ended. */
+export function leaseEndOf(lead: CoordinatorState, run: number): Instant {
+  return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
+}
+
+function isLeaseShort(
+  { now, timing }: RingStep,
+  lead: CoordinatorState,
+  { run }: Follower,
+): boolean {
+  return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
+}
+
+function sendBeat(step: RingStep, { round }: CoordinatorState, follower: Follower): void {
+  const times = {
+    leaseMs: Math.floor(step.timing.leaseMs),
+    graceMs: Math.ceil(step.timing.graceMs),
+  };
+  const { version } = ledgerPositionOf(step.ring);
+  sendTo(step, follower.name, { type: "beat", round, stamp: follower.granted, version, ...times });
+  follower.granted = undefined;
+}

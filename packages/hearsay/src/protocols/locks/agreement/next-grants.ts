@@ -1,0 +1,187 @@
+/**
+ * The grants that the coordinator proposes next.
+ *
+ *     job    goes to the first claimant in the rendezvous order of its name, so jobs spread over the members
+ *     lock   goes to the claim that has waited longest
+ *     tick   goes to the first claim, and to no other unless that one returns it: a member that falls silent may have run it
+ *
+ * @module
+ */
+import { later } from "../../../core/kernel/index.ts";
+import { Rendezvous } from "../ownership/index.ts";
+import { meetsFixedQuorum, isAnswering } from "./leases.ts";
+import type { Grant, Ledger, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "./limits.ts";
+import { followerOf } from "./next-view.ts";
+import { isLeased } from "./quorums.ts";
+import { drawTimed } from "./ring-state.ts";
+import type { Follower, CoordinatorState, QueuedClaim, RingStep } from "./ring-state.ts";
+
+interface Claimant {
+  readonly follower: Follower;
+  readonly claim: QueuedClaim;
+}
+
+export interface GrantChanges {
+  /** By key; `undefined` for a grant that ends. */
+  readonly changes: Map<string, Grant | undefined>;
+  lastToken: number;
+}
+
+/**
+ * Expired ticks are swept in two of so many versions. A sweep reads all ticks, and there can be
+ * thousands.
+ */
+const SWEEP_EVERY = 16;
+
+export function nextGrants(
+  step: RingStep,
+  lead: CoordinatorState,
+  ledger: Ledger,
+  view: readonly ViewMember[],
+): GrantChanges {
+  const next: GrantChanges = {
+    changes: new Map(),
+    lastToken: Math.max(ledger.lastToken, lead.floor),
+  };
+  const runs = new Set(view.map(({ run }) => run));
+  const followers = new Map(Array.from(lead.followers.values(), (one) => [one.run, one]));
+  const queues = queuesOf(step, lead, view);
+  const mayGrant = meetsFixedQuorum(step, lead, isAnswering);
+  const ticks: Grant[] = [];
+  for (const grant of ledger.grants.values()) {
+    if (grant.isTaken) ticks.push(grant);
+    else {
+      const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
+      if (kept !== grant) next.changes.set(grant.key, kept);
+    }
+  }
+  let room = MAX_GRANTS - ledger.grants.size;
+  for (const [key, queue] of queues) {
+    const before = ledger.grants.get(key);
+    const grant = next.changes.has(key) ? next.changes.get(key) : before;
+    const resolved = resolveConflicts(step, grant, queue);
+    if (resolved !== grant) next.changes.set(key, resolved);
+    if (resolved !== undefined || !mayGrant) continue;
+    if (before === undefined && room-- <= 0) {
+      const oldest = ticks.shift();
+      if (oldest === undefined) continue;
+      next.changes.set(oldest.key, undefined);
+    }
+    const token = nextToken(step, next.lastToken);
+    if (token === undefined) continue;
+    next.lastToken = token;
+    next.changes.set(key, grantTo(winnerOf(key, queue, before), token));
+  }
+  for (const grant of next.changes.values())
+    next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
+  // Forgetting alone is no reason to publish: a ring at rest stays silent.
+  if (next.changes.size > 0 && ledger.position.version % SWEEP_EVERY < 2)
+    sweep(step, lead, ticks, next);
+  return next;
+}
+
+/** The claims of members that answer, by key. */
+function queuesOf(
+  { now }: RingStep,
+  lead: CoordinatorState,
+  view: readonly ViewMember[],
+): Map<string, Claimant[]> {
+  const queues = new Map<string, Claimant[]>();
+  for (const member of view) {
+    const follower = followerOf(lead, member);
+    if (follower === undefined || !isAnswering(follower)) continue;
+    for (const claim of follower.claims.values()) {
+      // Its tick may have run, and been forgotten.
+      if (claim.ttlMs > 0 && now - claim.since >= claim.ttlMs) continue;
+      const queue = queues.get(claim.key);
+      if (queue === undefined) queues.set(claim.key, [{ follower, claim }]);
+      else queue.push({ follower, claim });
+    }
+  }
+  return queues;
+}
+
+/** The next state of a grant, given its holder's claims. */
+function keep(
+  grant: Grant,
+  holder: Follower | undefined,
+  isMember: boolean,
+  lead: CoordinatorState,
+): Grant | undefined {
+  const claim = holder?.claims.get(grant.claim);
+  if (holder !== undefined && claim === undefined) return undefined;
+  if (grant.ttlMs > 0) {
+    return !isMember || (claim?.token ?? 0) > 0 ? { ...grant, isTaken: true } : grant;
+  }
+  if (!isMember) return undefined;
+  // The other side of a split brain has granted greater fencing tokens, so a guarded resource may
+  // refuse this one.
+  const isOutdated = grant.token < lead.strangersFloor && !grant.isRecalled;
+  return isOutdated ? { ...grant, isRecalled: true } : grant;
+}
+
+/**
+ * Resolves two conflicts: work that the other side of a partition has granted, and a job that
+ * should move to a member earlier in its order.
+ */
+function resolveConflicts(
+  { ring }: RingStep,
+  before: Grant | undefined,
+  queue: readonly Claimant[],
+): Grant | undefined {
+  let grant = before;
+  for (const claimant of queue) {
+    const { token, ttlMs } = claimant.claim;
+    if (ttlMs > 0 || token === 0) continue;
+    claimant.claim.token = 0;
+    if (token <= (grant?.token ?? 0)) continue;
+    if (!isLeased(ring.rule)) grant = grantTo(claimant, token);
+    else if (grant !== undefined) grant = { ...grant, isRecalled: true };
+  }
+  if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
+    return grant;
+  const { follower, claim } = firstInLine(grant.key, queue);
+  return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
+}
+
+function winnerOf(key: string, queue: readonly Claimant[], before: Grant | undefined): Claimant {
+  const successor = queue.find(({ follower, claim }) => {
+    return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
+  });
+  if (successor !== undefined) return successor;
+  if (key.startsWith("job:")) return firstInLine(key, queue);
+  return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
+}
+
+function firstInLine(key: string, queue: readonly Claimant[]): Claimant {
+  const line = new Rendezvous(queue.map(({ follower }) => ({ name: follower.name, weight: 1 })));
+  const first = line.owner(key.slice("job:".length));
+  return queue.find(({ follower }) => follower.name === first) as Claimant;
+}
+
+function grantTo({ follower: { run }, claim: { id, key, ttlMs } }: Claimant, token: number): Grant {
+  return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false };
+}
+
+/** The next fencing token; `undefined` while the arbiter has reserved no more. */
+function nextToken(step: RingStep, last: number): number | undefined {
+  const { rule, arbitration } = step.ring;
+  if (rule !== "arbiter") return Math.max(last + 1, drawTimed(step));
+  return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
+}
+
+function sweep(
+  { now }: RingStep,
+  lead: CoordinatorState,
+  ticks: readonly Grant[],
+  next: GrantChanges,
+): void {
+  const endsAt = new Map(lead.ticksEndAt);
+  lead.ticksEndAt.clear();
+  for (const { key, ttlMs } of ticks) {
+    const end = endsAt.get(key) ?? later(now, ttlMs);
+    if (now < end) lead.ticksEndAt.set(key, end);
+    else next.changes.set(key, undefined);
+  }
+}

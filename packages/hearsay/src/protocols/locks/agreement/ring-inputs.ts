@@ -1,0 +1,160 @@
+/**
+ * Dispatches the inputs of one ring to its roles. `advance` runs after each.
+ * @module
+ */
+import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { onArbiterAnswer } from "./arbitration.ts";
+import { campaign, countAnswers, onVoteRequest, onStatus, reconsider } from "./candidate.ts";
+import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from "./coordinator.ts";
+import type { RingCommand } from "./events.ts";
+import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
+import { winElection } from "./leadership.ts";
+import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts";
+import type { Election, RingState, RingStep } from "./ring-state.ts";
+import { isLeased } from "./quorums.ts";
+import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
+import { announceTo, askStatus } from "./status-messages.ts";
+import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
+
+export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
+  const own = earlier(campaignAt, leaseUntil);
+  return lead === undefined
+    ? own
+    : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.extraRoundAt)));
+}
+
+export function onRingCommand(step: RingStep, command: RingCommand): void {
+  const { ring } = step;
+  switch (command.type) {
+    case "claim":
+      return addClaim(step, command.claim);
+    case "release":
+      return releaseClaim(step, command.id);
+    case "record":
+      if (ring.lead === undefined)
+        return step.notify({ type: "recorded", id: command.id, isCommitted: false });
+      ring.lead.writes.push({ id: command.id, records: command.records });
+      ring.lead.isDue = true;
+      return;
+    case "arbitrated":
+      return onArbiterAnswer(step, command);
+    case "saved":
+      ring.disk.saved = Math.max(ring.disk.saved, Math.min(command.count, ring.disk.asked));
+      return;
+    case "open":
+      if (!command.isDormant) wake(step, 0);
+      // The ring was still closing, and its new user needs all records.
+      ring.changedRecords = undefined;
+      reportRecords(step);
+      return want(step, {
+        isEligible: command.isEligible,
+        weight: command.weight,
+        isClosing: false,
+      });
+    case "wish":
+      return want(step, { ...ring.wanted, isEligible: command.isEligible, weight: command.weight });
+    case "keep":
+      ring.wanted = { ...ring.wanted, kept: command.checkpoint };
+      return;
+    case "close":
+      return want(step, { ...ring.wanted, isClosing: true });
+    default:
+      assertNever(command);
+  }
+}
+
+export function onRingMessage(step: RingStep, from: string, message: RingMessage): void {
+  const { ring } = step;
+  const { lead } = ring;
+  ring.unanswered.delete(from);
+  const rule = "rule" in message ? message.rule : "";
+  const isAlike = rule === "" || rule === String(ring.rule);
+  if (rule !== "" && ring.coordinator === undefined && step.cluster.isLarge)
+    ring.contacts.add(from);
+  if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
+  else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
+  switch (message.type) {
+    case "canvass":
+      return onVoteRequest(step, from, message);
+    case "status":
+      onStatus(step, from, message);
+      if (lead !== undefined && from !== step.self) onOutsiderStatus(step, lead, from, message);
+      else if (deniesLeadership(step, from, message)) becomeLeaderless(step);
+      return;
+    case "announce":
+      if (isAlike) onAnnounce(step, from, message);
+      if (!message.isOver) return;
+      ring.floor = Math.max(ring.floor, message.lastToken);
+      return reconsider(step);
+    case "enrol":
+    case "wish":
+    case "claim":
+    case "release":
+    case "accepted":
+      if (lead !== undefined && message.term === ring.term)
+        onFollowerMessage(step, lead, from, message);
+      else if (lead === undefined && message.type === "enrol") denyLeadership(step, from);
+      return;
+    default:
+      return onCoordinatorMessage(step, from, message);
+  }
+}
+
+/** A notice may be out of date, so the node follows only the coordinator's own answer. */
+export function onNotice(step: RingStep, { coordinator, term }: Notice): void {
+  const { ring, self } = step;
+  if (coordinator === self || (coordinator === ring.coordinator && term === ring.term)) return;
+  askStatus(step, [coordinator]);
+}
+
+export function onMemberUp(step: RingStep, name: string): void {
+  const { lead } = step.ring;
+  if (lead === undefined) return reconsider(step);
+  lead.isDue = true;
+  if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
+}
+
+/** The member has died or left, or the session with it has ended. */
+export function onMemberLost(step: RingStep, name: string): void {
+  const { ring } = step;
+  ring.election?.pending.delete(name);
+  ring.contacts.delete(name);
+  if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
+  else if (ring.coordinator === name) becomeLeaderless(step);
+}
+
+export function advance(step: RingStep): void {
+  const { ring } = step;
+  if (ring.hasLeft) return;
+  sendWish(step);
+  if (ring.told.isClosing && ring.ledger === undefined && ring.coordinator === undefined) {
+    ring.hasLeft = true;
+    return;
+  }
+  const result = countAnswers(step);
+  if (result !== undefined) winElection(step, ring.election as Election, result);
+  if (step.now >= ring.campaignAt) campaign(step);
+  if (ring.lead !== undefined) coordinate(step, ring.lead);
+}
+
+/** An announcement can arrive after its sender has joined another ring. */
+function deniesLeadership({ ring, self }: RingStep, from: string, status: RingStatus): boolean {
+  const isOfCoordinator = from === ring.coordinator && from !== self;
+  return isOfCoordinator && status.coordinator !== from && !isLeased(ring.rule);
+}
+
+function want(step: RingStep, wanted: RingWish): void {
+  step.ring.wanted = wanted;
+  reviewClaims(step);
+  if (wanted.isEligible && step.ring.ledger === undefined) reconsider(step);
+  step.notify({ type: "ringChanged" });
+}
+
+function wake({ ring, now }: RingStep, waitMs: number): void {
+  if (!ring.isDormant) return;
+  ring.isDormant = false;
+  ring.leaderlessSince = now;
+  ring.campaignedAt = now;
+  ring.campaignAt = (now + waitMs) as Instant;
+}

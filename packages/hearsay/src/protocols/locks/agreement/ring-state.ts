@@ -1,0 +1,328 @@
+/**
+ * All that a node knows of one ring, as plain data, and the step in which one input changes it.
+ *
+ *     leaderless ──timer──▶ candidate ──a quorum of votes──▶ coordinator ──no quorum, or hands over──▶ leaderless
+ *         └───────announce──────┴──────────announce─────────────┴──▶ follower ──silence──▶ leaderless
+ *
+ * A coordinator also follows itself, by the same messages as all others.
+ * @module
+ */
+import { NEVER } from "../../../core/kernel/index.ts";
+import type { Instant, Rng } from "../../../core/kernel/index.ts";
+import type { OpenRingCommand, RingEvent } from "./events.ts";
+import { NO_POSITION } from "./ledger.ts";
+import type {
+  Grant,
+  Ledger,
+  LedgerChange,
+  LedgerPosition,
+  LedgerRecord,
+  ViewMember,
+} from "./ledger.ts";
+import type { QuorumRule } from "./quorums.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import type { AgreementTiming } from "./timing.ts";
+import type { KeyClaim, RingMessage, RingStatus, RingWish } from "./wire.ts";
+
+export interface RingState {
+  readonly name: string;
+  readonly rule: QuorumRule;
+  readonly run: number;
+  /** The wall clock when the monotonic one was 0. */
+  readonly wallOrigin: number;
+  isDormant: boolean;
+  hasLeft: boolean;
+
+  // What a disk keeps.
+  seat: number;
+  formerSeat: number;
+  /** It accepts nothing of an earlier term. */
+  term: number;
+  ledger: Ledger | undefined;
+  /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
+  floor: number;
+  /** The ticks of a ledger that it has left, for the case that the ring is founded again. */
+  ticks: readonly Grant[];
+
+  // As a follower.
+  /** Like `floor`, for a ledger from the other side of a split brain. */
+  strangersFloor: number;
+  /**
+   * What the program wants, and what was sent to the coordinator. They differ while the node still
+   * holds grants.
+   */
+  wanted: RingWish;
+  told: RingWish;
+  /** It has asked to be removed, and acts no more until that is done. */
+  isRetired: boolean;
+  coordinator: string | undefined;
+  /** Since when it has no coordinator. */
+  leaderlessSince: Instant;
+  isCommitted: boolean;
+  /** The view of the last ledger that is known to be committed. */
+  committed: readonly ViewMember[] | undefined;
+  /** Records that have changed since then; `undefined` if any may have. */
+  changedRecords: string[] | undefined;
+  /** The end of its lease; `undefined` if it has none. */
+  leaseUntil: Instant | undefined;
+  /** The latest end of the leases that this node has helped to grant. */
+  leasesEndAt: Instant;
+  /** The longest `graceMs` of a coordinator. */
+  graceMs: number;
+  lastBeat: { readonly term: number; readonly round: number };
+  readonly claims: Map<number, OwnClaim>;
+
+  // As a candidate.
+  /** The election timer: when the node gives up its coordinator or its attempt, or begins one. */
+  campaignAt: Instant;
+  campaignedAt: Instant;
+  /** Attempts at an election in all, and failed ones since it last had a coordinator. */
+  attempts: number;
+  failures: number;
+  highestTerm: number;
+  election: Election | undefined;
+  /** Members that did not answer its last attempt, and have sent nothing since. */
+  unanswered: Set<string>;
+  /** In a large cluster, the members that have shown that they have the ring open, since it had a coordinator. */
+  readonly contacts: Set<string>;
+  /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
+  awaited: readonly string[] | undefined;
+
+  lead: CoordinatorState | undefined;
+  readonly arbitration: Arbitration;
+  readonly disk: Disk;
+  /** Messages in order. Each waits until the disk has `count` changes. */
+  readonly outbox: { readonly to: string; readonly message: RingMessage; readonly count: number }[];
+}
+
+export interface OwnClaim extends KeyClaim {
+  readonly since: Instant;
+  /** `ending`: it has lost its grant, and its work may still run. A tick is `held` until the ledger says that it is taken. */
+  phase: "waiting" | "held" | "ending";
+  token: number;
+}
+
+export interface Election {
+  /** 0 during the pre-vote. */
+  readonly term: number;
+  /** Whether all members of the cluster are asked. */
+  readonly isWide: boolean;
+  readonly asked: Set<string>;
+  readonly pending: Set<string>;
+  readonly answers: Map<string, RingStatus>;
+}
+
+/** A claim as the coordinator keeps it. */
+export interface QueuedClaim extends KeyClaim {
+  readonly since: Instant;
+  token: number;
+}
+
+/** A stamp of a follower, and when the coordinator got it. */
+interface Stamp {
+  readonly stamp: number;
+  readonly at: Instant;
+}
+
+export interface Follower {
+  readonly name: string;
+  readonly seat: number;
+  readonly run: number;
+  wish: RingWish;
+  /** The latest version and round of this term that it has answered. */
+  version: number;
+  round: number;
+  missedBeats: number;
+  latest: Stamp;
+  /** Becomes a lease when a quorum has answered that round. */
+  offer: (Stamp & { readonly round: number }) | undefined;
+  /** The stamp of a lease that the next beat brings. */
+  granted: number | undefined;
+  readonly claims: Map<number, QueuedClaim>;
+}
+
+export interface CoordinatorState {
+  readonly electedAt: Instant;
+  readonly followers: Map<string, Follower>;
+  /** Members of the view that have said that they do not have the ring open. */
+  readonly closed: Set<string>;
+  /** The first change of this term, which followers that enrol can use in place of a snapshot. */
+  opening: LedgerChange | undefined;
+  /** The latest committed version; 0 before the first of this term. */
+  committedVersion: number;
+  /** Whether the ledger may need a change. */
+  isDue: boolean;
+  isPriorCommitSent: boolean;
+  /** When the coordinator next checks its timeouts. */
+  reviewAt: Instant;
+  witnesses: readonly string[];
+  /**
+   * Before the last member leaves: the members that were asked whether they have just opened the
+   * ring.
+   */
+  finalPoll: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
+  /** It admits no member before this. */
+  admitsAt: Instant;
+  /** New tokens must exceed this. */
+  floor: number;
+  /** The last token that a follower has brought from the other side of a split brain. */
+  strangersFloor: number;
+  /** By run, the version in which its weight changed. */
+  readonly reweighedIn: Map<number, number>;
+  /** By key, when a tick may be forgotten. */
+  readonly ticksEndAt: Map<string, Instant>;
+  /** Commands `record` that wait, and the ids of those in the publication under way. */
+  writes: { readonly id: number; readonly records: readonly LedgerRecord[] }[];
+  writing: number[];
+  readonly checkpoint: {
+    series: string;
+    number: number;
+    /** Records that leave the ledger when all members have kept the next checkpoint; `undefined` if none is named. */
+    covered: Set<string> | undefined;
+    dueAt: Instant;
+  };
+
+  round: number;
+  confirmedRound: number;
+  leasedRound: number;
+  beats: number;
+  unconfirmedBeats: number;
+  beatAt: Instant;
+  /** An extra round, for a follower without a lease. */
+  extraRoundAt: Instant;
+  /** When all leases of earlier terms have ended; and by run, those of this term. */
+  readonly inheritedEndAt: Instant;
+  readonly leasesEndAt: Map<number, Instant>;
+}
+
+/** What a coordinator keeps at an arbiter. */
+export interface LeaderRecord {
+  readonly term: number;
+  readonly round: number;
+  readonly coordinator: string;
+  readonly run: number;
+  /** The seats that have all commits. None if the ring has ended. */
+  readonly seats: readonly number[];
+  /** No greater token was given. */
+  readonly ceiling: number;
+}
+
+export interface Arbitration {
+  /** The latest record that this node has read or written, and since when it knows that version. */
+  version: string | undefined;
+  leader: LeaderRecord | undefined;
+  seenAt: Instant;
+  calls: number;
+  /** The call under way: a read, or a compare-and-swap for this record. */
+  call: { readonly leader: LeaderRecord | undefined } | undefined;
+  /** A swap without an answer, which may have taken effect. */
+  inDoubt: LeaderRecord | undefined;
+  /** After a failure, no call before this. */
+  pausedUntil: Instant;
+  /** The term whose coordinator has handed over to this node. */
+  handedOver: number;
+}
+
+interface Disk {
+  readonly isUsed: boolean;
+  /** Changes so far, those that the disk is asked for, and those that it has. */
+  count: number;
+  asked: number;
+  saved: number;
+}
+
+/** One input at one ring. */
+export interface RingStep {
+  readonly self: string;
+  readonly ring: RingState;
+  readonly cluster: ClusterState;
+  readonly timing: AgreementTiming;
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly notify: (event: RingEvent) => void;
+  /** This node has begun or ceased to depend on that member. */
+  readonly relink: (name: string) => void;
+  /** Sends all members a notice of this coordinator. */
+  readonly spreadNotice: () => void;
+}
+
+type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
+
+/** Sends a message of the present term, unless it names another. */
+export function sendTo({ ring }: RingStep, to: string, body: Body<RingMessage>): void {
+  const message = { ring: ring.name, term: ring.term, ...body } as RingMessage;
+  ring.outbox.push({ to, message, count: ring.disk.count });
+}
+
+/** Marks the state as changed. Messages from now on wait until the disk has it. */
+export function persist({ disk }: RingState): void {
+  if (disk.isUsed) disk.count++;
+}
+
+export function ledgerPositionOf({ ledger }: RingState): LedgerPosition {
+  return ledger?.position ?? NO_POSITION;
+}
+
+/** A number of 48 bits, never 0. */
+export function drawId(rng: Rng): number {
+  return rng.below(0x1_0000) * 0x1_0000_0000 + rng.below(0xffff_ffff) + 1;
+}
+
+/**
+ * Random low bits, because two sides of a partition can draw in the same ms. With 10 bits, the
+ * numbers stay safe integers until the year 2248.
+ */
+const DRAWS_PER_MS = 1024;
+
+/** A number that grows with the wall clock. */
+export function drawTimed({ ring, now, rng }: RingStep): number {
+  return Math.max(1, Math.floor(ring.wallOrigin + now)) * DRAWS_PER_MS + rng.below(DRAWS_PER_MS);
+}
+
+export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
+  const { ring: name, rule, isEligible, weight, isDormant } = command;
+  const wish = { isEligible, weight, isClosing: false };
+  const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
+  const noCall = { calls: 0, call: undefined, inDoubt: undefined, pausedUntil: now };
+  return {
+    name,
+    rule,
+    run: drawId(rng),
+    wallOrigin: command.wallMs - now,
+    isDormant,
+    hasLeft: false,
+    seat: drawId(rng),
+    formerSeat: 0,
+    term: 0,
+    ledger: undefined,
+    floor: 0,
+    ticks: [],
+    strangersFloor: 0,
+    wanted: wish,
+    told: wish,
+    isRetired: false,
+    coordinator: undefined,
+    leaderlessSince: now,
+    isCommitted: false,
+    committed: undefined,
+    changedRecords: undefined,
+    leaseUntil: undefined,
+    leasesEndAt: now,
+    graceMs: 0,
+    lastBeat: { term: 0, round: 0 },
+    claims: new Map(),
+    campaignAt: isDormant ? NEVER : now,
+    campaignedAt: now,
+    attempts: 0,
+    failures: 0,
+    highestTerm: 0,
+    election: undefined,
+    unanswered: new Set(),
+    contacts: new Set(),
+    awaited: undefined,
+    lead: undefined,
+    arbitration: { ...nothingRead, ...noCall },
+    disk: { isUsed: command.hasDisk, count: 0, asked: 0, saved: 0 },
+    outbox: [],
+  };
+}

@@ -1,0 +1,62 @@
+/**
+ * What a voter keeps on a disk: its seat, its term and its ledger. With them, a restarted process is the same voter.
+ * @module
+ */
+import { DecodeError, later } from "../../../core/kernel/index.ts";
+import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
+import type { RingStep } from "./ring-state.ts";
+import { VOTER_STATE } from "./wire.ts";
+import type { VoterState } from "./wire.ts";
+
+/** Asks for a write, if something has changed and none is under way. */
+export function saveVoter({ ring, notify }: RingStep): void {
+  const { disk, name, term, seat, formerSeat, floor, ticks } = ring;
+  if (disk.asked === disk.count || disk.saved < disk.asked) return;
+  const ledger = ring.ledger && snapshotOf(ring.ledger);
+  const rule = String(ring.rule);
+  const state = {
+    type: "voterState",
+    ring: name,
+    term,
+    rule,
+    seat,
+    formerSeat,
+    floor,
+    ledger,
+    ticks,
+  } as const;
+  const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
+  VOTER_STATE.encodeInto(state, bytes, 0);
+  disk.asked = disk.count;
+  notify({ type: "ringSave", count: disk.count, bytes });
+}
+
+/** Restores the state of an earlier process. If that had another policy, only its tokens count. */
+export function restoreVoter({ ring, now, timing }: RingStep, bytes: Uint8Array): void {
+  const state = decode(bytes);
+  if (state?.ring !== ring.name) return;
+  ring.floor = state.floor;
+  ring.ticks = state.ticks;
+  if (state.rule !== String(ring.rule)) {
+    ring.floor = Math.max(state.floor, state.ledger?.lastToken ?? 0);
+    return;
+  }
+  ring.seat = state.seat;
+  ring.formerSeat = state.formerSeat;
+  ring.term = state.term;
+  if (state.ledger === undefined) return;
+  ring.ledger = applyChange(emptyLedger(), state.ledger);
+  // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
+  ring.leasesEndAt = later(now, timing.graceMs);
+}
+
+function decode(bytes: Uint8Array): VoterState | undefined {
+  const { prefix } = VOTER_STATE;
+  if (prefix.some((byte, i) => bytes[i] !== byte)) return undefined;
+  try {
+    return VOTER_STATE.decode(bytes, prefix.length, bytes.length);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

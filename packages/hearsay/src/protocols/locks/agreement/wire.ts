@@ -1,0 +1,387 @@
+/**
+ * Messages of agreement in sessions, each `08 6d kind [fields]`. They share the channel id of
+ * messages to members.
+ *
+ *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
+ *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
+ *                   publish, beat ──▶ ◀── accepted;   commit, takeOver, farewell ──▶
+ *     any member    notice of a coordinator ──▶ ◀── noticed
+ *     operator      dismiss ──▶ ◀── dismissed
+ *
+ * @see docs/protocols/agreement.md
+ * @module
+ */
+import { bool, bytes, channelMessage, float64, int, list } from "../../../core/codec/index.ts";
+import { optional, record, text } from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../../core/kernel/index.ts";
+import { WHOLE_RING } from "../../../core/multicast/index.ts";
+import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
+import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
+
+export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
+
+/** The membership that a node requests in a ring. */
+export interface RingWish {
+  /** Whether it wants to be a member. Others only follow the view. */
+  readonly isEligible: boolean;
+  readonly weight: number;
+  readonly isClosing: boolean;
+  /** The latest checkpoint that its store has. */
+  readonly kept?: string | undefined;
+}
+
+/** A request for a job, a lock or a tick. */
+export interface KeyClaim {
+  readonly id: number;
+  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  readonly key: string;
+  /** How long a tick is remembered; 0 for the others. */
+  readonly ttlMs: number;
+  /** A claim of the same node whose grant passes to this one, with a new token; else 0. */
+  readonly replaces: number;
+  /** Whether the job moves here from a member that comes later in its line. */
+  readonly rebalances: boolean;
+}
+
+/** A claim as its node sends it to the coordinator. */
+export interface ReportedClaim extends KeyClaim {
+  /** Keeps its place in the queue when the coordinator changes. */
+  readonly waitedMs: number;
+  /** The token with which its work runs; 0 if it does not. */
+  readonly token: number;
+}
+
+interface OfRing<Type extends string> {
+  readonly type: Type;
+  readonly ring: string;
+}
+
+interface OfTerm<Type extends string> extends OfRing<Type> {
+  readonly term: number;
+}
+
+/** Raft's RequestVote. With the term 0 it is a pre-vote, and binds no voter. */
+export interface VoteRequest extends OfTerm<"canvass"> {
+  readonly attempt: number;
+  readonly rule: string;
+  readonly position: LedgerPosition;
+}
+
+export interface RingStatus extends OfTerm<"status"> {
+  readonly attempt: number;
+  /** Empty if the node does not have the ring open. */
+  readonly rule: string;
+  /** It has promised this term to the candidate. */
+  readonly isVote: boolean;
+  readonly position: LedgerPosition;
+  readonly seat: number;
+  /** The seat whose ledger it has given up. */
+  readonly formerSeat: number;
+  readonly run: number;
+  readonly wish: RingWish;
+  /** Within this time, all leases end that it has helped to grant. */
+  readonly leasesMs: number;
+  /** The one that it follows; if the ring is not open, the last one that it knows of. */
+  readonly coordinator: string;
+  /** Some voters of the last view that it knows of. */
+  readonly witnesses: readonly string[];
+  /** Its process is so young that it may yet open the ring, with its votes on a disk. */
+  readonly isStarting: boolean;
+  /** With a vote: the ticks of a ledger that it has left. */
+  readonly ticks: readonly Grant[];
+}
+
+/** Goes to all members, itself or as a notice, so that none founds the ring again. */
+export interface RingAnnouncement extends OfTerm<"announce"> {
+  readonly rule: string;
+  readonly lineage: number;
+  readonly witnesses: readonly string[];
+  /** The last member has left the ring. */
+  readonly isOver: boolean;
+  /** For the ring that follows it, also under another policy. */
+  readonly lastToken: number;
+}
+
+export interface Enrol extends OfTerm<"enrol"> {
+  readonly seat: number;
+  readonly run: number;
+  readonly wish: RingWish;
+  /** The id of its ledger. */
+  readonly id: number;
+  /** See `RingState.floor` and `RingState.strangersFloor`. */
+  readonly floor: number;
+  readonly strangersFloor: number;
+  readonly stamp: number;
+  readonly claims: readonly ReportedClaim[];
+}
+
+export interface Beat extends OfTerm<"beat"> {
+  readonly round: number;
+  /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
+  readonly stamp: number | undefined;
+  /** The lease is for this ledger. A follower that has missed it may have been evicted by it. */
+  readonly version: number;
+  readonly leaseMs: number;
+  readonly graceMs: number;
+}
+
+export interface Accepted extends OfTerm<"accepted"> {
+  readonly version: number;
+  readonly round: number;
+  /** The sender's monotonic clock. */
+  readonly stamp: number;
+}
+
+export interface LedgerCommit extends OfTerm<"commit"> {
+  readonly version: number;
+  /** Only the view before has given its quorum, and the coordinator cannot wait for the new one. */
+  readonly isPriorOnly: boolean;
+}
+
+export type Publish = OfTerm<"publish"> & { readonly change: LedgerChange };
+type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
+type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
+type Release = OfTerm<"release"> & { readonly id: number };
+
+/** What a follower sends its coordinator. */
+export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
+/** What a coordinator sends its followers. */
+export type CoordinatorMessage =
+  | Publish
+  | LedgerCommit
+  | Beat
+  | OfTerm<"takeOver">
+  | OfTerm<"farewell">;
+export type RingMessage =
+  | VoteRequest
+  | RingStatus
+  | RingAnnouncement
+  | FollowerMessage
+  | CoordinatorMessage;
+
+interface Dismiss {
+  readonly type: "dismiss";
+  readonly id: number;
+  readonly name: string;
+}
+
+interface Dismissed {
+  readonly type: "dismissed";
+  readonly id: number;
+  /** Whether a view that it knows has the name. */
+  readonly isKnown: boolean;
+}
+
+/** An announcement as other members pass it on. */
+export interface Notice {
+  readonly ring: string;
+  readonly term: number;
+  readonly lineage: number;
+  readonly coordinator: string;
+  /** Orders the notices of one coordinator, which can overtake each other. */
+  readonly serial: number;
+  readonly rule: string;
+  readonly witnesses: readonly string[];
+}
+
+export interface NoticeWave {
+  readonly type: "notice";
+  readonly id: number;
+  readonly reach: number;
+  readonly notice: Notice;
+}
+
+export interface NoticeEcho {
+  readonly type: "noticed";
+  readonly id: number;
+  /** Of the ring places of the members that have the notice. */
+  readonly sum: number;
+}
+
+export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeWave | NoticeEcho;
+
+/** What a voter keeps on its disk. */
+export interface VoterState extends OfTerm<"voterState"> {
+  readonly rule: string;
+  readonly seat: number;
+  readonly formerSeat: number;
+  readonly floor: number;
+  readonly ledger: LedgerChange | undefined;
+  readonly ticks: readonly Grant[];
+}
+
+/** Members in a list of a ring. A message with more is dropped. Far above any real ring. */
+const MAX_MEMBERS = 65_536;
+/**
+ * Records in a message about a ledger. A message with more is dropped. Far above what a full ledger
+ * has, as is the next.
+ */
+const MAX_RECORDS: number = 1 << 22;
+const RECORD_BYTES: number = 64 << 20;
+
+/**
+ * Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be
+ * written. Room for 2⁴⁰ steps.
+ */
+const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
+
+const count = int(0, MAX_COUNT);
+/** NaN would differ from itself, so the coordinator would publish it for ever. */
+const weight: Field<number> = {
+  ...float64(),
+  read(reader) {
+    const value = float64().read(reader);
+    if (value >= 0 && value < Infinity) return value;
+    throw new DecodeError("outOfRange", `weight ${value} is not a finite number from 0 on`);
+  },
+};
+const name = text(1024);
+const rule = text(16);
+const names = list(name, MAX_MEMBERS);
+const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
+const ring = text(MAX_GROUP_BYTES);
+const head = { ring, term: count };
+
+const wish = record<RingWish>(
+  { isEligible: bool(), weight, isClosing: bool(), kept: optional(text(64)) },
+  1,
+);
+const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
+const claim = record<ReportedClaim>({
+  id: count,
+  key,
+  ttlMs: count,
+  replaces: count,
+  rebalances: bool(),
+  waitedMs: count,
+  token: count,
+});
+const member = record<ViewMember>({
+  name,
+  seat: count,
+  run: count,
+  weight,
+  settledWeight: weight,
+  isVoter: bool(),
+});
+const grant = record<Grant>({
+  key,
+  run: count,
+  claim: count,
+  token: count,
+  ttlMs: count,
+  isRecalled: bool(),
+  isTaken: bool(),
+});
+const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
+const change = record<LedgerChange>({
+  position,
+  baseId: count,
+  prior: optional(list(member, MAX_MEMBERS)),
+  members: list(member, MAX_MEMBERS),
+  removed: list(count, MAX_MEMBERS),
+  grants: list(grant, MAX_GRANTS),
+  released: list(key, MAX_GRANTS),
+  records: list(entry, MAX_RECORDS),
+  lastToken: count,
+  elders: names,
+});
+
+const notice = record<Notice>({
+  ...head,
+  lineage: count,
+  coordinator: name,
+  serial: count,
+  rule,
+  witnesses: names,
+});
+const place = int(0, WHOLE_RING);
+
+const channel = AGREEMENT_CHANNEL;
+
+export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
+  channelMessage<VoteRequest>(channel, 32, "canvass", { ...head, attempt: count, rule, position }),
+  channelMessage<RingStatus>(channel, 33, "status", {
+    ...head,
+    attempt: count,
+    rule,
+    isVote: bool(),
+    position,
+    seat: count,
+    formerSeat: count,
+    run: count,
+    wish,
+    leasesMs: count,
+    coordinator: name,
+    witnesses: names,
+    isStarting: bool(),
+    ticks: list(grant, MAX_GRANTS),
+  }),
+  channelMessage<RingAnnouncement>(channel, 34, "announce", {
+    ...head,
+    rule,
+    lineage: count,
+    witnesses: names,
+    isOver: bool(),
+    lastToken: count,
+  }),
+  channelMessage<Enrol>(channel, 35, "enrol", {
+    ...head,
+    seat: count,
+    run: count,
+    wish,
+    id: count,
+    floor: count,
+    strangersFloor: count,
+    stamp: float64(),
+    claims: list(claim, MAX_CLAIMS),
+  }),
+  channelMessage<WishMessage>(channel, 36, "wish", { ...head, wish }),
+  channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
+  channelMessage<Release>(channel, 38, "release", { ...head, id: count }),
+  channelMessage<Publish>(channel, 39, "publish", { ...head, change }),
+  channelMessage<LedgerCommit>(channel, 40, "commit", {
+    ...head,
+    version: count,
+    isPriorOnly: bool(),
+  }),
+  channelMessage<Beat>(channel, 41, "beat", {
+    ...head,
+    round: count,
+    stamp: optional(float64()),
+    version: count,
+    leaseMs: count,
+    graceMs: count,
+  }),
+  channelMessage<Accepted>(channel, 42, "accepted", {
+    ...head,
+    version: count,
+    round: count,
+    stamp: float64(),
+  }),
+  channelMessage<OfTerm<"takeOver">>(channel, 43, "takeOver", head),
+  channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
+  channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
+  channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
+  // The directory has the kinds 48 to 53.
+  channelMessage<NoticeWave>(channel, 54, "notice", { id: count, reach: place, notice }),
+  channelMessage<NoticeEcho>(channel, 55, "noticed", { id: count, sum: place }),
+];
+
+/** Never sent. Its kind is the version of the file's format. */
+export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
+  channel,
+  1,
+  "voterState",
+  {
+    ...head,
+    rule,
+    seat: count,
+    formerSeat: count,
+    floor: count,
+    ledger: optional(change),
+    ticks: list(grant, MAX_GRANTS),
+  },
+);

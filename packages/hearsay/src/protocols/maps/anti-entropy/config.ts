@@ -1,0 +1,102 @@
+/**
+ * Options of anti-entropy.
+ * @module
+ */
+import { DAY_MS, option, optionError, optionTable, SECOND_MS } from "../../../core/kernel/index.ts";
+import type { OptionTable } from "../../../core/kernel/index.ts";
+
+export interface AntiEntropyConfig {
+  /**
+   * Ms between two rounds. In each, a node compares its stores with one peer.
+   * @default 1000
+   */
+  readonly intervalMs: number;
+  /**
+   * Peers that get a change at once in a machine without a directory.
+   * `Infinity` for all. With 0, no replica gets it, and changes are left to comparisons.
+   * @default 3
+   */
+  readonly newsFanout: number;
+  /**
+   * How often such peers pass on a change that is new to them. With 0, only the origin sends it. @default 8
+   */
+  readonly newsHops: number;
+  /** Stores of a node. More are refused with `ERR_QUEUE_FULL`. @default 1024 */
+  readonly maxStores: number;
+  /**
+   * Stores compared in one round. If there are more, they take turns. @default 64
+   */
+  readonly storesPerRound: number;
+  /**
+   * Bytes of one message, also on streams. More are not sent, or end the stream (`tooLarge`). @default 262144
+   */
+  readonly maxWordsBytes: number;
+  /**
+   * Rows that this node sends in one message of a comparison. Fewer make turns of the event loop
+   * shorter, and need more round trips. @default 16777216
+   */
+  readonly maxWordsRows: number;
+  /** Bytes of one packet. Larger messages use a connection. @default 1200 */
+  readonly packetBytes: number;
+  /**
+   * Bytes sent in one round. The rest follows in the next round (`overBudget`).
+   * @default 32 MiB
+   */
+  readonly maxRoundBytes: number;
+  /**
+   * Messages answered in one round. More are not answered (`tooManyAnswers`).
+   * @default 1024
+   */
+  readonly maxAnswers: number;
+  /**
+   * Messages of one comparison, both sides together. More are not answered (`talkTooLong`). @default 1024
+   */
+  readonly maxSteps: number;
+  /**
+   * Streams at the same time: own ones, and as many of others. More are not opened
+   * (`tooManyTalks`). @default 16
+   */
+  readonly maxStreams: number;
+}
+
+/**
+ * A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic.
+ * The fanout is that of memberlist, and eight hops reach thousands. A message holds four of the
+ * largest values, and a packet fits IPv6's least MTU of 1,280. The other limits bound what one peer
+ * can make this node do.
+ */
+export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<AntiEntropyConfig>(
+  {
+    intervalMs: option.integer(1, DAY_MS, SECOND_MS),
+    newsFanout: option.rule(`a whole number in 0..${1 << 20}, or Infinity`, isFanout, 3),
+    newsHops: option.integer(0, 64, 8),
+    maxStores: option.integer(1, 1 << 20, 1024),
+    storesPerRound: option.integer(1, 65_536, 64),
+    maxWordsBytes: option.integer(1024, 16 << 20, 256 << 10),
+    maxWordsRows: option.integer(64, 16 << 20, 16 << 20),
+    packetBytes: option.integer(128, 65_000, 1200),
+    maxRoundBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
+    maxAnswers: option.integer(1, 1 << 20, 1024),
+    maxSteps: option.integer(2, 65_535, 1024),
+    maxStreams: option.integer(1, 4096, 16),
+  },
+  {
+    check({ packetBytes, maxWordsBytes }) {
+      if (packetBytes <= maxWordsBytes) return;
+      throw optionError("packetBytes", "no more than maxWordsBytes", packetBytes);
+    },
+  },
+);
+
+/** The defaults of `AntiEntropyConfig`. */
+export const ANTI_ENTROPY_DEFAULTS: AntiEntropyConfig = ANTI_ENTROPY_OPTIONS.defaults;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveAntiEntropyConfig(partial?: Partial<AntiEntropyConfig>): AntiEntropyConfig {
+  return ANTI_ENTROPY_OPTIONS.resolve(partial);
+}
+
+function isFanout(value: unknown): boolean {
+  if (typeof value !== "number") return false;
+  return value === Infinity || (Number.isInteger(value) && value >= 0 && value <= 1 << 20);
+}

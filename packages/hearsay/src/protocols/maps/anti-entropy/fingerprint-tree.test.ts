@@ -1,0 +1,86 @@
+/** The tree of fingerprints against the simplest thing that does the same. */
+import { describe, expect, test } from "vitest";
+import { Sfc32 } from "../../../core/kernel/index.ts";
+import { FingerprintTree, POSITIONS } from "./fingerprint-tree.ts";
+import { HASHER } from "./fingerprint.ts";
+
+describe("the tree", () => {
+  test("says of any range what adding up would say, as slots come and go", () => {
+    const rng = new Sfc32(1);
+    const tree = new FingerprintTree(20);
+    const slots = new Map<number, { position: number; high: number; low: number }>();
+    const all = (from: number, to: number) => {
+      const sum = { count: 0, high: 0, low: 0 };
+      for (const { position, high, low } of slots.values()) {
+        if (position < from || position >= to) continue;
+        sum.count++;
+        sum.high = (sum.high + high) >>> 0;
+        sum.low = (sum.low + low) >>> 0;
+      }
+      return sum;
+    };
+    for (let i = 0; i < 3000; i++) {
+      const slot = rng.below(900);
+      if (slots.has(slot)) {
+        tree.delete(slot);
+        slots.delete(slot);
+      } else {
+        // Some at both ends, and some at one place.
+        const position = [0, POSITIONS - 1, 77][rng.below(30)] ?? rng.below(POSITIONS);
+        const row = { position, high: rng.below(POSITIONS), low: rng.below(POSITIONS) };
+        slots.set(slot, row);
+        tree.add(slot, row.position, row.high, row.low);
+      }
+      if (i % 20 !== 0) continue;
+      const [from, to] = [rng.below(POSITIONS), rng.below(POSITIONS)].toSorted((a, b) => a - b) as [
+        number,
+        number,
+      ];
+      expect(tree.sum(from, to)).toEqual(all(from, to));
+      expect(tree.total).toEqual(all(0, POSITIONS));
+      const inside = tree.slots(from, to).map((one) => tree.positionOf(one));
+      expect(inside).toHaveLength(all(from, to).count);
+      const positions = [...slots.values()]
+        .map(({ position }) => position)
+        .toSorted((a, b) => a - b);
+      const rank = rng.below(positions.length + 2);
+      expect(tree.positionOfRank(rank)).toBe(positions[rank] ?? POSITIONS);
+      expect(tree.rankOf(from)).toBe(positions.filter((position) => position < from).length);
+    }
+  });
+
+  test("deepens as it fills, no further than it may, and says the same", () => {
+    const [shallow, deep] = [new FingerprintTree(5), new FingerprintTree(20)];
+    for (let slot = 0; slot < 10_000; slot++) {
+      const { high, low } = HASHER.begin(0).word(slot).end();
+      shallow.add(slot, high, high, low);
+      deep.add(slot, high, high, low);
+    }
+    expect([shallow.depth, deep.depth]).toEqual([5, 12]);
+    for (let i = 0; i < 32; i++) {
+      const [from, to] = [i * 2 ** 27, (i + 1) * 2 ** 27];
+      expect(shallow.sum(from, to)).toEqual(deep.sum(from, to));
+    }
+  });
+
+  test("spreads keys that are alike evenly", () => {
+    const tree = new FingerprintTree(20);
+    for (let i = 0; i < 20_000; i++) tree.add(i, HASHER.begin(1).text(`key-${i}`).high, 1, 1);
+    const counts = Array.from(
+      { length: 64 },
+      (_, i) => tree.sum(i * 2 ** 26, (i + 1) * 2 ** 26).count,
+    );
+    // 312.5 expected, standard deviation 17.5.
+    expect(Math.min(...counts)).toBeGreaterThan(312 - 5 * 17.5);
+    expect(Math.max(...counts)).toBeLessThan(313 + 5 * 17.5);
+  });
+});
+
+test("the hash of a text is that of its characters and its length, as other nodes compute it", () => {
+  for (const text of ["", "k", "customers:sessions:7919", "größe 🙂"]) {
+    HASHER.begin(3);
+    for (let i = 0; i < text.length; i++) HASHER.word(text.charCodeAt(i));
+    const expected = HASHER.word(text.length).end();
+    expect(HASHER.begin(3).text(text).end()).toEqual(expected);
+  }
+});

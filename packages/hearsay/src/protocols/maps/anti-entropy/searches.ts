@@ -1,0 +1,419 @@
+/**
+ * A store that was just opened looks for a replica that has the contents, and compares itself with that one.
+ *
+ *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
+ *                          ├─ searching ─▶ waits for a new answer
+ *                          └─ silent ────▶ the next ancestor
+ *     the root asks all replicas. If all search too, the one with the most rows counts as complete.
+ *
+ * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent replica may have the
+ * contents: the root waits until it answers, closes the store, or is declared dead.
+ *
+ * On an overloaded node, answers wait unread. So it does not count the time in which it waits for a replica. It may also declare a living
+ * replica dead, so it gives that one the whole time limit to refute.
+ * @module
+ */
+import { Deadlines, later, NEVER, NO_PEER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { HASHER } from "./fingerprint.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Seek, Sought } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { StoreSearch } from "./store.ts";
+
+/** What a node knows in its search for the contents of one store. */
+interface SearchState {
+  /** `givenUp`: the application has ended the search, because its node ends. The store is no source for others. */
+  phase: "opening" | "searching" | "givenUp";
+  /** When the next try is due; `NEVER` until the replicas are known. */
+  dueAt: Instant;
+  /** When it began, or when contents last came. */
+  since: Instant;
+  /** Tries since then. */
+  tries: number;
+  /** Whether a member was declared dead during the search. */
+  hasLost: boolean;
+  /** Whether a comparison has begun in this try. */
+  hasCompared: boolean;
+  /** The most rows that a complete replica has said it has. */
+  mostRows: number;
+  /** The latest answer of each replica. */
+  readonly answers: Map<PeerId, Pick<Sought, "state" | "rows">>;
+  /** Questions to each replica since its latest answer. */
+  readonly unanswered: Map<PeerId, number>;
+  /** Replicas that get an answer when the phase changes. */
+  readonly askers: Set<PeerId>;
+  /** At a root: the replicas whose answer is missing. `undefined` while this node waits for one of its ancestors. */
+  awaited: Set<PeerId> | undefined;
+  /** Those of them that have not been asked in this try, the next one last. */
+  queue: PeerId[];
+  /** Unlisted members that have not been asked in this pass, and the passes that are over. */
+  unlisted: PeerId[];
+  passes: number;
+}
+
+/**
+ * Time between two tries. It grows, so that a node that is too busy to read the answers does not
+ * get more of them. From a round trip between continents to one round.
+ */
+const TRY_MS = { first: 200, longest: RESPONSE_MS } as const;
+/**
+ * In every so many tries, a node asks its parent again, and uses sessions: they find a way round,
+ * and show that a process has ended. So does each try while a stream is stalled. Sessions cost
+ * connections.
+ */
+const THOROUGH_EVERY = 3;
+/**
+ * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for
+ * one more. The answers fit a socket's buffer.
+ */
+const ASKED = { first: 8, later: 64, posted: 8 } as const;
+/**
+ * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
+ * minute. Time in which this node is overloaded does not count.
+ */
+const MAX_SEARCH_MS = 65_000;
+/**
+ * Without a directory, members that do not hold a store are silent. A search ends after so many
+ * tries, 3.2 s, and asks at most so many members in one. These tries reach about 200 members.
+ */
+const UNLISTED = { tries: 6, most: 64 } as const;
+/**
+ * Children of a node in the tree of a search. 1,000 replicas make five levels, and none sends the
+ * map to more than four.
+ */
+const CHILDREN = 4;
+
+export class Searches {
+  readonly #parts: AntiEntropyParts;
+  private readonly states = new Map<string, SearchState>();
+  private readonly due = new Deadlines<string>();
+  private busyUntil = 0 as Instant;
+
+  constructor(parts: AntiEntropyParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.due.next;
+  }
+
+  has(store: string): boolean {
+    return this.states.has(store);
+  }
+
+  /** Whether this node and the other replicas know each other. The application begins a search when the node knows its members. */
+  knowsReplicas(store: string): boolean {
+    return this.states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);
+  }
+
+  /** Whether a comparison could end a search before all writers send their changes here. */
+  isTooEarly(store: string): boolean {
+    return this.#parts.replicas.hasDirectory && this.states.get(store)?.dueAt === NEVER;
+  }
+
+  opened(store: string): void {
+    if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
+      this.states.set(store, newSearchState());
+    }
+  }
+
+  closed(store: string): void {
+    this.states.delete(store);
+    this.due.delete(store);
+  }
+
+  /** The store has loaded its snapshot. */
+  begin(store: string, context: InputContext): void {
+    const state = this.states.get(store);
+    if (state?.phase !== "opening") return;
+    state.phase = "searching";
+    this.#answerAskers(store, state, context);
+    this.#start(store, state, context);
+  }
+
+  /** Declarations may be settled now. */
+  settled(context: InputContext): void {
+    for (const [store, state] of this.states) this.#start(store, state, context);
+  }
+
+  /** Ends the search if a comparison, or the application, has ended it for the store. */
+  review(store: string, context: InputContext): void {
+    const state = this.states.get(store);
+    const search = this.#searchOf(store);
+    if (state === undefined || search === undefined || state.phase === "givenUp") return;
+    if (search.isOn()) return this.#conclude(store, state, search, context);
+    this.due.delete(store);
+    if (search.isFound()) this.states.delete(store);
+    else state.phase = "givenUp";
+    this.#answerAskers(store, state, context);
+  }
+
+  onSeek({ store, isChosen }: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    const state = this.states.get(store);
+    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
+      state.askers.add(peer);
+      return this.#end(store, state, context);
+    }
+    state?.askers.add(peer);
+    send(peer, this.#answer(store), context, isPosted);
+  }
+
+  onSought(
+    { store, ...answer }: Sought,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const state = this.states.get(store);
+    if (state?.phase !== "searching" || state.dueAt === NEVER) return;
+    const search = this.#searchOf(store) as StoreSearch;
+    state.answers.set(peer, { state: answer.state, rows: answer.rows });
+    state.unanswered.delete(peer);
+    if (answer.state === "complete") {
+      state.mostRows = Math.max(state.mostRows, answer.rows);
+      state.queue = [];
+      state.awaited?.add(peer);
+      if (state.hasCompared && !isPosted) return;
+      state.hasCompared = true;
+      return this.#parts.compare([store], peer, context, isPosted);
+    }
+    const next = state.queue.pop();
+    if (next !== undefined) this.#ask(store, state, next, false, context);
+    if (answer.state !== "opening" && state.awaited?.delete(peer) === true) {
+      this.#conclude(store, state, search, context);
+    }
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onReplica(store: string, peer: PeerId, isOpen: boolean): void {
+    const state = this.states.get(store);
+    if (state === undefined) return;
+    // It may have handed the contents to one that has answered already.
+    const isStale = !isOpen && state.answers.get(peer)?.state !== "searching";
+    if (isStale) [state.awaited, state.queue] = [undefined, []];
+    if (isStale) state.answers.clear();
+    state.answers.delete(peer);
+    state.unanswered.delete(peer);
+    if (isOpen) return;
+    state.askers.delete(peer);
+    state.queue = state.queue.filter((other) => other !== peer);
+  }
+
+  /** This node is overloaded. */
+  onBusy(until: Instant): void {
+    this.busyUntil = until;
+  }
+
+  /** A member was declared dead. */
+  onFailed(now: Instant): void {
+    for (const state of this.states.values()) {
+      state.hasLost = true;
+      if (now < this.busyUntil) state.since = now;
+    }
+  }
+
+  /** The process of a member has ended. */
+  onEnded(peer: PeerId, context: InputContext): void {
+    for (const store of this.states.keys()) {
+      this.onSought({ type: "sought", store, state: "closed", rows: 0 }, peer, false, context);
+    }
+  }
+
+  timeout(context: InputContext): void {
+    for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
+      this.#try(store, this.states.get(store) as SearchState, context);
+    }
+  }
+
+  #searchOf(store: string): StoreSearch | undefined {
+    return this.#parts.stores.get(store)?.comparison.search;
+  }
+
+  #start(store: string, state: SearchState, context: InputContext): void {
+    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsReplicas(store)) return;
+    state.since = context.now;
+    this.#try(store, state, context);
+  }
+
+  #try(store: string, state: SearchState, context: InputContext): void {
+    const { now } = context;
+    const search = this.#searchOf(store) as StoreSearch;
+    state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
+    this.due.set(store, state.dueAt);
+    state.hasCompared = false;
+    if (now < this.busyUntil && state.awaited?.size !== 0) state.since = now;
+    if (!search.isOn()) return this.review(store, context);
+    if (search.isFull() || now - state.since > MAX_SEARCH_MS)
+      return this.#end(store, state, context);
+    const isReceiving = search.isReceiving(now);
+    if (isReceiving) state.since = now;
+    if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
+      [state.tries, state.awaited] = [0, undefined];
+      return;
+    }
+    const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
+    [state.awaited, state.queue] = [undefined, []];
+    if (this.#asksAncestor(store, state, isThorough, context)) return;
+    this.#askAll(store, state, isThorough, context);
+    this.#conclude(store, state, search, context);
+  }
+
+  /** Returns false if this node has no ancestor that answers. It then acts as a root. */
+  #asksAncestor(
+    store: string,
+    state: SearchState,
+    isThorough: boolean,
+    context: InputContext,
+  ): boolean {
+    const { name, peers, replicas } = this.#parts;
+    const [near] = replicas.byZone(store);
+    for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
+      const answer = state.answers.get(peer)?.state;
+      const isSilent = state.unanswered.has(peer);
+      const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
+      if (answer === "closed" || isSlow) continue;
+      if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
+        this.#ask(store, state, peer, isThorough && answer === "complete", context);
+      }
+      if (isSilent) continue;
+      // The ancestor's time limit also ends this search.
+      if (answer === "searching") state.since = context.now;
+      return true;
+    }
+    return false;
+  }
+
+  #askAll(store: string, state: SearchState, isThorough: boolean, context: InputContext): void {
+    const { replicas, unlisted, compare } = this.#parts;
+    const awaited = replicas.possible(store).filter((peer) => {
+      const answer = state.answers.get(peer)?.state;
+      return state.unanswered.has(peer) || (answer !== "searching" && answer !== "closed");
+    });
+    const rankOf = (peer: PeerId): number =>
+      2 * (state.unanswered.get(peer) ?? 0) + Number(!replicas.isNear(peer));
+    state.awaited = new Set(awaited);
+    state.queue = awaited.sort((a, b) => rankOf(b) - rankOf(a));
+    const count = state.tries === 1 ? ASKED.first : ASKED.later;
+    for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
+      this.#ask(store, state, peer, isThorough && i < ASKED.posted, context);
+    }
+    // Unlisted members get a comparison instead of a question: each in turn, and more in each try.
+    if (state.unlisted.length === 0)
+      state.unlisted = unlisted.sample(unlisted.size, NO_PEER, context.rng);
+    const next = state.unlisted.splice(
+      -Math.min(state.tries * state.tries * state.tries, UNLISTED.most),
+    );
+    if (state.unlisted.length === 0) state.passes++;
+    for (const peer of next) compare([store], peer, context);
+  }
+
+  #ask(
+    store: string,
+    state: SearchState,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const seek: Seek = { type: "seek", store, isChosen: false };
+    state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
+    send(peer, seek, context, isPosted);
+  }
+
+  /** If all replicas search, none has more than its snapshot and its first writes. The one with the most goes first. */
+  #conclude(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+    const { replicas, unlisted } = this.#parts;
+    if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
+    if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.busyUntil)) return;
+    const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
+    const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
+    if (search.others() < length && !hasAskedAll) return;
+    const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
+    const [richest] = replicas.possible(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
+    if (richest === undefined || rowsOf(richest) <= search.rows()) {
+      return this.#end(store, state, context);
+    }
+    state.awaited.add(richest);
+    send(
+      richest,
+      { type: "seek", store, isChosen: true },
+      context,
+      state.tries % THOROUGH_EVERY === 0,
+    );
+  }
+
+  #end(store: string, state: SearchState, context: InputContext): void {
+    this.closed(store);
+    const search = this.#searchOf(store) as StoreSearch;
+    const lostRows = search.isFull() ? 0 : Math.max(0, state.mostRows - search.rows());
+    search.end(this.#parts.turn(store, context), lostRows);
+    this.#answerAskers(store, state, context);
+  }
+
+  #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
+    const answer = this.#answer(store);
+    for (const peer of askers) if (this.#parts.peers.has(peer)) send(peer, answer, context);
+  }
+
+  #answer(store: string): Sought {
+    const phase = this.states.get(store)?.phase ?? "complete";
+    if (phase === "givenUp" || this.#parts.stores.get(store) === undefined) {
+      return { type: "sought", store, state: "closed", rows: 0 };
+    }
+    return { type: "sought", store, state: phase, rows: this.#searchOf(store)?.rows() ?? 0 };
+  }
+}
+
+/** In a datagram, unless the session is asked for or goes round a broken link. */
+function send(
+  peer: PeerId,
+  message: Seek | Sought,
+  { effects }: InputContext,
+  isPosted = false,
+): void {
+  if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
+  else effects.send(peer, message);
+}
+
+function newSearchState(): SearchState {
+  return {
+    phase: "opening",
+    dueAt: NEVER,
+    since: NEVER,
+    tries: 0,
+    hasLost: false,
+    hasCompared: false,
+    mostRows: 0,
+    answers: new Map(),
+    unanswered: new Map(),
+    askers: new Set(),
+    awaited: undefined,
+    queue: [],
+    unlisted: [],
+    passes: 0,
+  };
+}
+
+/**
+ * The parent of this node, its grandparent and so on, in a heap of the replicas. Each ancestor ranks before its descendants at every
+ * node, so two nodes that know different replicas never wait for each other. Each store has another order.
+ */
+function ancestorsOf(
+  store: string,
+  self: string,
+  replicas: readonly PeerId[],
+  nameOf: (peer: PeerId) => string,
+): PeerId[] {
+  const rankOf = (name: string): number => HASHER.begin(4).text(store).text(name).high;
+  const own = rankOf(self);
+  const before = replicas
+    .map((peer) => ({ peer, rank: rankOf(nameOf(peer)) }))
+    .filter(({ rank }) => rank < own)
+    .sort((a, b) => a.rank - b.rank || a.peer - b.peer);
+  const ancestors: PeerId[] = [];
+  for (let place = before.length; place > 0;) {
+    place = Math.floor((place - 1) / CHILDREN);
+    ancestors.push(before[place]?.peer as PeerId);
+  }
+  return ancestors;
+}

@@ -1,0 +1,344 @@
+/**
+ * What can be reconciled: the contracts between the machine of anti-entropy and stores of any kind.
+ *
+ *     application ── mutate ──▶ ┌───────┐ ──▶ delta ── news, at once ──▶ some peers ── merge ──▶ their store
+ *                               │ store │
+ *     comparison ◀── reads ──── └───────┘ ◀── merge ── delta ── what was missing, every interval ── one peer
+ *
+ *     begin ──▶ message ──▶ answer ──▶ message ──▶ … ──▶ no answer
+ *
+ * A store is data that merges. A comparison finds the differences of two stores by messages in
+ * turn. Each answer depends only on the message and the store, so nodes keep no state about a
+ * comparison, and one that breaks off costs nothing. Both use bytes, which only they read.
+ *
+ * For a store of your own, implement `DigestStore` with digest, delta and merge, and compare with
+ * `ByDigest`.
+ * @see docs/protocols/anti-entropy.md
+ * @module
+ */
+import type {
+  ChannelSet,
+  Instant,
+  NodeEvent,
+  PeerId,
+  Rng,
+  Saved,
+} from "../../../core/kernel/index.ts";
+import type { Fingerprint } from "./fingerprint.ts";
+
+/** What a store and a comparison are given with each call. Valid during the call. */
+export interface StoreTurn {
+  readonly now: Instant;
+  /**
+   * The wall clock, in ms since 1970, as the application has set it; accurate enough to compare
+   * with other clocks.
+   */
+  readonly wallMs: number;
+  readonly rng: Rng;
+  /** Bytes of the message or the delta that are asked for, at most. */
+  readonly maxBytes: number;
+  /** Rows of that message, at most. @default no limit */
+  readonly maxRows?: number;
+  /** Bytes of a message that fits a packet; larger ones need a connection. */
+  readonly packetBytes: number;
+  /** Sends an event to the application, for example about changes. */
+  notify<E extends NodeEvent>(event: E): void;
+  /** Counts something that was not done, under a stable name. */
+  drop(reason: string): void;
+  /**
+   * Sends a delta to some peers at once, like a mutation. For example that of a death certificate
+   * that became active again, or of several mutations together. `wanted` is the number of copies
+   * that these wait for. `isOneOfMany` says that many deltas go out now.
+   */
+  spread(delta: Uint8Array, wanted?: StoreCopies["wanted"], isOneOfMany?: boolean): void;
+}
+
+/** Data that merges. */
+export interface Store {
+  /**
+   * Performs a mutation of the application: plain data, so that a recording can repeat it. Returns
+   * the delta for others, or `undefined` if nothing changed.
+   * @throws HearsayError which the application gets; nothing has changed then
+   */
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Merges a delta of another node: any number of times, in any order. Returns whether anything has changed; what it has
+   * changed it notifies itself. Parts that it refuses it counts with `turn.drop`.
+   * @throws DecodeError when the bytes are no delta
+   */
+  merge(delta: Uint8Array, turn: StoreTurn): boolean;
+  /** All of its state, as plain data. */
+  save(): Saved;
+  /** Of an empty one. */
+  restore(saved: Saved): void;
+  /** The machine has removed the store. */
+  close?(): void;
+  /** Regular work before comparisons, such as forgetting old data. Its amount is limited. */
+  tend?(turn: StoreTurn): void;
+  /**
+   * Something has happened to a stream that carries a comparison. `isOpen`: there is one that goes on. `hasCome`: a piece of a
+   * message has come on it.
+   */
+  streamed?(isOpen: boolean, hasCome: boolean, now: Instant): void;
+  /** For mutations that wait until other nodes have them. @default none waits */
+  readonly copies?: StoreCopies;
+}
+
+/** The copies that a change waits for. */
+export interface WantedCopies {
+  /** Names the change in the answers. */
+  readonly ticket: number;
+  /** How many other nodes must confirm it. */
+  readonly copies: number;
+  /** Whether it waits for all replicas, too. It needs `StoreOffering.everywhere`. @default false */
+  readonly isForAll?: boolean;
+  /** Whether the store is about to end. Its change then goes on to other members sooner. @default false */
+  readonly isLast?: boolean;
+}
+
+/**
+ * Mutations that wait for copies on other nodes. A peer that reads offers confirms at once.
+ *
+ *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, holder ──
+ */
+export interface StoreCopies {
+  /** What the last mutation waits for; `undefined` if it does not wait. */
+  readonly wanted: WantedCopies | undefined;
+  /** Whether this node is about to end, or to close the store. It then declines offers. @default false */
+  readonly isEnding?: boolean;
+  /** With it, offers go in sessions, and on to other members until they are confirmed. @default each offer is sent once, like news */
+  readonly offering?: StoreOffering;
+  /**
+   * The name of this node, if it has everything in a delta, or later writes.
+   * @throws DecodeError when the bytes are no delta
+   */
+  confirm(delta: Uint8Array, now: Instant): string | undefined;
+  /** Fewer deltas with the effect of these, which this node has made. @default each is sent by itself @internal */
+  join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
+  /** Another node has confirmed. */
+  confirmed(ticket: number, holder: string, turn: StoreTurn): void;
+}
+
+/** What the machine asks a store while it looks for peers that confirm an offer. */
+export interface StoreOffering {
+  /** Whether a mutation still waits for copies with this ticket. */
+  awaits(ticket: number): boolean;
+  /** The change with this ticket, or what has taken its place. */
+  delta(ticket: number): Uint8Array;
+  /**
+   * All members have got the offer, and too few have confirmed. `ending` of them have the change, but are about to end. `isAnswered`:
+   * none is silent. As long as the store waits, members that join or open the store get the offer.
+   */
+  unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
+  /** Every replica that answers has the change with this ticket. */
+  everywhere?(ticket: number, turn: StoreTurn): void;
+}
+
+/** A store in a few bytes, so that one fingerprint can stand for many stores. */
+export interface StoreSummary {
+  /** The same at two nodes if a comparison would change neither. */
+  fingerprint(): Fingerprint;
+  /** Whether the store wants a comparison even then. */
+  isDue(): boolean;
+  /** Another node has the same fingerprint, and this wall clock. */
+  agreed(holder: string, wallMs: number, turn: StoreTurn): void;
+}
+
+/** A store that looks for its contents at other nodes after it was opened. */
+export interface StoreSearch {
+  /** Whether it still looks for them. */
+  isOn(): boolean;
+  /** Whether it has got all that another replica had. */
+  isFound(): boolean;
+  /** Whether contents are on their way here. */
+  isReceiving(now: Instant): boolean;
+  /** Whether they come on a stream that has fallen silent: its link may be broken. */
+  isStalled(now: Instant): boolean;
+  /** Whether it has no room for more. */
+  isFull(): boolean;
+  /** How much it has by itself, with its snapshot. */
+  rows(): number;
+  /** How many nodes have shown in a comparison that they search too, and have nothing more. */
+  others(): number;
+  /** No other node has the contents. `lostRows`: a replica that has gone had so many rows more. */
+  end(turn: StoreTurn, lostRows?: number): void;
+}
+
+/** A store that hands its contents over before it ends, and takes over those of other replicas. @internal */
+export interface StoreSuccession {
+  /** Whether it has contents to hand over. */
+  isNeeded(): boolean;
+  /** The same at two nodes that have the same contents. */
+  fingerprint(): Fingerprint;
+  /** When it last got contents that its last changes (`isLast`) will not carry. */
+  unlistedAt(): number;
+  /** When this node last wrote to it. */
+  wroteAt(): number;
+  /** The name of the replica that was last seen to have its contents. */
+  witness(): string | undefined;
+  /** The first message of a comparison with a replica. Unlike with `begin`, this node learns of its end. */
+  pull(holder: string, turn: StoreTurn): Uint8Array;
+  /** Whether that end is still to come. */
+  isPulling(holder: string): boolean;
+  /** It is no longer awaited. */
+  endPull(holder: string): void;
+}
+
+/** How two stores find out what differs. It keeps nothing; its store keeps all. */
+export interface Comparison {
+  /** The first message. */
+  begin(turn: StoreTurn): Uint8Array;
+  /**
+   * The first message to a peer with these capabilities, in place of `begin`; `undefined` to send none now.
+   * @default what `begin` returns, to every peer
+   */
+  beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Takes up what the message brings, and returns the answer; `undefined` ends it.
+   * @throws DecodeError when the bytes are no message
+   */
+  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
+  /** @default the store is compared by itself in each round */
+  readonly summary?: StoreSummary;
+  /** @default the store is complete when it is opened */
+  readonly search?: StoreSearch;
+  /** @default the store ends without a successor, and is none for others @internal */
+  readonly succession?: StoreSuccession;
+}
+
+/**
+ * A store that can describe its contents in few bytes, and find what the owner of another
+ * description lacks: version vectors, contexts of CRDTs, logs.
+ */
+export interface DigestStore extends Store {
+  /**
+   * What this store has seen. Equal stores should give equal bytes: `ByDigest` first compares the checksum of a digest that does
+   * not fit a packet.
+   */
+  digest(turn: StoreTurn): Uint8Array;
+  /**
+   * What a node with this digest lacks, in at most `turn.maxBytes`, and whether there is more;
+   * `undefined` if it lacks nothing.
+   * @throws DecodeError when the bytes are no digest
+   */
+  delta(theirs: Uint8Array, turn: StoreTurn): DeltaPart | undefined;
+  /**
+   * Whether a node with this digest has something that this one lacks.
+   * @throws DecodeError when the bytes are no digest
+   */
+  isBehind(theirs: Uint8Array, turn: StoreTurn): boolean;
+}
+
+/** One part of a delta, for messages of limited size. */
+export interface DeltaPart {
+  readonly bytes: Uint8Array;
+  /** Whether there is more than this: the receiver merges it and asks again. */
+  readonly more: boolean;
+}
+
+/** The direction of differences, seen from the node that begins. */
+export type Direction =
+  /** It sends what is newer here. */
+  | "push"
+  /** It receives what is newer there. */
+  | "pull"
+  | "pushPull";
+
+/** A store with its comparison. */
+export interface HostedStore {
+  readonly store: Store;
+  readonly comparison: Comparison;
+}
+
+/** What a store is made from: plain data, so that a recording, or a saved state, can make it again. */
+export interface StoreSpec {
+  /** Name in the cluster: the stores of this name at all nodes are replicas of one. At most 64 bytes. */
+  readonly store: string;
+  /** The kind of store, which the creator of the machine defines. */
+  readonly kind: string;
+  /** Options of this kind. */
+  readonly options?: Saved;
+}
+
+/** Makes a store. @throws HearsayError which the application gets */
+export type StoreMaker = (spec: StoreSpec) => HostedStore;
+
+/** What an application asks of the machine. Each is answered by an event with the same `id`, where it has one. */
+export type AntiEntropyCommand =
+  /** Makes a store, or says that it is there: `storeOpened`, or `storeRefused`. */
+  | ({ readonly type: "open"; readonly id: number } & StoreSpec)
+  /** Removes a store at this node; others keep theirs. `storeClosed`. */
+  | { readonly type: "close"; readonly id: number; readonly store: string }
+  /**
+   * Changes a store and informs some peers at once: `mutated`, or `storeRefused`. `wallMs` is the
+   * wall clock.
+   */
+  | {
+      readonly type: "mutate";
+      readonly id: number;
+      readonly store: string;
+      readonly mutation: Saved;
+      readonly wallMs: number;
+    }
+  /** Begins comparisons at once, with peers chosen at random, beside those of every interval. `reconciling`. */
+  | {
+      readonly type: "reconcile";
+      readonly id: number;
+      readonly store: string;
+      /** @default 1 */
+      readonly peers?: number;
+      /** The one to compare with. @default they are chosen at random */
+      readonly peer?: PeerId;
+    }
+  /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
+  | { readonly type: "search"; readonly id: number; readonly store: string }
+  /**
+   * Finds a listed replica that stays and has all of a store that is ending: `storeHandedOver`, also if none stays. It waits up to
+   * `copyingMs` for one that is copying, else up to `silentMs`. Then `storeRefused`, unless a replica had the contents lately.
+   */
+  | {
+      readonly type: "handOver";
+      readonly id: number;
+      readonly store: string;
+      readonly silentMs: number;
+      readonly copyingMs: number;
+    }
+  /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
+  | { readonly type: "list" }
+  /**
+   * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock
+   * was changed. For `busyMs`, searches take the node for overloaded.
+   */
+  | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
+
+/** Events of the machine for the application. Stores have events of their own for changes. */
+export type AntiEntropyEvent =
+  | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
+  | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
+  | { readonly type: "storeHandedOver"; readonly id: number; readonly store: string }
+  /** Done here; `told` peers got it at once. */
+  | {
+      readonly type: "mutated";
+      readonly id: number;
+      readonly store: string;
+      readonly told: number;
+    }
+  | {
+      readonly type: "reconciling";
+      readonly id: number;
+      readonly store: string;
+      /** Peers with which a comparison was started. */
+      readonly peers: number;
+    }
+  /** The directory has the names of the stores of all members that answer. */
+  | { readonly type: "storesListed" }
+  /** A peer mentions or opens a store that is not open here. */
+  | { readonly type: "storeUnknown"; readonly store: string }
+  /** An error of the caller: code and message of the error that the store has thrown. Nothing has changed. */
+  | {
+      readonly type: "storeRefused";
+      readonly id: number;
+      readonly store: string;
+      readonly code: string;
+      readonly message: string;
+    };

@@ -1,0 +1,118 @@
+/**
+ * Writes of this node that wait for copies: which other nodes have confirmed each of them.
+ *
+ *     ticket 7   2 copies   confirmed by bob     by bob and cee: done
+ *
+ * Writes that are sent together are confirmed together, under a number of their own.
+ * @module
+ */
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type { AwaitedCopies as Awaited } from "./map-events.ts";
+
+interface Waiting extends Awaited {
+  /** `undefined` if the replica only has to confirm that it holds the map. */
+  readonly key: string | undefined;
+  readonly confirmers: string[];
+}
+
+/** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
+const MAX_AWAITED = 65_536;
+/** Greater than any ticket. */
+const FIRST_GROUP = 0x80_0000_0000;
+/**
+ * Stale groups are dropped when there are so many more groups than twice the waiting writes. It
+ * makes the search for them rare.
+ */
+const SPARE_GROUPS = 1024;
+
+export class AwaitedWrites {
+  private readonly waiting = new Map<number, Waiting>();
+  /** Tickets that were sent together, by the number of their group. */
+  private readonly groups = new Map<number, readonly number[]>();
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  checkRoom(): void {
+    if (this.waiting.size < MAX_AWAITED) return;
+    throw new HearsayError(
+      "ERR_QUEUE_FULL",
+      `${MAX_AWAITED} writes wait for copies already: await some of them`,
+    );
+  }
+
+  add({ ticket, copies, isForAll = false }: Awaited, key?: string): void {
+    this.waiting.set(ticket, { ticket, copies, isForAll, key, confirmers: [] });
+  }
+
+  /** Whether this write waits, or one of this group. */
+  has(number: number): boolean {
+    const group = this.groups.get(number);
+    return group?.some((ticket) => this.waiting.has(ticket)) ?? this.waiting.has(number);
+  }
+
+  /** The keys that wait under the number of a write or a group. */
+  keysOf(number: number): ReadonlySet<string> {
+    return new Set(this.ticketsOf(number).flatMap((ticket) => this.waiting.get(ticket)?.key ?? []));
+  }
+
+  ticketsOf(number: number): readonly number[] {
+    return this.groups.get(number) ?? [number];
+  }
+
+  delete(ticket: number): void {
+    this.waiting.delete(ticket);
+    if (this.waiting.size === 0 && this.groups.size > 0) this.groups.clear();
+  }
+
+  /** These writes are sent together. Returns what their receivers must do; `undefined` if none waits any more. */
+  group(tickets: readonly number[]): Awaited | undefined {
+    const waiting = [...new Set(tickets)].flatMap((ticket) => this.waiting.get(ticket) ?? []);
+    const [first] = waiting;
+    if (first === undefined) return undefined;
+    const number = FIRST_GROUP + first.ticket;
+    const sent = waiting.map(({ ticket }) => ticket);
+    this.groups.set(number, sent);
+    if (this.groups.size > 2 * this.waiting.size + SPARE_GROUPS) this.#dropOldGroups();
+    const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
+    return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
+  }
+
+  /** A replica has confirmed a write, or a group of them. Returns the tickets that have enough copies now. */
+  confirmed(number: number, node: string): number[] {
+    const done: number[] = [];
+    for (const ticket of this.ticketsOf(number)) {
+      const waiting = this.waiting.get(ticket);
+      if (waiting === undefined) continue;
+      const { copies, isForAll, confirmers } = waiting;
+      if (!confirmers.includes(node)) confirmers.push(node);
+      if (isForAll === true || confirmers.length < copies) continue;
+      this.delete(ticket);
+      done.push(ticket);
+    }
+    if (this.groups.size > 0 && !this.has(number)) this.groups.delete(number);
+    return done;
+  }
+
+  /** So many further replicas have a write, or a group. Returns the tickets that have enough copies with them. */
+  settle(number: number, further: number): number[] {
+    const done = this.ticketsOf(number).filter((ticket) => {
+      const waiting = this.waiting.get(ticket);
+      return waiting?.isForAll === false && waiting.confirmers.length + further >= waiting.copies;
+    });
+    for (const ticket of done) this.delete(ticket);
+    return done;
+  }
+
+  /** All replicas have a write, or a group. Returns the tickets that have waited for that. */
+  everywhere(number: number): number[] {
+    const done = this.ticketsOf(number).filter((ticket) => this.waiting.get(ticket)?.isForAll);
+    for (const ticket of done) this.delete(ticket);
+    if (!this.has(number)) this.groups.delete(number);
+    return done;
+  }
+
+  #dropOldGroups(): void {
+    for (const [number, tickets] of this.groups) {
+      if (!tickets.some((ticket) => this.waiting.has(ticket))) this.groups.delete(number);
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Maps, sets and counters that a cluster shares: what one node holds of them, and how two nodes compare.
+ *
+ *     application ── mutation ──▶ MapStore ──▶ its kind ──▶ replicated type (protocols/maps/crdt/)
+ *                                    ▲
+ *     other nodes ── anti-entropy ───┴─ RowComparison
+ *
+ * @see docs/maps.md
+ * @module
+ */
+export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
+export { replicaOfSum } from "./counter/sum-names.ts";
+export { kindOf, KINDS } from "./kinds/kinds.ts";
+export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
+export { LAST_WRITER } from "./kinds/last-writer.ts";
+export type { LastWriterMap } from "./kinds/last-writer.ts";
+export type { KindLabel, KindNames, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
+export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
+export type {
+  AwaitedCopies,
+  HandedOn,
+  MapEvent,
+  MapMutation,
+  MapRowChange,
+  MapWrite,
+} from "./map-events.ts";
+export { ASK_MS, HostedMap } from "./hosted-map.ts";
+export type { HostedMapOptions } from "./hosted-map.ts";
+export { HostedMaps } from "./hosted-maps.ts";
+export type { HostedMapsOptions } from "./hosted-maps.ts";
+export { mutationOf, numbered } from "./map-host.ts";
+export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
+export { NodeMapHost } from "./node-map-host.ts";
+export type { MapNode } from "./node-map-host.ts";
+export { adviceFor } from "./shortage.ts";
+export type { Shortage } from "./shortage.ts";
+export { mapMachine, mapMaker } from "./map-machine.ts";
+export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
+export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
+export { MapStore } from "./map-store.ts";
+export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+export { mapValue } from "./kinds/map-kind.ts";
+export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
+export { RecentWrites } from "./api-0.2.ts";
+export type { SnapshotStore } from "./snapshot-store.ts";
+export { UpdateTurns } from "./update-turns.ts";
+export type { UpdateCall } from "./update-turns.ts";
+export { decideUpdate, updatedBytes } from "./compare-and-swap.ts";
+export type { AskedUpdate, SwapResult, UpdateOutcome, CompareAndSwap } from "./compare-and-swap.ts";

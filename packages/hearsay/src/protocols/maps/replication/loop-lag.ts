@@ -1,0 +1,71 @@
+/**
+ * Whether a node is overloaded: how long after its time a timer runs, together with the input that has waited meanwhile.
+ * @module
+ */
+import { later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { MapHost } from "./map-host.ts";
+
+/**
+ * Time between two samples, the lag from which a node is overloaded, and for how long it then
+ * counts so. The driver takes the same lag for a pause of the process, and five good samples end
+ * the state.
+ */
+const LAG = { everyMs: 1000, busyFromMs: 250, busyForMs: 5000 } as const;
+
+export class LoopLag {
+  readonly #host: MapHost;
+  readonly #isNeeded: () => boolean;
+  readonly #onBusy: (forMs: number) => void;
+  /** When the timer is due, and when the one was due whose sample waits behind the input. */
+  #timerAt: Instant = NEVER;
+  #queuedAt: Instant = NEVER;
+  #busyUntil = 0 as Instant;
+  #cancel: (() => void) | undefined;
+
+  constructor(host: MapHost, isNeeded: () => boolean, onBusy: (forMs: number) => void) {
+    this.#host = host;
+    this.#isNeeded = isNeeded;
+    this.#onBusy = onBusy;
+  }
+
+  get isBusy(): boolean {
+    return this.#host.now() < this.#busyUntil || this.#lagMs > LAG.busyFromMs;
+  }
+
+  /** Takes samples as long as they are needed. */
+  watch(): void {
+    const host = this.#host;
+    if (this.#timerAt !== NEVER || host.nextTurn === undefined || !this.#isNeeded()) return;
+    this.#timerAt = later(host.now(), LAG.everyMs);
+    this.#cancel = host.after(LAG.everyMs, () => {
+      this.#judge();
+      if (this.#queuedAt === NEVER) {
+        this.#queuedAt = this.#timerAt;
+        host.nextTurn?.(() => {
+          this.#judge();
+          this.#queuedAt = NEVER;
+        });
+      }
+      this.#timerAt = NEVER;
+      this.watch();
+    });
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  get #lagMs(): number {
+    return this.#host.now() - Math.min(this.#timerAt, this.#queuedAt);
+  }
+
+  #judge(): void {
+    const lagMs = this.#lagMs;
+    if (lagMs <= LAG.busyFromMs) return;
+    // Under a long lag, the next sample is late too.
+    const forMs = LAG.busyForMs + Math.min(lagMs, LAG.busyForMs);
+    this.#busyUntil = later(this.#host.now(), forMs);
+    this.#onBusy(forMs);
+  }
+}

@@ -1,0 +1,523 @@
+/**
+ * One shared map at one node: a replicated type, stored and compared by anti-entropy.
+ *
+ *     set ──▶ stamp ──▶ map ──▶ delta ──▶ news
+ *                        │ ▲
+ *     watchers ◀─ changed┘ └─ merge ◀── news, comparisons
+ *
+ *     rows of a peer ───────────────────────────▶ expired? deleted here? no room? ──▶ merge
+ *     snapshot ── waits for a first comparison ──▶ expired? deleted here? ───────────▶ merge
+ *
+ * The kind decides what happens to two concurrent writes of one key. A deletion is remembered for `forgetAfterMs`: see
+ * `Forgetting`.
+ *
+ * A _checkpoint_ of agreed rows is a write without a row. It spreads only with what a node has seen, which counts when the receiver has
+ * all rows of the sender, and is saved only with the rows. So a store that has seen a checkpoint has all rows from before it.
+ * @module
+ */
+import { writeField } from "../anti-entropy/index.ts";
+import type { Store, StoreTurn } from "../anti-entropy/index.ts";
+import { Reader } from "../../../core/codec/index.ts";
+import { HybridClock } from "../crdt/index.ts";
+import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
+import {
+  DAY_MS,
+  DecodeError,
+  later,
+  MINUTE_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../core/kernel/index.ts";
+import type { Instant, Saved } from "../../../core/kernel/index.ts";
+import { ClusterTime } from "./cluster-time.ts";
+import type { CounterFolding } from "./counter/folding.ts";
+import { Expiries } from "./expiries.ts";
+import { Forgetting } from "./forgetting.ts";
+import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import type { MapEvent, MapMutation } from "./map-events.ts";
+import { MapMemory, MapRoom } from "./map-room.ts";
+import type { ByteLimits } from "./map-room.ts";
+import { OwnWrites } from "./own-writes.ts";
+import { RowIndex } from "./row-index.ts";
+import { Search } from "./search.ts";
+import { Transfer } from "./transfer.ts";
+import { MapCodec, wallOf } from "./wire.ts";
+
+/** The same for all maps of a node. */
+export interface MapStoreConfig extends ByteLimits {
+  /** Limits that differ from the defaults. */
+  readonly limits: Partial<CrdtLimits>;
+  /** How far clocks may differ, in ms. */
+  readonly maxDriftMs: number;
+  /** How long deleted keys are remembered, in ms. */
+  readonly forgetAfterMs: number;
+}
+
+/** What one store is made from: plain data. */
+export interface MapStoreOptions extends MapStoreConfig {
+  /** Names the writes of this run of this node. Never used before, never used again. */
+  readonly replica: string;
+  /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
+  readonly searches?: boolean;
+}
+
+interface LoadedSnapshot {
+  readonly saved: Delta<unknown>;
+  readonly until: Instant;
+}
+
+/**
+ * A full map is compared in the first seconds of each minute. Deletions still reach it, at a
+ * twelfth of the traffic.
+ */
+const FULL_EVERY_MS = MINUTE_MS;
+const FULL_FOR_MS = 5000;
+/** A node that has sent no message about a map for so long no longer counts as a replica. The default of `forgetAfterMs`. */
+const KNOWN_REPLICA_MS = DAY_MS;
+/**
+ * Remembered other replicas of a map. Beyond it, the one silent for longest is removed. Four times
+ * a cluster of 1,000.
+ */
+const MAX_KNOWN_REPLICAS = 4096;
+/** The refusals of rows that are counted as drops. */
+const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
+
+export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
+  readonly name: string;
+  readonly kind: MapKind<unknown, C>;
+  readonly map: C;
+  readonly codec: MapCodec<unknown>;
+  readonly index: RowIndex = new RowIndex();
+  readonly transfer: Transfer = new Transfer();
+  readonly search: Search;
+  readonly room: MapRoom;
+  readonly copies: OwnWrites<C>;
+  /** Only a counter has it. */
+  readonly folding: CounterFolding | undefined;
+  /** How often it has changed since it was opened. */
+  changes = 0;
+  /** The first node from which this one has got everything that it had. */
+  inStepWith: string | undefined;
+  /** When another node that holds the map has last sent a message; 0 if there was none. */
+  heardAt = 0 as Instant;
+  readonly forgetting: Forgetting;
+  readonly #expiries = new Expiries();
+  private readonly clock: HybridClock;
+  private readonly time: ClusterTime;
+  /** When each other replica last sent a message, the latest last. */
+  private readonly replicas = new Map<string, Instant>();
+  /** A snapshot that waits for the first comparison. */
+  private loaded: LoadedSnapshot | undefined;
+  /** Whether the application knows that the map is full. */
+  private isReportedFull = false;
+  private offMs = 0;
+
+  /**
+   * `holder` is the name of this node, and `memory` is shared by all its maps.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  constructor(
+    name: string,
+    kind: MapKind<unknown, C>,
+    options: MapStoreOptions,
+    holder: string = options.replica,
+    memory: MapMemory = new MapMemory(),
+  ) {
+    const { replica, limits, maxDriftMs, forgetAfterMs, searches = false } = options;
+    const room = new MapRoom(kind.label, options, memory);
+    this.room = room;
+    this.name = name;
+    this.kind = wiring(kind);
+    this.search = new Search(searches);
+    this.clock = new HybridClock({ maxDriftMs });
+    const observer = {
+      added: (row: Row<unknown>): void => {
+        this.index.added(row);
+        this.#expiries.added(row);
+        room.count(row, 1);
+      },
+      removed: (row: Row<unknown>): void => {
+        this.index.removed(row);
+        room.count(row, -1);
+      },
+      forgot: (row: Row<unknown>): void => {
+        this.forgetting.forgot(row);
+        this.#expiries.forgot(row, this.map);
+      },
+      replaced: (old: Row<unknown>, row: Row<unknown>): void => {
+        this.index.replaced(old, row);
+        this.#expiries.added(row);
+        room.count(old, -1);
+        room.count(row, 1);
+      },
+    };
+    this.map = wiring(kind.make({ replica, clock: this.clock, limits, observer }));
+    this.codec = wiring(new MapCodec(kind.value, this.map.limits));
+    this.time = new ClusterTime(maxDriftMs);
+    this.forgetting = new Forgetting(forgetAfterMs);
+    const { map, codec, forgetting, search } = this;
+    const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
+    const folding = kind.folding?.(map, {
+      name,
+      forgetAfterMs,
+      clusterMs,
+      changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
+      isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom(),
+    });
+    this.folding = folding;
+    const parts = { name, kind, map, codec, forgetting, folding, room, clusterMs };
+    this.copies = new OwnWrites(
+      {
+        ...parts,
+        heardAt: () => this.heardAt,
+        isInStep: () => this.isInStep && !this.#lacksRoom(),
+        changed: (keys, turn) => this.#notifyChanges(keys, true, turn),
+      },
+      holder,
+    );
+  }
+
+  /** @deprecated Only comparisons with 0.1 asked for contexts. Use `isInStep`. */
+  get asks(): boolean {
+    return !this.isInStep;
+  }
+
+  /** @deprecated Always false, because maps are not compared with nodes of 0.1. */
+  get comparesContexts(): boolean {
+    return false;
+  }
+
+  /** @deprecated It has no effect, because maps are not compared with nodes of 0.1. */
+  needsContexts(_turn: StoreTurn): void {}
+
+  /** Whether it has been compared with another node that has it, and lacked nothing then. */
+  get isInStep(): boolean {
+    return this.inStepWith !== undefined;
+  }
+
+  /** Whether a snapshot was loaded that is not taken up yet. */
+  get isLoading(): boolean {
+    return this.loaded !== undefined;
+  }
+
+  /** Rows of that snapshot. */
+  get loadedRows(): number {
+    return this.loaded?.saved.rows.length ?? 0;
+  }
+
+  /** Other nodes that have sent a message about the map within a day. */
+  get holders(): readonly string[] {
+    return [...this.replicas.keys()];
+  }
+
+  /** @internal */
+  get hasReplicas(): boolean {
+    return this.replicas.size > 0;
+  }
+
+  /** The values of a key as the application has encoded them; the one that `get` returns is the first. */
+  values(key: string): readonly Uint8Array[] {
+    return this.kind.values(this.map, key);
+  }
+
+  /** Keys that have a value. */
+  keys(): Iterable<string> {
+    return this.kind.keys(this.map);
+  }
+
+  /** Number of keys or elements. */
+  get size(): number {
+    return this.kind.countOf(this.map);
+  }
+
+  /** Keys with several values. */
+  *conflicts(): Iterable<string> {
+    for (const key of this.kind.contested(this.map)) if (this.values(key).length > 1) yield key;
+  }
+
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
+    const asked = mutation as MapMutation;
+    switch (asked.type) {
+      case "load":
+        this.#hold({ saved: asked.saved, until: later(turn.now, asked.patienceMs) });
+        if (this.isInStep) this.#takeUp(turn);
+        return undefined;
+      case "takeUp":
+        this.search.end();
+        this.#takeUp(turn);
+        return undefined;
+      case "agreed":
+        this.#takeAgreed(asked.records, turn);
+        return undefined;
+      case "checkpoint": {
+        const { replica, number } = dotOf(asked.checkpoint);
+        this.map.noteSeen([[replica, [1, number]]]);
+        this.changes++;
+        return undefined;
+      }
+      case "askSeen":
+        this.forgetting.askAgain();
+        return undefined;
+      default:
+        return this.copies.mutate(asked, turn);
+    }
+  }
+
+  /**
+   * The row that a write would make now; without a value, a deletion. Nothing changes.
+   * @throws HearsayError as the write would
+   */
+  draft(
+    {
+      key,
+      value,
+      ttlMs,
+    }: { key: string; value: Uint8Array | undefined; ttlMs: number | undefined },
+    wallMs: number,
+    now: Instant,
+  ): Row<unknown> {
+    if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
+    const writeMs = Math.floor(this.time.read(wallOf({ wallMs }), now).clusterMs);
+    const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
+    const row = this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
+    this.room.checkWrite(key, value?.length, expires !== undefined, this.map.rowsAt(key));
+    return row;
+  }
+
+  merge(delta: Uint8Array, turn: StoreTurn): boolean {
+    return this.take(this.codec.readDelta(delta), turn);
+  }
+
+  /** Merges a delta of another node. Returns whether it contained anything new. */
+  take({ rows, context }: Delta<unknown>, turn: StoreTurn): boolean {
+    return this.takeRows(rows, turn, context);
+  }
+
+  /** Merges rows of another node. Returns whether there was anything new. */
+  takeRows(given: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
+    const { map, folding, forgetting, room } = this;
+    const before = map.refusals;
+    const rows = folding?.admit(given, "peer", turn) ?? given;
+    const alive = this.#withoutDeleted(map.withImplied?.(rows) ?? rows, turn);
+    const fitting = room.admit(alive, map);
+    const isWhole = fitting.length === alive.length;
+    const gained = this.#merge(fitting, isWhole ? context : [], turn);
+    if (!isWhole) {
+      forgetting.refused();
+      for (let i = fitting.length; i < alive.length; i++) turn.drop("tooManyBytes");
+      this.#reportFull(turn);
+    }
+    const after = map.refusals;
+    if (after === before) return gained;
+    for (const reason of REASONS) {
+      for (let i = before[reason]; i < after[reason]; i++) turn.drop(reason);
+    }
+    if (after.tooManyEntries > before.tooManyEntries) this.#reportFull(turn);
+    return gained;
+  }
+
+  /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
+  rests({ now }: StoreTurn): boolean {
+    return (this.map.isFull || this.#lacksRoom()) && now % FULL_EVERY_MS >= FULL_FOR_MS;
+  }
+
+  /** Whether other nodes have rows for which there are no bytes left here. */
+  #lacksRoom(): boolean {
+    return this.room.shortage !== undefined;
+  }
+
+  /** A replica has sent a message that shows its wall clock. */
+  heard(holder: string, wallMs: number, { now, wallMs: ours, ...turn }: StoreTurn): void {
+    if (!this.isInStep && !this.hasReplicas) this.time.follow();
+    this.time.heard(holder, wallMs, now);
+    this.heardAt = now;
+    this.replicas.delete(holder);
+    this.replicas.set(holder, now);
+    const [oldest = holder] = this.replicas.keys();
+    if (this.replicas.size > MAX_KNOWN_REPLICAS) this.replicas.delete(oldest);
+    const { offMs } = this.time.read(ours, now);
+    if ((offMs === 0) !== (this.offMs === 0)) {
+      turn.notify<MapEvent>({ type: "mapClockOff", map: this.name, offMs });
+    }
+    this.offMs = offMs;
+    if (offMs === 0) this.time.agrees(ours, now);
+  }
+
+  /** This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. */
+  nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
+    if (this.#lacksRoom()) return;
+    this.folding?.peerHas(holder, turn);
+    if (this.isInStep) return;
+    if (isSearching && this.search.isOn) {
+      if (this.search.met(holder)) notify(turn, { type: "mapSearched", map: this.name, holder });
+      return;
+    }
+    this.inStepWith = holder;
+    this.search.end();
+    notify(turn, { type: "mapInStep", map: this.name, holder });
+    this.#takeUp(turn);
+  }
+
+  streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
+    this.transfer.streamed(isOpen, hasCome, now);
+  }
+
+  tend(turn: StoreTurn): void {
+    const { now } = turn;
+    if (this.loaded !== undefined && now >= this.loaded.until) this.#takeUp(turn);
+    if (!this.#lacksRoom()) this.room.lacked = 0;
+    if (this.isReportedFull) this.#reportFull(turn);
+    for (const [node, at] of this.replicas) {
+      if (now - at <= KNOWN_REPLICA_MS) break;
+      this.replicas.delete(node);
+    }
+    const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
+    if (expired.length > 0) this.#notifyChanges(expired, false, turn);
+    this.folding?.tend(turn);
+    const { hasTooManyDeletions } = this.room;
+    this.forget(turn, hasTooManyDeletions ? this.map.middleDeletionMs(this.#clusterMs(turn)) : 0);
+  }
+
+  close(): void {
+    this.room.close();
+  }
+
+  /**
+   * Forgets old deletions. All nodes do it when the time of the cluster reaches the same moment; earlier, if there are more of
+   * them than there may be keys. `earlyMs` is up to when another node has forgotten them.
+   */
+  forget(turn: StoreTurn, earlyMs = 0): void {
+    const nowMs = this.#clusterMs(turn);
+    const isTooMany = this.map.tombstones > this.map.limits.maxEntries;
+    const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs(nowMs)) : earlyMs;
+    if (early > 0) this.forgetting.forgetEarly(early, nowMs);
+    if (!this.forgetting.advance(nowMs)) return;
+    this.map.forget(this.forgetting.beforeMs, nowMs);
+    if (this.isInStep) this.map.tidySeen();
+  }
+
+  /** The time of the cluster, in whole ms since 1970. */
+  #clusterMs(turn: StoreTurn): number {
+    return Math.floor(this.time.read(wallOf(turn), turn.now).clusterMs);
+  }
+
+  /** The rows are saved as a delta, from which `restore` rebuilds the index, the expiries and the used memory. */
+  save(): Saved {
+    // The context keeps the order in which the replicas wrote.
+    return [{ ...this.map.save(), context: this.map.seenWithin(Infinity) }, saveState(this)];
+  }
+
+  restore(saved: Saved): void {
+    const [rows, state] = saved as [Delta<unknown>, Saved];
+    this.map.restore(rows);
+    restoreState(this, state);
+    this.#hold(this.loaded);
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  #takeAgreed(records: readonly Uint8Array[], turn: StoreTurn): void {
+    const rows = records.flatMap((bytes) => {
+      try {
+        return this.codec.rows.read(new Reader(bytes));
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+        turn.drop(error.reason);
+        return [];
+      }
+    });
+    // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
+    this.room.checkAll(rows, this.map);
+    this.takeRows(rows, turn);
+  }
+
+  /** Merges all rows of the snapshot, whatever their bytes: they have had their room since they were loaded. */
+  #takeUp(turn: StoreTurn): void {
+    if (this.loaded === undefined) return;
+    const { name, map, folding, forgetting } = this;
+    const { saved } = this.loaded;
+    this.#hold(undefined);
+    const { horizonMs } = forgetting;
+    const nowMs = this.#clusterMs(turn);
+    const rows = folding?.admit(saved.rows, "snapshot", turn) ?? saved.rows;
+    const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
+    const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
+    if (gained) this.copies.last.unlistedAt = turn.now;
+    turn.notify<MapEvent>({ type: "mapLoaded", map: name });
+  }
+
+  #hold(loaded: LoadedSnapshot | undefined): void {
+    this.loaded = loaded;
+    this.room.hold(loaded?.saved.rows ?? []);
+  }
+
+  #reportFull(turn: StoreTurn): void {
+    const { name, map, room } = this;
+    // A loaded snapshot has mostly the same rows as the others send, so its room is soon free again.
+    const shortage = this.isLoading ? undefined : room.shortage;
+    const isFull = map.isFull || shortage !== undefined;
+    if (isFull === this.isReportedFull) return;
+    this.isReportedFull = isFull;
+    turn.notify<MapEvent>({ type: "mapFull", map: name, isFull, ...(shortage && { shortage }) });
+  }
+
+  /** Deletes again the rows that were deleted here, so that their sender deletes them too. Returns the other rows. */
+  #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
+    const { map, forgetting } = this;
+    const { beforeMs, horizonMs } = forgetting;
+    const nowMs = this.#clusterMs(turn);
+    return this.#withoutExpired(rows, nowMs).filter((row) => {
+      // If the clocks differ by more than `forgetAfterMs`, a deletion can look forgotten although it is new here.
+      if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
+      if (!map.wasDeleted(row, horizonMs, nowMs)) return true;
+      map.deleteAgain(row, nowMs);
+      return false;
+    });
+  }
+
+  /** Rows whose time to live is over become deletions. */
+  #withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
+    const isExpired = ({ expires = Infinity }: Row<unknown>): boolean => expires <= nowMs;
+    if (!rows.some(isExpired)) return rows;
+    return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
+  }
+
+  #merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean {
+    const { changed, refused, ahead } = this.map.mergeRows(rows, this.#clusterMs(turn), context);
+    if (refused.length > 0) this.forgetting.refused();
+    if (changed.length > 0) {
+      this.search.gained();
+      this.#notifyChanges(changed, false, turn);
+    }
+    if (ahead > 0) turn.notify<MapEvent>({ type: "mapFromFuture", map: this.name, rows: ahead });
+    return changed.length > 0;
+  }
+
+  #notifyChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
+    this.changes++;
+    if (keys.length === 0) return;
+    const changes = this.kind.changes(this.map, keys);
+    notify(turn, { type: "mapChanged", map: this.name, changes, isLocal });
+  }
+}
+
+function notify(turn: StoreTurn, event: MapEvent): void {
+  turn.notify(event);
+}
+
+/** @internal The rows of one key, as a record. */
+export function writeAgreedRows({ codec }: MapStore, rows: readonly Row<unknown>[]): Uint8Array {
+  return writeField(codec.rows, rows);
+}
+
+/** @internal */
+export function hasCheckpoint({ map }: MapStore, checkpoint: string): boolean {
+  const { replica, number } = dotOf(checkpoint);
+  return checkpoint === "" || map.hasSeen(replica, number);
+}
+
+function dotOf(checkpoint: string): Dot {
+  const [series = "", text] = checkpoint.split(".");
+  const number = Number(text);
+  return { replica: `~${series}`, number: Number.isSafeInteger(number) && number > 0 ? number : 1 };
+}

@@ -1,0 +1,67 @@
+/**
+ * Where a large part of a map comes from at present.
+ *
+ *     bob  ══ part ══ part ══ part ══▶  this node  ◀─ ✗ ─  cee: would send the same parts
+ *                                                  ◀─ ✗ ─  bob, in a second comparison
+ *
+ * A node takes parts in one comparison at a time. When that one is silent, any other can take its place.
+ * @module
+ */
+import { later } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+
+/**
+ * After this time without a message, the other node counts as silent. A stream that waits for the
+ * next round is silent for 1 s.
+ */
+const SILENCE_MS = 1500;
+
+export class Transfer {
+  /** The comparisons whose end this node awaits, by the name of the other node. */
+  readonly pulls: Map<string, number> = new Map();
+  private from = "";
+  /** The number of the comparison. */
+  private comparisonId = 0;
+  private until: Instant = 0 as Instant;
+  /** When a stream was last heard of; `undefined` if none carries a comparison. */
+  private streamedAt: Instant | undefined;
+
+  /** A part has come, and there is more. */
+  goesOn(from: string, comparisonId: number, now: Instant): void {
+    this.from = from;
+    this.comparisonId = comparisonId;
+    this.until = later(now, SILENCE_MS);
+  }
+
+  /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
+  streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
+    this.streamedAt = isOpen ? now : undefined;
+    if (hasCome && this.until > 0) this.until = later(now, SILENCE_MS);
+  }
+
+  /** The last part has come. */
+  ends(from: string): void {
+    if (from === this.from) this.until = 0 as Instant;
+  }
+
+  isUnderWay(now: Instant): boolean {
+    return now < this.until;
+  }
+
+  /** Whether the rest may still come: on a busy node, or from one, that takes long. A silent stream is ended by the node. */
+  mayGoOn(now: Instant): boolean {
+    return this.streamedAt !== undefined || this.isUnderWay(now);
+  }
+
+  isStalled(now: Instant): boolean {
+    return !this.isUnderWay(now) && now - (this.streamedAt ?? now) >= SILENCE_MS;
+  }
+
+  /**
+   * Whether parts come in another comparison than this one. Of two with the same node, the one with the lower number goes on:
+   * so both nodes choose the same.
+   */
+  isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
+    return this.isUnderWay(now) && (from !== this.from || comparisonId > this.comparisonId);
+  }
+}

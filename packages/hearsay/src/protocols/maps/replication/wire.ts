@@ -1,0 +1,140 @@
+/**
+ * The messages of a comparison of two replicas.
+ *
+ *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total] · message about ranges, or nothing
+ *
+ * See `RowComparison`.
+ * @module
+ */
+import {
+  bool,
+  int,
+  optional,
+  Reader,
+  record,
+  text,
+  uint32,
+  Writer,
+} from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { writeField } from "../anti-entropy/index.ts";
+import type { StoreTurn } from "../anti-entropy/index.ts";
+import { contextField, deltaField, rowsField } from "../crdt/index.ts";
+import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
+import { DecodeError, Slab } from "../../../core/kernel/index.ts";
+import { MAX_NAME_BYTES } from "../../membership/swim/index.ts";
+import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
+
+/** Messages about the rows of a map. */
+export interface RowMessage extends RowHead {
+  /** A message of a `RangeComparison`; none if nothing differs. */
+  readonly ranges: Uint8Array | undefined;
+}
+
+interface RowHead {
+  /** The sender. */
+  readonly sender: string;
+  /** Its wall clock, in ms since 1970. */
+  readonly wallMs: number;
+  /** The name of the sender's replica. */
+  readonly replica: string;
+  /** The replica that is answered; "" in the first message. An answer to an earlier run of a node says nothing about this one. */
+  readonly to: string;
+  /** Chosen at random by the node that begins the comparison. */
+  readonly comparisonId: number;
+  /** Deletions from before this time are forgotten early, because there were too many; 0 if there never were. */
+  readonly earlyMs: number;
+  /** Whether it waits for an answer also if nothing differs. */
+  readonly asks: boolean;
+  /** Whether the answer is to say what the receiver has seen. */
+  readonly asksContext: boolean;
+  /** The writes that the sender has seen, if it was asked. */
+  readonly context: DotRuns | undefined;
+  /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
+  readonly total?: string | undefined;
+}
+
+/** The first byte of a message about rows. */
+const ROW_TAG = 2;
+
+/** The wall clock as messages show it. */
+export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
+  return Math.min(Math.max(0, Math.floor(wallMs)), LAST_WALL_MS);
+}
+
+/** Far beyond this year, and within what a stamp can hold. */
+const LAST_WALL_MS = 4_000_000_000_000;
+
+/** Bytes of a replica's name. Nodes make names of up to eleven. The rest is spare. */
+const MAX_REPLICA_BYTES = 64;
+/** Bytes before the message about ranges, at most. */
+export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
+
+/** More than a packet has. */
+const LATEST_BYTES = 2048;
+const DELTAS = /* @__PURE__ */ new Slab();
+
+/** Encodes and decodes messages and deltas. */
+export class MapCodec<V> {
+  /** Rows that travel without a context. */
+  readonly rows: Field<readonly Row<V>[]>;
+  readonly delta: Field<Delta<V>>;
+  readonly context: Field<DotRuns>;
+  readonly #head: Field<RowHead>;
+  /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
+  #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
+
+  constructor(value: ValueField<V>, limits: CrdtLimits) {
+    this.delta = deltaField(value, limits);
+    this.context = contextField(limits);
+    this.rows = rowsField(value, limits);
+    this.#head = record<RowHead>(
+      {
+        sender: text(MAX_NAME_BYTES),
+        wallMs: int(0, LAST_WALL_MS),
+        replica: text(MAX_REPLICA_BYTES),
+        to: text(MAX_REPLICA_BYTES),
+        comparisonId: uint32(),
+        earlyMs: int(0, LAST_WALL_MS),
+        asks: bool(),
+        asksContext: bool(),
+        context: optional(this.context),
+        total: optional(text(SUM_NAME_BYTES)),
+      },
+      1,
+    );
+  }
+
+  writeRowMessage({ ranges, ...head }: RowMessage): Uint8Array {
+    const [headBytes, rest] = [this.#head.sizeOf(head), ranges ?? new Uint8Array(0)];
+    const writer = new Writer(new Uint8Array(1 + headBytes + rest.length));
+    writer.uint8(ROW_TAG);
+    this.#head.write(writer, head);
+    writer.raw(rest);
+    return writer.bytes;
+  }
+
+  /** @throws DecodeError */
+  readRowMessage(bytesRead: Uint8Array): RowMessage {
+    if (bytesRead[0] !== ROW_TAG) throw new DecodeError("unknownType", "not a message about rows");
+    const reader = new Reader(bytesRead, 1);
+    const head = this.#head.read(reader);
+    return { ...head, ranges: reader.left === 0 ? undefined : reader.view(reader.left) };
+  }
+
+  writeDelta(delta: Delta<V>): Uint8Array {
+    return writeField(this.delta, delta, DELTAS);
+  }
+
+  /** @throws DecodeError */
+  readDelta(bytesRead: Uint8Array): Delta<V> {
+    if (this.#latest?.bytes === bytesRead) return this.#latest.delta;
+    const delta = this.delta.read(new Reader(bytesRead));
+    this.#latest = bytesRead.length > LATEST_BYTES ? undefined : { bytes: bytesRead, delta };
+    return delta;
+  }
+
+  writeContext(context: DotRuns): Uint8Array {
+    return writeField(this.context, context);
+  }
+}

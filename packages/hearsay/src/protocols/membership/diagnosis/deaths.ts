@@ -1,0 +1,239 @@
+/**
+ * Members that are dead or do not answer: one finding for those that were lost together.
+ *
+ *     all others dead ─────────────▶ node-alone
+ *     alive to other agents ───────▶ cluster-split, or unreachable while none is dead
+ *     the rest, by time and port ──▶ unreachable if their paths were tried, else member-dead
+ *
+ * A death does not show its cause. So a cure names the causes that the member's port leaves possible, and prefers none.
+ * @module
+ */
+import { MINUTE_MS } from "../../../core/kernel/index.ts";
+import type { Finding } from "./finding.ts";
+import { groupBy, isLiving, traitOf } from "./groups.ts";
+import { isUnanswered } from "./paths.ts";
+import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
+import { namesOf, shellWord, time } from "./format.ts";
+
+/**
+ * After this time, nodes that reach each other agree on which members are alive. Deaths further
+ * apart have separate causes. Four state exchanges of `lan`.
+ */
+const SETTLED_MS = 2 * MINUTE_MS;
+
+interface Lost extends ReportedMember {
+  /** 0 while it is not yet dead. */
+  readonly agoMs: number;
+  readonly isTried: boolean;
+}
+
+/** What a connection to the port showed, and the causes that fit. */
+const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> = {
+  refused: [
+    "are refused",
+    "The process has ended, unless a firewall or router rejects the connections: start it again.",
+  ],
+  silent: [
+    "get no answer",
+    "The network is cut, a machine is off, or an address is wrong (`--advertise`). Ask an agent there: if it runs, look at routes and firewalls.",
+  ],
+  open: [
+    "are accepted",
+    "A process has the port: it is stopped or too slow, has another key, label or cluster name, or is another program. Ask the agent there.",
+  ],
+  none: ["", "The process has ended or hangs, the network is cut, or keys or labels differ."],
+};
+
+/**
+ * @param explained members that another finding is about
+ * @param running members that answered an agent
+ */
+export function deaths(
+  reports: readonly NodeReport[],
+  explained: ReadonlySet<string>,
+  running: ReadonlySet<string>,
+  noteAfterMs: number,
+): Finding[] {
+  const living = new Set(reports.flatMap(({ members }) => names(members.filter(isLiving))));
+  const reported = new Set(explained);
+  const found: Finding[] = [];
+  const splits: { far: Set<string>; near: Set<string> }[] = [];
+  // The node that saw a death first has the most facts about it.
+  const views = reports
+    .map((report) => ({ report, lost: lostTo(report), alone: isAlone(report) }))
+    .toSorted((a, b) => +b.alone - +a.alone || oldest(b.lost) - oldest(a.lost));
+  for (const { report, lost: all, alone } of views) {
+    const lost = all.filter(({ name }) => !reported.has(name));
+    if (lost.length === 0) continue;
+    const silent = new Set(names(all));
+    const rest = report.members.filter((one) => isLiving(one) && !silent.has(one.name));
+    if (alone) {
+      found.push(nodeAlone(report.name, lost));
+      reported.add(report.name);
+      for (const { name } of lost) if (!running.has(name)) reported.add(name);
+      continue;
+    }
+    const isAlive = ({ name, port }: Lost): boolean => {
+      return running.has(name) || (port === undefined && living.has(name));
+    };
+    // Nodes learn of a member's return within seconds, at the latest by a state exchange.
+    const apart = lost.filter((one) => {
+      const isKnown = splits.some(({ far, near }) => {
+        return far.has(one.name) || (far.has(report.name) && near.has(one.name));
+      });
+      return (
+        isAlive(one) && !isKnown && (one.agoMs > SETTLED_MS || one.isTried || one.port === "silent")
+      );
+    });
+    if (apart.length > 0) {
+      found.push(clusterSplit(report.name, apart, rest));
+      // The other side sees the same split.
+      splits.push({ far: new Set(names(apart)), near: new Set(names(rest)) });
+    }
+    // If half of the members are dead, the network may be cut. Then no death becomes a note.
+    const noteAfter = all.length >= rest.length ? Infinity : noteAfterMs;
+    const gone = lost.filter((one) => !isAlive(one));
+    for (const group of together(gone, rest, noteAfter)) {
+      const isNote = group.every(({ agoMs }) => agoMs > noteAfter);
+      const finding = membersLost(report.name, group, rest, group.length === all.length);
+      found.push({ ...finding, ...(isNote && { isNote }) });
+      for (const { name } of group) reported.add(name);
+    }
+  }
+  return found;
+}
+
+/** The latest first. */
+function lostTo({ members, paths }: NodeReport): Lost[] {
+  const silent = new Map(paths.filter(isUnanswered).map(({ name, stream }) => [name, stream]));
+  const known = new Set(names(members));
+  const unlisted = paths.filter(({ name }) => !known.has(name));
+  return [
+    ...members,
+    ...unlisted.map(({ name, address }): ReportedMember => ({ name, address, state: "alive" })),
+  ]
+    .flatMap((member): Lost[] => {
+      const stream = silent.get(member.name);
+      const isTried = stream !== undefined;
+      const isDead = member.state === "dead";
+      if (!isDead && !isTried) return [];
+      const port = stream === "refused" || stream === "silent" ? stream : stream && "open";
+      const agoMs = isDead ? (member.agoMs ?? 0) : 0;
+      return [{ ...member, port: port ?? member.port, agoMs, isTried }];
+    })
+    .toSorted((a, b) => a.agoMs - b.agoMs);
+}
+
+function isAlone({ name, members }: NodeReport): boolean {
+  const others = members.filter((member) => member.name !== name && member.state !== "left");
+  return others.length > 1 && !others.some(isLiving);
+}
+
+/** Splits by time, unless all have one trait; then by what their ports do. Old deaths are one group. */
+function together(
+  lost: readonly Lost[],
+  rest: readonly ReportedMember[],
+  noteAfter: number,
+): Lost[][] {
+  const isOne = traitOf(lost, rest)?.count === lost.length;
+  let [wave, lastMs] = [0, 0];
+  const waves = groupBy(lost, ({ agoMs }) => {
+    if (!isOne && agoMs - lastMs > SETTLED_MS) wave++;
+    lastMs = agoMs;
+    return agoMs > noteAfter ? -1 : wave;
+  });
+  return waves.flatMap((group) => {
+    const usual = group.find(({ port }) => port)?.port;
+    return groupBy(group, ({ port = usual }) => port);
+  });
+}
+
+function membersLost(
+  observer: string,
+  group: readonly Lost[],
+  rest: readonly ReportedMember[],
+  isAll: boolean,
+): Finding {
+  const about = names(group).toSorted();
+  const [first] = group as [Lost];
+  const { name, address, agoMs } = first;
+  const isDead = !group.some(isLiving);
+  const isTried = group.some((one) => one.isTried);
+  const [seen, causes] = evidenceOf(group);
+  const since = agoMs > 0 ? ` for ${time(agoMs)}` : "";
+  let what = `${name} at ${address} ${isDead ? `has been dead${since}` : "does not answer"}`;
+  if (group.length > 1) {
+    const subject = `${isAll ? "The " : ""}${group.length} ${isDead ? "dead" : "unreachable"} members`;
+    const span = ` The first died ${time(oldest(group))} ago and the last ${time(agoMs)} ago`;
+    what = `${subject} ${shared(group, rest)} ${namesOf(about)}${isDead ? `.${span}` : ""}`;
+  }
+  const listed = about.length > 5 ? "NAME..." : about.map(shellWord).join(" ");
+  return {
+    code: isTried ? "unreachable" : "member-dead",
+    about: isTried && group.some(({ port }) => port === "silent") ? [observer, ...about] : about,
+    sentence: `${what}, as ${observer} sees it.${seen}${sideOf(observer, group, rest)}`,
+    cure:
+      `${causes} \`hearsay explain ${shellWord(name)}\` says how it was lost. Only for members that are gone for good: ` +
+      `\`hearsay force-leave ${listed}\`.`,
+  };
+}
+
+function clusterSplit(
+  observer: string,
+  lost: readonly Lost[],
+  rest: readonly ReportedMember[],
+): Finding {
+  const about = names(lost).toSorted();
+  const trait = traitOf(lost, rest);
+  const common = trait?.count === lost.length ? ` They all have ${trait.label}.` : "";
+  return {
+    code: lost.every(isLiving) ? "unreachable" : "cluster-split",
+    about: [observer, ...about],
+    sentence: `${observer} has lost ${namesOf(about)}, which other agents see alive.${common}${sideOf(observer, lost, rest)}`,
+    cure:
+      `The network is cut between ${observer} and them, or was for long: look at routes and firewalls. If it is whole again, ` +
+      `join them by hand: \`hearsay join\` with the address of one of them.`,
+  };
+}
+
+function nodeAlone(name: string, lost: readonly Lost[]): Finding {
+  const [seen, causes] = evidenceOf(lost);
+  return {
+    code: "node-alone",
+    about: [name],
+    sentence: `${name} has lost all others: ${namesOf(names(lost).toSorted())} ${lost.length > 1 ? "do" : "does"} not answer.${seen}`,
+    cure: `${causes} The node finds the others by itself when they can be reached again.`,
+  };
+}
+
+/** A sentence on the ports, if those that were tried agree, and the possible causes. */
+function evidenceOf(group: readonly Lost[]): [string, string] {
+  const tried = group.flatMap(({ port }) => port ?? []);
+  const port = new Set(tried).size === 1 ? tried[0] : undefined;
+  const [seen, causes] = EVIDENCE[port ?? "none"];
+  const some = tried.length < group.length ? ` to the ${tried.length} that were tried` : "";
+  return [seen && ` Connections${some} ${seen}.`, causes];
+}
+
+function shared(group: readonly Lost[], rest: readonly ReportedMember[]): string {
+  const trait = traitOf(group, rest);
+  if (trait === undefined) return "are";
+  const { label, count } = trait;
+  return count === group.length ? `all have ${label}:` : `(${count} of them have ${label}) are`;
+}
+
+/** Seen from inside a zone that is cut off, the lost have nothing in common, but the others do. */
+function sideOf(observer: string, lost: readonly Lost[], rest: readonly ReportedMember[]): string {
+  const trait = lost.length < rest.length ? undefined : traitOf(rest, lost);
+  return trait?.count === rest.length
+    ? ` The ${rest.length} members on the side of ${observer} all have ${trait.label}.`
+    : "";
+}
+
+function oldest(lost: readonly Lost[]): number {
+  return lost.at(-1)?.agoMs ?? 0;
+}
+
+function names(members: readonly ReportedMember[]): string[] {
+  return members.map(({ name }) => name);
+}

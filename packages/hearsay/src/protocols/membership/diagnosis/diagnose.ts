@@ -1,0 +1,237 @@
+/**
+ * Derives the problems of a cluster from the reports of its nodes.
+ *
+ *     observations ─┬─ each path that was tried ─▶ what gets through, and which way ─┐
+ *                   ├─ each node's own troubles ─▶ pauses, refusals, conflicts ──────┼─▶ findings, each once
+ *                   └─ addresses of members ─────▶ two at one address, dead members ─┘
+ *
+ * A pure function, shared by the command `hearsay doctor`, tests and the simulator. It reports no
+ * more than was observed: if only one end of a path was asked, it does not name the broken
+ * direction unless that end knows it.
+ * @module
+ */
+import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
+import type { OptionTable } from "../../../core/kernel/index.ts";
+import { deaths } from "./deaths.ts";
+import type { Finding } from "./finding.ts";
+import { groupBy, hostOf, isLiving } from "./groups.ts";
+import { haltFindings } from "./halts.ts";
+import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
+import { RECENT_MS, refusalFindings, describeRefusal } from "./refusal.ts";
+import type { NodeReport, Observations, ReportedMember } from "./report.ts";
+import { namesOf, seconds, time } from "./format.ts";
+
+/** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
+const HARMFUL_PAUSE_MS = 500;
+
+/** Options of `diagnose`. */
+export interface DiagnoseOptions {
+  /** A death that is longer ago is a note, unless half of the cluster is dead. @default 3600000 */
+  readonly noteAfterMs?: number;
+}
+
+export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTable<
+  Required<DiagnoseOptions>
+>({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
+
+/** The findings, notes last; none if everything observed is well. */
+export function diagnose(
+  observations: Observations,
+  options: DiagnoseOptions = {},
+): readonly Finding[] {
+  const { noteAfterMs } = DIAGNOSE_OPTIONS.resolve(options);
+  const { silent } = observations;
+  // Trials from or to a node that mostly stands still show nothing about the network.
+  const stalled = new Set(observations.reports.filter(isStalled).map(({ name }) => name));
+  const reports = observations.reports.map((report) => {
+    const paths = report.paths.filter(({ name }) => !stalled.has(name));
+    return { ...report, paths: stalled.has(report.name) ? [] : paths };
+  });
+  const running = new Set(
+    reports.flatMap(({ name, paths, brokenLinks: links = [] }) => [
+      name,
+      ...links.map(({ member }) => member),
+      ...paths.flatMap((path) =>
+        path.packets.answered > 0 || path.stream === "answered" ? path.name : [],
+      ),
+    ]),
+  );
+  const refused = new Set<string>();
+  const refusals = refusalFindings(reports, refused);
+  const paths = [...pathFindings(reports, refused), ...refusals];
+  const foreign = reports.flatMap(({ members }) => members.filter((one) => one.isInOtherCluster));
+  const found = [
+    ...otherCluster(foreign),
+    ...silent.map(agentSilent),
+    ...reports.flatMap(pauses),
+    ...reports.flatMap((report) => brokenLinks(report, paths)),
+    ...reports.flatMap(conflicts),
+    ...sharedAddresses(reports),
+    ...paths,
+  ];
+  // A node with a problem of its own can still be cut off from others.
+  const explained = found.flatMap(({ code, about }) => (code === "loop-blocked" ? [] : about));
+  found.push(
+    ...deaths(
+      reports.filter(({ name }) => !stalled.has(name)),
+      new Set([...explained, ...stalled]),
+      running,
+      noteAfterMs,
+    ),
+    ...reports
+      .filter(({ name }) => !foreign.some((member) => member.name === name))
+      .flatMap((report) => failedJoins(report, refused)),
+    ...reports.flatMap(failingSnapshots),
+    ...reports.flatMap(wrongClock),
+  );
+  return [...haltFindings(reports), ...distinct(found)].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Both ends of a path see the same. So a finding is left out if another of its code is about all its members. */
+function distinct(found: readonly Finding[]): Finding[] {
+  const sets = found.map(({ about }) => new Set(about));
+  return found.filter(({ code, about }, at) => {
+    return !found.some((other, i) => {
+      const set = sets[i] as Set<string>;
+      const isFirst = set.size > about.length || i < at;
+      return i !== at && other.code === code && isFirst && about.every((name) => set.has(name));
+    });
+  });
+}
+
+/** Notes are last. */
+function rank({ isNote }: Finding): number {
+  return isNote === true ? 1 : 0;
+}
+
+function agentSilent(at: string): Finding {
+  return {
+    code: "agent-silent",
+    about: [at],
+    sentence: `The agent at ${at} takes the question and does not answer it.`,
+    cure:
+      "Its process is stopped, swapped out or busy. Look at it with `ps` (state T is stopped: `kill -CONT`), " +
+      "at the load of its machine, and at its log.",
+  };
+}
+
+/** Whether it was paused for 5 s of its examination. Trials outlast pauses below 1 s. */
+function isStalled({ pauses: all, examinedMs = 10_000 }: NodeReport): boolean {
+  const during = all.filter(({ ms, agoMs }) => ms >= 1000 && agoMs < examinedMs);
+  return during.reduce((sum, { ms }) => sum + ms, 0) > 5000;
+}
+
+function pauses({ name, pauses: all }: NodeReport): Finding[] {
+  const recent = all.filter(({ agoMs }) => agoMs <= RECENT_MS);
+  if (recent.length === 0) return [];
+  const worst = Math.max(...recent.map(({ ms }) => ms));
+  const times = recent.length === 1 ? "once" : `${recent.length} times`;
+  const isNote = worst < HARMFUL_PAUSE_MS;
+  return [
+    {
+      code: "loop-blocked",
+      ...(isNote && { isNote }),
+      about: [name],
+      sentence: `The process of ${name} stood still ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
+      cure:
+        "Something blocks its event loop (a long computation, a synchronous call, garbage collection), or the machine " +
+        "is too slow or has stopped it: look for swapping and for a CPU quota. Give the work to a worker thread, or the process more CPU.",
+    },
+  ];
+}
+
+function conflicts({ conflicts: all }: NodeReport): Finding[] {
+  return all
+    .filter(({ agoMs }) => agoMs <= RECENT_MS)
+    .map(({ name, address, claimed }) => ({
+      code: "duplicate-name" as const,
+      about: [name],
+      sentence: `Two nodes have the name ${name}: one at ${address}, one at ${claimed}.`,
+      cure: "Give one of them another name (`--name`) and start it again. The first one keeps the name until then.",
+    }));
+}
+
+function otherCluster(members: readonly ReportedMember[]): Finding[] {
+  const about = [...new Set(members.map(({ name }) => name))].toSorted();
+  if (about.length === 0) return [];
+  const sentence = `${namesOf(about)} ${about.length > 1 ? "have" : "has"} restarted with another cluster name.`;
+  const cure =
+    "Correct `--cluster` there. If the change is wanted, use `hearsay force-leave` after the member's death.";
+  return [{ code: "cluster-differs", about, sentence, cure }];
+}
+
+function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
+  const living = reports.flatMap(({ members }) => members.filter(isLiving));
+  return groupBy(living, ({ address }) => address).flatMap((there) => {
+    const about = [...new Set(there.map(({ name }) => name))].toSorted();
+    if (about.length < 2) return [];
+    const [{ address }] = there;
+    return {
+      code: "duplicate-address",
+      about,
+      sentence: `${namesOf(about)} all say that they are at ${address}.`,
+      cure:
+        "Only one of them can be reached there. Tell each what address the others reach it at (`--advertise`): behind NAT " +
+        "and in containers it is not the one that it is bound to.",
+    };
+  });
+}
+
+/** Seeds that are members, or whose answers the node refuses, have other findings. */
+function failedJoins(
+  { name, members, refusals, seeds = [] }: NodeReport,
+  refused: ReadonlySet<string>,
+): Finding[] {
+  const failed = seeds.filter((seed) => {
+    const isRefused =
+      refused.has(name) ||
+      refusals.some(({ from, reason, agoMs }) => {
+        return from === hostOf(seed) && agoMs <= RECENT_MS && describeRefusal(reason);
+      });
+    const isMember = members.some((one) => one.address === seed.address && one.state !== "left");
+    return !isMember && !(isRefused && REJECTIONS.test(seed.reason));
+  });
+  if (failed.length === 0) return [];
+  const isNote = members.some((member) => member.name !== name && isLiving(member));
+  const reasons = failed.map(({ address, reason, detail }) => `${address} (${detail ?? reason})`);
+  return [
+    {
+      code: "join-failed",
+      ...(isNote && { isNote }),
+      about: [name],
+      sentence: `${name} ${isNote ? "may be in a separate cluster" : "is alone"}: it could not join ${namesOf(reasons)}.`,
+      cure:
+        "No node runs there, the network is cut, or the seed has another key, label or cluster name. Check `--join`, and ask " +
+        "the seed's agent. The node tries again by itself.",
+    },
+  ];
+}
+
+function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {
+  if (clockOffMs === 0) return [];
+  const way = `${time(Math.abs(clockOffMs))} ${clockOffMs > 0 ? "ahead of" : "behind"}`;
+  return [
+    {
+      code: "clock-off",
+      about: [name],
+      sentence: `The clock of ${name} is ${way} the other nodes that have its maps.`,
+      cure: "Compare the clocks, and set the wrong one (NTP): they order the writes to maps.",
+    },
+  ];
+}
+
+function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
+  const [first] = snapshots;
+  if (first === undefined) return [];
+  const maps = snapshots.length === 1 ? "a map" : `${snapshots.length} maps`;
+  return [
+    {
+      code: "snapshots-fail",
+      about: [name],
+      sentence: `${name} cannot ${first.act} the snapshots of ${maps}: ${first.reason}.`,
+      cure:
+        "Make room on the disk, give the process the right to read and write the directory of `--snapshots`, and give each " +
+        "process a directory of its own. The node tries again by itself. Until then, these maps are lost if all nodes end.",
+    },
+  ];
+}

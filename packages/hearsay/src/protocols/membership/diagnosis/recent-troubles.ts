@@ -1,0 +1,79 @@
+/**
+ * Recent troubles that counters alone do not show: refused senders, and pauses of the process.
+ *
+ * Both lists have a limit. Beyond it, the oldest entry is removed.
+ * @module
+ */
+import { splitHostPort } from "../../../core/kernel/index.ts";
+import type { Address, Instant } from "../../../core/kernel/index.ts";
+import type { ReportedPause, ReportedRefusal } from "./report.ts";
+
+/**
+ * Remembered refusals, by source and reason. Beyond it, the oldest is removed. As many as an
+ * examination tries.
+ */
+const MAX_REFUSALS = 64;
+/** Remembered pauses of the process. Beyond it, the oldest is removed. Enough for a finding. */
+const MAX_PAUSES = 64;
+/**
+ * Remembered ports of one refused host. Beyond it, the oldest is removed. A member's port outlasts
+ * the random ones of some joins.
+ */
+const MAX_PORTS = 16;
+
+/** A wake-up that is later than this is a pause: timers of a busy process fire some ms late. */
+export const PAUSE_MS = 100;
+
+interface Refusal {
+  readonly reason: string;
+  readonly from: string;
+  ports: readonly number[];
+  count: number;
+  at: Instant;
+}
+
+export class RecentTroubles {
+  /** By reason and host, the latest last. */
+  readonly #refusals = new Map<string, Refusal>();
+  readonly #pauses: { readonly ms: number; readonly at: Instant }[] = [];
+
+  /** Data from this address was refused. The port of an accepted stream is random, so entries are by host. */
+  refused(reason: string, address: Address, now: Instant): void {
+    const { host: from = address, port = 0 } = splitHostPort(address) ?? {};
+    const key = `${reason} ${from}`;
+    const known = this.#refusals.get(key) ?? { reason, from, ports: [], count: 0, at: now };
+    known.ports = [...known.ports.filter((one) => one !== port), port].slice(-MAX_PORTS);
+    known.count++;
+    known.at = now;
+    this.#refusals.delete(key);
+    this.#refusals.set(key, known);
+    if (this.#refusals.size <= MAX_REFUSALS) return;
+    for (const oldest of this.#refusals.keys()) {
+      this.#refusals.delete(oldest);
+      return;
+    }
+  }
+
+  /** The process wakes up later than it wanted to. */
+  wokeLate(ms: number, now: Instant): void {
+    if (ms < PAUSE_MS) return;
+    this.#pauses.push({ ms, at: now });
+    if (this.#pauses.length > MAX_PAUSES) this.#pauses.shift();
+  }
+
+  /** When the process last woke up from a pause of at least `ms`; `undefined` if it has not lately. */
+  wokenAt(ms: number): Instant | undefined {
+    return this.#pauses.findLast((pause) => pause.ms >= ms)?.at;
+  }
+
+  refusals(now: Instant): readonly ReportedRefusal[] {
+    return Array.from(this.#refusals.values(), ({ at, ...facts }) => ({
+      ...facts,
+      agoMs: now - at,
+    }));
+  }
+
+  pauses(now: Instant): readonly ReportedPause[] {
+    return this.#pauses.map(({ ms, at }) => ({ ms, agoMs: now - at }));
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * What it means if a node refuses packets of a sender.
+ * @module
+ */
+import { MINUTE_MS } from "../../../core/kernel/index.ts";
+import type { Finding, FindingCode } from "./finding.ts";
+import { groupBy, hostOf, isLiving } from "./groups.ts";
+import { REJECTIONS } from "./paths.ts";
+import type { NodeReport, ReportedRefusal } from "./report.ts";
+import { isMisread } from "./reports-0.2.ts";
+import { namesOf, time } from "./format.ts";
+
+/** Older observations do not count. Time for an operator to react to an alert. */
+export const RECENT_MS: number = 10 * MINUTE_MS;
+
+export interface RefusalDescription {
+  readonly code: Extract<FindingCode, "label-differs" | "key-differs">;
+  /** The second half of a sentence: `it has no label`. */
+  readonly why: string;
+  readonly cure: string;
+}
+
+const LABEL_CURE =
+  "If the two belong together, give them the same label (`--label`). If not, nothing is wrong.";
+const KEY_CURE =
+  "Compare `hearsay keys list` on both. Install the key that is missing (`hearsay keys install`), on every node, " +
+  "before any node uses it; or switch encryption on where it is off.";
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  wrongLabel: "it has another label",
+  missingLabel: "it has no label",
+  unexpectedLabel: "it has a label, but the receiver has none",
+  encrypted: "it is encrypted, but the receiver has no key",
+  notEncrypted: "it is not encrypted",
+  undecryptable: "none of its keys opens it",
+  badPadding: "none of its keys opens it",
+};
+
+/** `undefined` for damaged or invalid packets. */
+export function describeRefusal(reason: string): RefusalDescription | undefined {
+  const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
+  if (why === undefined) return undefined;
+  if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
+  return { code: "key-differs", why, cure: KEY_CURE };
+}
+
+/** Recent refusals that keys or labels explain, the latest first. */
+function relevantRefusals(
+  refusals: readonly ReportedRefusal[],
+): (ReportedRefusal & RefusalDescription)[] {
+  const recent = refusals.flatMap((refusal) => {
+    const described = refusal.agoMs <= RECENT_MS && describeRefusal(refusal.reason);
+    return described ? [{ ...refusal, ...described }] : [];
+  });
+  return recent
+    .filter((refusal) => !isMisread(refusal, recent))
+    .toSorted((a, b) => a.agoMs - b.agoMs);
+}
+
+/** A sentence for `explain`, if the node has lately refused the host of this address. */
+export function refusalSentence(refusals: readonly ReportedRefusal[], address: string): string[] {
+  const ofHost = relevantRefusals(refusals).filter(({ from }) => from === hostOf({ address }));
+  const own = ofHost.find((refusal) => isFrom(refusal, address));
+  const last = own ?? ofHost[0];
+  if (last === undefined) return [];
+  const { agoMs, from, why, cure } = last;
+  const doubt = own ? "" : " Any process there may be the sender.";
+  return [
+    `${time(agoMs)} ago this node refused what its host ${from} sent: ${why}.${doubt} ${cure}`,
+  ];
+}
+
+/** One finding for the nodes that refuse the same senders for one reason; `refused` gets the names of the senders. */
+export function refusalFindings(reports: readonly NodeReport[], refused: Set<string>): Finding[] {
+  const groups = reports.flatMap((report) => {
+    const all = relevantRefusals(report.refusals);
+    return groupBy(all, ({ why }) => why).map((alike) => {
+      const found = alike.flatMap((refusal) => sendersOf(refusal, all, report, reports));
+      const senders = [...new Set(found.map(({ name }) => name))].toSorted();
+      return Object.assign({ name: report.name, senders, found }, alike[0]);
+    });
+  });
+  return groupBy(groups, ({ why, senders }) => JSON.stringify([why, senders])).map((alike) => {
+    const [{ code, why, cure, senders }] = alike;
+    const names = alike.map(({ name }) => name);
+    const agoMs = Math.min(...alike.map((group) => group.agoMs));
+    const found = alike.flatMap((group) => group.found);
+    const shown = senders.map((name) => {
+      refused.add(name);
+      return found.some((one) => one.name === name && !one.isGuess) ? name : `the host of ${name}`;
+    });
+    const sentence = `${namesOf(names)} refused what ${namesOf(shown)} sent, last ${time(agoMs)} ago: ${why}.`;
+    return { code, about: [...names, ...senders], sentence, cure };
+  });
+}
+
+function isFrom({ ports }: ReportedRefusal, address: string): boolean {
+  return ports?.some((port) => address.endsWith(`:${port}`)) === true;
+}
+
+/**
+ * A host can run several members, and other processes. So a member is the sender only if the data came from its port, or if it has
+ * rejected a trial. Otherwise the sender is the host.
+ */
+function sendersOf(
+  refusal: ReportedRefusal & RefusalDescription,
+  all: readonly (ReportedRefusal & RefusalDescription)[],
+  { name: own, members, paths }: NodeReport,
+  reports: readonly NodeReport[],
+): readonly { readonly name: string; readonly isGuess?: true }[] {
+  const { from: host, why } = refusal;
+  const there = members.filter((member) => member.state !== "left" && hostOf(member) === host);
+  // A member that answers has the right key, and one that has ended or stands still sends nothing.
+  const candidates = there.flatMap(({ name, address, port, state }) => {
+    const { stream = port ?? "", packets } = paths.find((path) => path.name === name) ?? {};
+    const hasSuccessor =
+      state === "dead" && there.some((one) => one.address === address && isLiving(one));
+    const isExcluded = /answered|refused|silent|taken/u.test(stream) || packets?.answered;
+    return name === own || hasSuccessor || isExcluded ? [] : { name, address, stream };
+  });
+  // A rejected trial does not show which of several reasons is the member's.
+  const hasOneReason = all.every((other) => other.from !== host || other.why === why);
+  const proven = candidates.filter(({ address, stream }) => {
+    return isFrom(refusal, address) || (hasOneReason && REJECTIONS.test(stream));
+  });
+  if (proven.length > 0) return proven;
+  if (there.length === 1 && candidates[0]) return [{ name: candidates[0].name, isGuess: true }];
+  const unjoined = reports.filter((one) => {
+    const hasTrouble = one.seeds?.length || relevantRefusals(one.refusals).length;
+    return hasTrouble && hostOf(one) === host && !members.some(({ name }) => name === one.name);
+  });
+  return unjoined.length === 1 ? unjoined : [{ name: host }];
+}

@@ -1,0 +1,91 @@
+/**
+ * Writes a node's report from its members and the results of its trials.
+ * @module
+ */
+import type { Address, Instant } from "../../../core/kernel/index.ts";
+import type { RecentTroubles } from "./recent-troubles.ts";
+import type { NodeReport, ReportedMember, TriedPath, TriedPings, TriedStream } from "./report.ts";
+
+/** What a report needs of a node's membership, which has it all. */
+export interface ReportedMembership {
+  readonly local: Pick<ReportedMember, "name" | "address">;
+  /** Whether the node uses TCP only. */
+  readonly streamsOnly: boolean;
+  member(name: string): Pick<ReportedMember, "address"> | undefined;
+  /** Recent conflicts of two nodes with one name. */
+  conflicts(): readonly {
+    readonly name: string;
+    readonly claimed: Address;
+    readonly at: Instant;
+  }[];
+}
+
+/** The result of a trial, as membership reports it. */
+export interface PathTrial {
+  readonly name: string;
+  readonly address: Address;
+  readonly packets: TriedPings;
+  readonly largePackets: TriedPings;
+  readonly rttMs: number | undefined;
+  readonly stream: TriedStream | "notTried" | "timedOut" | "overLimit" | "stopped";
+  readonly heard: boolean;
+}
+
+/** A member, as membership shows it. */
+interface KnownMember extends Pick<ReportedMember, "name" | "address" | "state"> {
+  readonly stateChangedAt: Instant;
+  readonly tags: ReadonlyMap<string, string>;
+}
+
+export function reportOf(
+  membership: ReportedMembership,
+  troubles: Pick<RecentTroubles, "refusals" | "pauses">,
+  trials: readonly PathTrial[],
+  /** As they were when the trials began. */
+  members: readonly KnownMember[],
+  now: Instant,
+): NodeReport {
+  const { name, address } = membership.local;
+  return {
+    name,
+    address,
+    tcpOnly: membership.streamsOnly,
+    members: members.map((member) => {
+      const agoMs = Math.max(0, now - member.stateChangedAt);
+      const tags = Object.fromEntries(member.tags);
+      return { name: member.name, address: member.address, state: member.state, agoMs, tags };
+    }),
+    paths: trials.map(pathOf).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    conflicts: membership.conflicts().flatMap(({ name: other, claimed, at }) => {
+      const member = membership.member(other);
+      if (member === undefined || member.address === claimed) return [];
+      return [{ name: other, address: member.address, claimed, agoMs: now - at }];
+    }),
+    refusals: troubles.refusals(now),
+    pauses: troubles.pauses(now),
+  };
+}
+
+function pathOf({
+  name,
+  address,
+  packets,
+  largePackets,
+  rttMs,
+  stream,
+  heard,
+}: PathTrial): TriedPath {
+  return { name, address, packets, largePackets, rttMs, stream: streamOf(stream), heard };
+}
+
+function streamOf(stream: PathTrial["stream"]): TriedStream {
+  switch (stream) {
+    case "notTried":
+    case "timedOut":
+    case "overLimit":
+    case "stopped":
+      return "silent";
+    default:
+      return stream;
+  }
+}

@@ -1,0 +1,243 @@
+/**
+ * Asks a provider for instances, joins them, and decides when this node knows its cluster.
+ *
+ *     forming ── has exchanged state with a member that is not forming ───────────────▶ joined
+ *        ├────── after 5 s, all listed addresses are tried, and there are members ────▶ joined
+ *        ├────── nothing but this node is listed for 5 s ─────────────────────────────▶ first
+ *        └────── listed ones are silent, or the provider fails ── aloneAfterMs ──▶ alone, and still forming
+ *
+ * Providers lag: instances that start together see empty or partial lists, and meet in small groups. No group may act before the
+ * lists are whole, so a member that is forming itself is no proof of a cluster.
+ * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
+ * @module
+ */
+import { assertNever, earlier, later, NEVER, SECOND_MS } from "../../../core/kernel/index.ts";
+import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
+import { Candidates } from "./candidates.ts";
+import type { KnownMember } from "./candidates.ts";
+
+export type BootstrapInput =
+  | { readonly type: "start" | "timeout" }
+  /** The answer to `ask`. `isWhole` is false if some entries could not be read or resolved. */
+  | { readonly type: "listed"; readonly addresses: readonly Address[]; readonly isWhole: boolean }
+  /** The provider has failed. */
+  | { readonly type: "unlisted" }
+  | { readonly type: "joinEnded"; readonly address: Address; readonly hasAnswered: boolean }
+  /** The program has joined a member by itself. */
+  | { readonly type: "joinedByHand" };
+
+export interface BootstrapEffects {
+  /** Asks the provider; `listed` or `unlisted` follows, unless `giveUp` comes first. */
+  ask(ttlMs: number): void;
+  giveUp(): void;
+  /** `joinEnded` follows. */
+  join(address: Address): void;
+  /** The first answer has come, and its first joins are over. */
+  tried(): void;
+  /** Only `alone` is followed by another. */
+  ready(by: "joined" | "first" | "alone"): void;
+  /** This node knows no member, and these listed addresses have failed. */
+  unanswered(addresses: readonly Address[], retryMs: number): void;
+  /** The provider has never listed anything, not even this node. */
+  unknown(): void;
+}
+
+export interface BootstrapOptions {
+  readonly self: Address;
+  readonly isRegistry: boolean;
+  readonly aloneAfterMs: number;
+  readonly members: () => readonly KnownMember[];
+}
+
+/** How long the list of a provider may lag. The stable margin of Pekko's Cluster Bootstrap. */
+const MARGIN_MS = 5000;
+/** A provider that has not answered by then counts as failed. */
+export const ANSWER_MS: number = MARGIN_MS;
+/**
+ * Time between two questions: while the node starts, and later. A provider gets about five a second
+ * from a large cluster.
+ */
+const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
+/**
+ * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
+ * lag for many seconds.
+ */
+const STARTING_MS = 30 * SECOND_MS;
+/**
+ * The lifetime of an entry in a registry, in intervals between questions. It outlasts two lost
+ * ones.
+ */
+const TTL_ASKS = 3;
+/**
+ * Parallel joins: while the node is forming, so many more with each list, up to a limit. Few at
+ * first, because one join brings many members.
+ */
+const JOINS = { perAnswer: 4, max: 32 } as const;
+
+export class Bootstrap {
+  readonly #options: BootstrapOptions;
+  readonly #candidates = new Candidates();
+  #phase: "forming" | "alone" | "formed" = "forming";
+  #startedAt: Instant = NEVER;
+  /** When the next question is due, or the open one is given up. */
+  #dueAt: Instant = NEVER;
+  #askedAt: Instant = NEVER;
+  #isAsking = false;
+  #answers = 0;
+  /** When the question of the latest list was asked. */
+  #listedAt = -Infinity;
+  /** From when on a list counts as whole, and as proof that this node is the only one. */
+  #wholeAt: Instant = NEVER;
+  #firstAt: Instant = NEVER;
+  #aloneAt: Instant = NEVER;
+  #isKnown = false;
+
+  constructor(options: BootstrapOptions) {
+    this.#options = options;
+  }
+
+  get deadline(): Instant {
+    return earlier(this.#dueAt, this.#aloneAt);
+  }
+
+  handle(input: BootstrapInput, now: Instant, rng: Rng, effects: BootstrapEffects): void {
+    const members = this.#options.members();
+    switch (input.type) {
+      case "start":
+        this.#startedAt = now;
+        this.#aloneAt = later(now, this.#options.aloneAfterMs);
+        return this.#ask(members, now, effects);
+      case "timeout":
+        return this.#onTimeout(members, now, effects);
+      case "listed":
+        this.#onListed(input.addresses, input.isWhole, members, now, effects);
+        return this.#advance(members, rng, effects);
+      case "unlisted":
+        return this.#onUnlisted(members, now, effects);
+      case "joinEnded":
+        this.#onJoinEnded(input.address, input.hasAnswered, members, now, effects);
+        return this.#advance(members, rng, effects);
+      case "joinedByHand":
+        return this.#form("joined", effects);
+      default:
+        assertNever(input);
+    }
+  }
+
+  #onTimeout(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    if (now >= this.#aloneAt) {
+      this.#aloneAt = NEVER;
+      if (members.length > 0) this.#form("joined", effects);
+      else effects.ready((this.#phase = "alone"));
+    }
+    if (now < this.#dueAt) return;
+    if (!this.#isAsking) return this.#ask(members, now, effects);
+    effects.giveUp();
+    this.#onUnlisted(members, now, effects);
+  }
+
+  #ask(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    this.#isAsking = true;
+    this.#askedAt = now;
+    this.#dueAt = later(now, ANSWER_MS);
+    effects.ask(TTL_ASKS * steadyMs(members));
+  }
+
+  #onListed(
+    addresses: readonly Address[],
+    isWhole: boolean,
+    members: readonly KnownMember[],
+    now: Instant,
+    effects: BootstrapEffects,
+  ): void {
+    const { self, isRegistry } = this.#options;
+    const others = addresses.filter((address) => address !== self);
+    const marginEndsAt = later(this.#askedAt, isRegistry ? 0 : MARGIN_MS);
+    this.#answers++;
+    this.#listedAt = this.#askedAt;
+    this.#candidates.renew(others, members);
+    this.#wholeAt = earlier(this.#wholeAt, marginEndsAt);
+    const isOnlyOne = isWhole && this.#candidates.areNone;
+    this.#firstAt = isOnlyOne ? earlier(this.#firstAt, marginEndsAt) : NEVER;
+    this.#isKnown ||= addresses.length > 0 || members.length > 0 || !isWhole;
+    if (!this.#isKnown && now >= this.#startedAt + STARTING_MS) {
+      this.#isKnown = true;
+      effects.unknown();
+    }
+    if (others.length === 0) effects.tried();
+    this.#awaitNext(members, now, effects);
+  }
+
+  #onUnlisted(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    this.#firstAt = NEVER;
+    effects.tried();
+    // Others may have found this node.
+    if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects);
+    this.#awaitNext(members, now, effects);
+  }
+
+  #awaitNext(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    this.#isAsking = false;
+    this.#dueAt = later(now, this.#pauseMs(members, now));
+    if (this.#phase === "formed") return;
+    for (const at of [this.#wholeAt, this.#firstAt]) {
+      if (at > this.#askedAt) this.#dueAt = earlier(this.#dueAt, at > now ? at : now);
+    }
+    // This node knows the member only by gossip. Only a state exchange with it shows the whole
+    // cluster.
+    const formed = members.find(({ isForming }) => !isForming)?.address;
+    if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
+  }
+
+  #pauseMs(members: readonly KnownMember[], now: Instant): number {
+    const isStarting = this.#phase === "forming" && now < this.#startedAt + STARTING_MS;
+    return isStarting ? ASK_MS.starting : steadyMs(members);
+  }
+
+  #onJoinEnded(
+    address: Address,
+    hasAnswered: boolean,
+    members: readonly KnownMember[],
+    now: Instant,
+    effects: BootstrapEffects,
+  ): void {
+    const candidates = this.#candidates;
+    candidates.end(address, hasAnswered ? (members.length > 0 ? "alias" : "own") : "failed");
+    if (hasAnswered && members.length > 0) {
+      effects.tried();
+      const partners = members.filter((member) => member.address === address);
+      const isFormed = (partners.length > 0 ? partners : members).some((one) => !one.isForming);
+      if (isFormed) this.#form("joined", effects);
+    } else if (candidates.areTried) {
+      effects.tried();
+      const isLate = now >= this.#startedAt + MARGIN_MS;
+      if (hasAnswered || members.length > 0 || !isLate) return;
+      effects.unanswered(candidates.failed, this.#pauseMs(members, now));
+    }
+  }
+
+  #advance(members: readonly KnownMember[], rng: Rng, effects: BootstrapEffects): void {
+    const candidates = this.#candidates;
+    const isFormed = this.#phase === "formed";
+    candidates.removeMembers(members);
+    const max = Math.min(JOINS.perAnswer * (isFormed ? 1 : this.#answers), JOINS.max);
+    for (const address of candidates.draw(max, rng)) effects.join(address);
+    if (isFormed) return candidates.stopTrying();
+    if (members.length === 0) {
+      if (this.#listedAt >= this.#firstAt) this.#form("first", effects);
+    } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {
+      this.#form("joined", effects);
+    }
+  }
+
+  #form(by: "joined" | "first", effects: BootstrapEffects): void {
+    if (this.#phase === "formed") return;
+    this.#phase = "formed";
+    this.#aloneAt = NEVER;
+    effects.ready(by);
+  }
+}
+
+function steadyMs({ length }: readonly KnownMember[]): number {
+  return Math.max(ASK_MS.min, ASK_MS.perMember * length);
+}

@@ -1,0 +1,80 @@
+/**
+ * The listed addresses that belong to no member, and the outcome of joining each.
+ * @module
+ */
+import type { Address, Rng } from "../../../core/kernel/index.ts";
+
+/** Another living member. */
+export interface KnownMember {
+  readonly address: Address;
+  /** It does not know its cluster yet. */
+  readonly isForming: boolean;
+}
+
+/** `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
+type Outcome = "untried" | "failed" | "own" | "alias";
+
+export class Candidates {
+  #outcomes = new Map<Address, Outcome>();
+  /** Those that have not been tried since the latest list. */
+  #due: Address[] = [];
+  readonly #underWay = new Set<Address>();
+
+  /** Whether nothing is listed that could be another node. */
+  get areNone(): boolean {
+    return [...this.#outcomes.values()].every((outcome) => outcome === "own");
+  }
+
+  /** Whether each has answered or failed once. */
+  get areTried(): boolean {
+    return ![...this.#outcomes.values()].includes("untried");
+  }
+
+  get failed(): Address[] {
+    return [...this.#outcomes].filter(([, outcome]) => outcome === "failed").map(([one]) => one);
+  }
+
+  /** Follows a new list. */
+  renew(listed: readonly Address[], members: readonly KnownMember[]): void {
+    const outcomeOf = (address: Address): Outcome => {
+      const known = this.#outcomes.get(address) ?? "untried";
+      return known === "alias" && members.length === 0 ? "untried" : known;
+    };
+    this.#outcomes = new Map(listed.map((address) => [address, outcomeOf(address)]));
+    this.#due = [...this.#outcomes]
+      .filter(([, outcome]) => outcome === "untried" || outcome === "failed")
+      .map(([address]) => address);
+  }
+
+  /** Forgets the addresses of members. */
+  removeMembers(members: readonly KnownMember[]): void {
+    for (const { address } of members) this.#outcomes.delete(address);
+    this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
+  }
+
+  /** Draws addresses to join now, so that at most `most` joins are under way. */
+  draw(max: number, rng: Rng): Address[] {
+    const drawn: Address[] = [];
+    while (this.#underWay.size < max && this.#due.length > 0) {
+      const [address] = this.#due.splice(rng.below(this.#due.length), 1) as [Address];
+      this.#underWay.add(address);
+      drawn.push(address);
+    }
+    return drawn;
+  }
+
+  /** Returns false if a join of this address is under way already. */
+  begin(address: Address): boolean {
+    return !this.#underWay.has(address) && this.#underWay.add(address).size > 0;
+  }
+
+  end(address: Address, outcome: Exclude<Outcome, "untried">): void {
+    this.#underWay.delete(address);
+    if (this.#outcomes.has(address)) this.#outcomes.set(address, outcome);
+  }
+
+  /** Tries no more of the latest list. */
+  stopTrying(): void {
+    this.#due = [];
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Takeovers: a name is claimed from another address, under a newer incarnation.
+ *
+ *     claim ──▶ ping the old address, by name, up to three times ──ack──▶ two nodes have one name: a conflict
+ *                                                                └─silence─▶ the member has moved
+ *
+ * A process that returns at another address is an ordinary restart. Waiting until its old entry is
+ * dead and forgotten would keep it out for minutes. But a second process with the same name must
+ * not replace the first. A ping to the old address distinguishes the two cases.
+ *
+ * For this node's own name, the claimed address is pinged. If its clock was set back while it was
+ * down, others report its old address with a higher incarnation.
+ * @see docs/protocols/healing.md, moves and conflicts
+ * @module
+ */
+import { Deadlines, later, Throttle } from "../../../../core/kernel/index.ts";
+import type { Address, Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { Pinger } from "../probing/pinger.ts";
+import type { ClaimSource } from "../reasons.ts";
+import type { Alive } from "../wire.ts";
+
+export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
+
+/**
+ * Pings to the old address. More make a wrong move rarer, but each delays a restart by a probe
+ * timeout.
+ */
+const PINGS = 3;
+/**
+ * Members with a claimed new address that are checked at the same time. Others wait for the next
+ * claim (`takeoverWaits`). It limits the pings that forged claims can cause.
+ */
+const MAX_TAKEOVERS = 64;
+/**
+ * Probe intervals between two verifications of one claim. Gossip repeats a claim for a few
+ * intervals.
+ */
+const QUIET_INTERVALS = 5;
+
+export interface Takeover {
+  readonly claim: Alive;
+  /** The address in the claim. */
+  readonly claimed: Address;
+  /** The address that is pinged. */
+  readonly asked: Address;
+  readonly source: ClaimSource;
+}
+
+interface Verification extends Takeover {
+  readonly seq: ProbeSeq;
+  pingsLeft: number;
+}
+
+export class Takeovers {
+  readonly #config: TakeoversConfig;
+  readonly #pinger: Pick<Pinger, "nextSeq" | "pingAt">;
+  private readonly bySeq = new Map<ProbeSeq, Verification>();
+  private readonly seqByName = new Map<string, ProbeSeq>();
+  private readonly deadlines = new Deadlines<ProbeSeq>();
+  private readonly begun: Throttle;
+
+  constructor(config: TakeoversConfig, pinger: Pick<Pinger, "nextSeq" | "pingAt">) {
+    this.#config = config;
+    this.#pinger = pinger;
+    this.begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
+  }
+
+  /** When `takeUnanswered` must next be called. */
+  get deadline(): Instant {
+    return this.deadlines.next;
+  }
+
+  /**
+   * Starts a verification, unless one for this name is running. Returns false if the claim has to
+   * wait, because it was verified recently or too many were.
+   */
+  verify(takeover: Takeover, now: Instant): boolean {
+    const { claim, claimed } = takeover;
+    if (this.seqByName.has(claim.node)) return true;
+    if (!this.begun.passes(`${claim.node} ${claimed}`, now)) return false;
+    const verification = { ...takeover, seq: this.#pinger.nextSeq(), pingsLeft: PINGS };
+    this.bySeq.set(verification.seq, verification);
+    this.seqByName.set(claim.node, verification.seq);
+    this.#ping(verification, now);
+    return true;
+  }
+
+  /** Ends and returns the verification that this ack answers, if there is one. */
+  takeAnswered(seq: ProbeSeq): Takeover | undefined {
+    const verification = this.bySeq.get(seq);
+    return verification && this.#end(verification);
+  }
+
+  /** Repeats the pings that are due, until a verification has none left. Ends and returns that one. */
+  takeUnanswered(now: Instant): Takeover | undefined {
+    for (;;) {
+      const seq = this.deadlines.takeDue(now);
+      if (seq === undefined) return undefined;
+      const verification = this.bySeq.get(seq) as Verification;
+      if (verification.pingsLeft === 0) return this.#end(verification);
+      this.#ping(verification, now);
+    }
+  }
+
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  extendDeadlines(lateMs: number, now: Instant): void {
+    const { probeTimeoutMs } = this.#config;
+    for (const seq of this.bySeq.keys()) {
+      const due = this.deadlines.get(seq);
+      const moved = later(due, lateMs);
+      const least = later(now, probeTimeoutMs);
+      this.deadlines.set(seq, moved < least ? least : moved);
+    }
+  }
+
+  #ping(verification: Verification, now: Instant): void {
+    verification.pingsLeft--;
+    this.deadlines.set(verification.seq, later(now, this.#config.probeTimeoutMs));
+    this.#pinger.pingAt(verification.asked, verification.claim.node, verification.seq);
+  }
+
+  #end(verification: Verification): Takeover {
+    this.bySeq.delete(verification.seq);
+    this.seqByName.delete(verification.claim.node);
+    this.deadlines.delete(verification.seq);
+    return verification;
+  }
+}

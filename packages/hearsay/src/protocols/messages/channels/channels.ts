@@ -1,0 +1,398 @@
+/**
+ * The channels of programs: sessions under a name, between the members that have this name open.
+ *
+ * Sessions deliver once and in order. This machine adds which members take part, and how much each
+ * has handled: back-pressure reaches from the receiving program to the sender.
+ * @see docs/channels.md
+ * @module
+ */
+import {
+  assertNever,
+  CONTROL_FLOW,
+  Deadlines,
+  earlier,
+  later,
+} from "../../../core/kernel/index.ts";
+import {
+  LivingMembers,
+  NEVER,
+  RESPONSE_MS,
+  restoreState,
+  saveState,
+} from "../../../core/kernel/index.ts";
+import { unknownMemberWords, wiring } from "../../../core/kernel/index.ts";
+import type {
+  ErrorCode,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  Rng,
+  Saved,
+} from "../../../core/kernel/index.ts";
+import type {
+  SessionEffects,
+  SessionInput,
+  Tenant,
+  TenantInput,
+} from "../../../core/kernel/index.ts";
+import type { TenantWire } from "../../../core/kernel/index.ts";
+import { Conversations } from "./conversations.ts";
+import type { Conversation } from "./conversations.ts";
+import type { ChannelEnd, ChannelsCommand, ChannelsEvent } from "./events.ts";
+import { CHANNELS_ID, CHANNELS_MESSAGES, MAX_CHANNEL_VALUE_BYTES } from "./wire.ts";
+import type { ChannelsMessage, ChannelValue } from "./wire.ts";
+
+/**
+ * Bytes of one channel that a member has not handled, from which on a sender waits. A larger window
+ * is faster on long links, and holds more memory.
+ */
+const CHANNEL_WINDOW_BYTES: number = 1 << 20;
+/**
+ * Handled values are reported after this time, or when a quarter of the window is free. Many values
+ * share one acknowledgement.
+ */
+const REPORT_MS = 20;
+/**
+ * Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send`
+ * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. As much as the largest value.
+ */
+const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
+/** What a value counts beside its bytes: the same as in a session. */
+const VALUE_BYTES = 128;
+/**
+ * A living member whose conversation has ended is asked again after this time. No busy loop with a
+ * member that stays behind.
+ */
+const REOPEN_MS = RESPONSE_MS;
+/** Flows of a session that conversations are spread over. So many that two rarely share one. */
+const FLOWS = 0xff_ffff;
+
+type Effects = SessionEffects<ChannelsMessage>;
+
+export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
+  readonly name = "hearsay.channels";
+  readonly wire: TenantWire<ChannelsMessage> = wiring({
+    messages: CHANNELS_MESSAGES,
+    sessions: { fullBytes: 4 * MAX_CHANNEL_BACKLOG_BYTES },
+  });
+  readonly #peers: Peers;
+  private readonly members: LivingMembers;
+  private readonly conversations = new Conversations();
+  /** Peers for which all channels together have too much. */
+  private readonly full = new Set<PeerId>();
+  private readonly flushes = new Map<number, PeerId>();
+  private readonly reopenings = new Deadlines<PeerId>();
+  /** Conversations with handled values that are not acknowledged yet, and when they will be. */
+  private readonly unreported = new Set<number>();
+  private reportAt: Instant = NEVER;
+
+  constructor(peers: Peers) {
+    this.#peers = peers;
+    this.members = new LivingMembers(peers);
+  }
+
+  get deadline(): Instant {
+    return earlier(this.reportAt, this.reopenings.next);
+  }
+
+  /** The conversations of a channel, or the one with a member. */
+  conversationsOf(name: string, member?: string): readonly Readonly<Conversation>[] {
+    const all = this.conversations.of(name);
+    if (member === undefined) return [...(all?.values() ?? [])];
+    const one = all?.get(member);
+    return one === undefined ? [] : [one];
+  }
+
+  /** Whether a sender need not wait for the member of this conversation. */
+  hasRoom({ sentBytes, handledBytes }: Readonly<Conversation>): boolean {
+    return sentBytes - handledBytes < CHANNEL_WINDOW_BYTES;
+  }
+
+  /** Why a value cannot be sent to a member. */
+  refusalOf(name: string, member: string): readonly [ErrorCode, string] | undefined {
+    const conversation = this.conversations.of(name)?.get(member);
+    const peer = conversation?.peer ?? this.members.get(member);
+    if (peer === undefined) return ["ERR_UNKNOWN_MEMBER", unknownMemberWords(member)];
+    if (!this.#peers.understands(peer, CHANNELS_ID)) {
+      return ["ERR_PEER_INCAPABLE", `${member} has no channels: it runs plain memberlist or Serf`];
+    }
+    if (!this.full.has(peer) && !(conversation && isOverfull(conversation))) return undefined;
+    return ["ERR_QUEUE_FULL", `too much waits for ${member} already: await what send returns`];
+  }
+
+  handle(
+    input: TenantInput<ChannelsMessage, ChannelsCommand>,
+    now: Instant,
+    _rng: Rng,
+    effects: Effects,
+  ): void {
+    switch (input.type) {
+      case "message":
+        if (input.isPosted !== true) return effects.drop("notLinked");
+        return this.#onMessage(input.peer, input.message, now, effects);
+      case "command":
+        return this.#onCommand(input.command, now, effects);
+      case "signal":
+        return this.#onSignal(input.signal, effects);
+      case "timeout":
+        return this.#onTimeout(now, effects);
+      default:
+    }
+  }
+
+  handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
+    const { peer } = input;
+    if (input.type === "flushed") this.#flushed(input.ticket, effects);
+    if (input.type === "sessionFull") this.full.add(peer);
+    if (input.type === "sessionFree") this.full.delete(peer);
+    if (input.type !== "sessionDown") return;
+    const { reason } = input;
+    this.full.delete(peer);
+    for (const one of this.conversations.withPeer(peer)) this.#end(one, reason, effects);
+    for (const [id, flushed] of this.flushes) {
+      if (flushed === peer) this.#flushed(id, effects);
+    }
+    if (reason === "incapable" || !this.#isMember(peer)) return;
+    this.reopenings.set(peer, later(now, reason === "replaced" ? 0 : REOPEN_MS));
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #onCommand(command: ChannelsCommand, now: Instant, effects: Effects): void {
+    const conversations = this.conversations;
+    switch (command.type) {
+      case "open":
+        conversations.open(command.name);
+        for (const peer of this.members.peers) this.#offerChannel(command.name, peer, effects);
+        return;
+      case "close":
+        for (const one of conversations.of(command.name)?.values() ?? []) {
+          this.#close(one, "closed", effects);
+        }
+        return conversations.close(command.name);
+      case "send":
+        if (command.to === undefined) return this.#publish(command.name, command, now, effects);
+        return this.#sendTo(command.name, command.to, command, effects);
+      case "take":
+        return this.#take(command, now, effects);
+      case "ask":
+        for (const one of command.conversations.flatMap((n) => conversations.numbered(n) ?? [])) {
+          effects.post(
+            one.peer,
+            { type: "ask", number: one.number, count: one.sent },
+            CONTROL_FLOW,
+          );
+        }
+        return;
+      case "flush":
+        return this.#flush(command.id, command.member, effects);
+      default:
+        assertNever(command);
+    }
+  }
+
+  #onMessage(peer: PeerId, message: ChannelsMessage, now: Instant, effects: Effects): void {
+    const { number } = message;
+    if (message.type === "open") return this.#onOpen(peer, message.name, number, effects);
+    const isOfOurs = message.type === "decline" || message.type === "taken";
+    const conversations = this.conversations;
+    const one = isOfOurs ? conversations.numbered(number) : conversations.incoming(peer, number);
+    // It was under way when the conversation ended.
+    if (one?.peer !== peer) return;
+    switch (message.type) {
+      case "value":
+        return this.#onValue(one, message, now, effects);
+      case "ask":
+        one.asked = message.count;
+        if (one.taken >= one.asked) this.#report(one, effects);
+        return;
+      case "taken":
+        one.handled = Math.min(message.count, one.sent);
+        one.handledBytes = Math.min(message.bytes, one.sentBytes);
+        return notify({ type: "channelProgress", name: one.name }, effects);
+      case "decline":
+      case "end":
+        return this.#end(one, message.type === "end" ? "closed" : "notOpen", effects);
+      default:
+        assertNever(message);
+    }
+  }
+
+  #onOpen(peer: PeerId, name: string, number: number, effects: Effects): void {
+    const member = this.#peers.nameOf(peer);
+    const all = this.conversations.of(name);
+    if (number === 0 || this.conversations.incoming(peer, number)) return effects.drop("malformed");
+    if (all === undefined) return effects.post(peer, { type: "decline", number }, CONTROL_FLOW);
+    const known = all.get(member);
+    if (known !== undefined && known.peer !== peer) this.#end(known, "replaced", effects);
+    // The peer's earlier `open` crossed this node's `end`. Values that were sent since then still
+    // count at the peer.
+    else if (known !== undefined && known.otherNumber !== 0) this.#resetIncoming(known, effects);
+    this.conversations.openIncoming(all.get(member) ?? this.#begin(name, peer, effects), number);
+    effects.expect(peer, true);
+    notify({ type: "channelUp", name, member }, effects);
+  }
+
+  #resetIncoming(one: Conversation, effects: Effects): void {
+    const { name, member } = one;
+    this.unreported.delete(one.number);
+    this.conversations.closeIncoming(one);
+    notify({ type: "channelDown", name, member, reason: "closed", wasUp: true, lost: 0 }, effects);
+  }
+
+  #onValue(one: Conversation, value: ChannelValue, now: Instant, effects: Effects): void {
+    const { name, member, number: conversation, otherNumber: direction } = one;
+    const { payload, isJson } = value;
+    const bytes = sizeOf(value);
+    one.receivedBytes += bytes;
+    const max = MAX_CHANNEL_BACKLOG_BYTES + MAX_CHANNEL_VALUE_BYTES + VALUE_BYTES;
+    if (one.receivedBytes - one.takenBytes > max) return this.#giveUp(one, now, effects);
+    notify(
+      { type: "channelValue", name, member, conversation, direction, payload, isJson, bytes },
+      effects,
+    );
+  }
+
+  /** The program has handled values. The sender learns it soon, or at once if it asks or would wait. */
+  #take(command: Extract<ChannelsCommand, { type: "take" }>, now: Instant, effects: Effects): void {
+    const one = this.conversations.numbered(command.conversation);
+    if (one?.otherNumber !== command.direction) return;
+    one.taken += command.count;
+    one.takenBytes += command.bytes;
+    const isAsked = one.asked > 0 && one.taken >= one.asked;
+    if (isAsked || one.takenBytes - one.reportedBytes >= CHANNEL_WINDOW_BYTES / 4) {
+      return this.#report(one, effects);
+    }
+    this.unreported.add(one.number);
+    this.reportAt = earlier(this.reportAt, later(now, REPORT_MS));
+  }
+
+  #report(one: Conversation, effects: Effects): void {
+    const { peer, otherNumber: number, taken: count, takenBytes: bytes } = one;
+    this.unreported.delete(one.number);
+    one.reportedBytes = bytes;
+    if (count >= one.asked) one.asked = 0;
+    effects.post(peer, { type: "taken", number, count, bytes }, CONTROL_FLOW);
+  }
+
+  #onSignal(signal: NodeSignal, effects: Effects): void {
+    this.members.handle(signal);
+    if (signal.type === "peerDown") this.reopenings.delete(signal.peer);
+    if (signal.type !== "peerUp" && signal.type !== "channelsLearnt") return;
+    for (const name of this.conversations.names) this.#offerChannel(name, signal.peer, effects);
+  }
+
+  #onTimeout(now: Instant, effects: Effects): void {
+    for (;;) {
+      const peer = this.reopenings.takeDue(now);
+      if (peer === undefined) break;
+      if (this.full.has(peer)) this.reopenings.set(peer, later(now, REOPEN_MS));
+      else for (const name of this.conversations.names) this.#offerChannel(name, peer, effects);
+    }
+    if (now < this.reportAt) return;
+    this.reportAt = NEVER;
+    for (const number of this.unreported) {
+      this.#report(this.conversations.numbered(number) as Conversation, effects);
+    }
+  }
+
+  #isMember(peer: PeerId): boolean {
+    return this.members.get(this.#peers.nameOf(peer)) === peer;
+  }
+
+  #offerChannel(name: string, peer: PeerId, effects: Effects): void {
+    const known = this.conversations.of(name)?.get(this.#peers.nameOf(peer));
+    if (known?.peer === peer || !this.#peers.understands(peer, CHANNELS_ID)) return;
+    if (known !== undefined) this.#end(known, "replaced", effects);
+    this.#begin(name, peer, effects);
+  }
+
+  #begin(name: string, peer: PeerId, effects: Effects): Conversation {
+    const one = this.conversations.begin(name, this.#peers.nameOf(peer), peer);
+    effects.post(peer, { type: "open", number: one.number, name }, CONTROL_FLOW);
+    return one;
+  }
+
+  #sendTo(name: string, member: string, value: ChannelValue, effects: Effects): void {
+    const all = this.conversations.of(name);
+    if (all === undefined || this.refusalOf(name, member)) return effects.drop("channelRefused");
+    const one = all.get(member) ?? this.#begin(name, this.members.get(member) as PeerId, effects);
+    one.isAddressed = true;
+    this.#send(one, value, effects);
+  }
+
+  /**
+   * Sends to all. A member that is far behind is dropped, so that it neither blocks the others nor
+   * misses a value without notice.
+   */
+  #publish(name: string, value: ChannelValue, now: Instant, effects: Effects): void {
+    for (const one of this.conversations.of(name)?.values() ?? []) {
+      if (isOverfull(one) || this.full.has(one.peer)) this.#giveUp(one, now, effects);
+      else this.#send(one, value, effects);
+    }
+  }
+
+  #send(one: Conversation, { payload, isJson }: ChannelValue, effects: Effects): void {
+    const value = { type: "value", number: one.number, payload, isJson } as const;
+    one.sent++;
+    one.sentBytes += sizeOf(value);
+    effects.post(one.peer, value, 1 + (one.number % FLOWS));
+  }
+
+  #giveUp(one: Conversation, now: Instant, effects: Effects): void {
+    this.#close(one, "overLimit", effects);
+    if (this.#isMember(one.peer)) this.reopenings.set(one.peer, later(now, REOPEN_MS));
+  }
+
+  /** Ends a conversation, and notifies its member. */
+  #close(one: Conversation, reason: ChannelEnd, effects: Effects): void {
+    if (this.unreported.has(one.number)) this.#report(one, effects);
+    effects.post(one.peer, { type: "end", number: one.number }, CONTROL_FLOW);
+    this.#end(one, reason, effects);
+  }
+
+  #end(one: Conversation, reason: ChannelEnd, effects: Effects): void {
+    const { name, member, peer } = one;
+    const wasUp = one.otherNumber !== 0;
+    this.conversations.end(one);
+    this.unreported.delete(one.number);
+    if (wasUp && !this.conversations.isUp(peer)) effects.expect(peer, false);
+    // Published values are no loss for a member that never had the channel open.
+    const lost = wasUp || one.isAddressed ? one.sent - one.handled : 0;
+    notify({ type: "channelDown", name, member, reason, wasUp, lost }, effects);
+  }
+
+  #flush(id: number, member: string, effects: Effects): void {
+    const peer = this.members.get(member);
+    if (peer === undefined || !this.#peers.understands(peer, CHANNELS_ID)) {
+      return this.#flushed(id, effects);
+    }
+    this.flushes.set(id, peer);
+    effects.flush(peer, id);
+  }
+
+  #flushed(id: number, effects: Effects): void {
+    this.flushes.delete(id);
+    notify({ type: "memberFlushed", id }, effects);
+  }
+}
+
+function sizeOf({ payload }: ChannelValue): number {
+  return VALUE_BYTES + (payload?.length ?? 0);
+}
+
+function isOverfull({ sentBytes, handledBytes }: Conversation): boolean {
+  return sentBytes - handledBytes >= MAX_CHANNEL_BACKLOG_BYTES;
+}
+
+/** Reports an event. The parameter type makes the compiler check it. */
+function notify(event: ChannelsEvent, effects: Effects): void {
+  effects.notify(event);
+}

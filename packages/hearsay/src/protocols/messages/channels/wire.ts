@@ -1,0 +1,59 @@
+/**
+ * Messages of programs' channels in sessions, each `08 6d kind [fields]`. They share the channel id
+ * of messages to members.
+ *
+ *     a   open (name, number) ────▶   b has no such channel: ◀── decline;  else it opens its own direction
+ *         value, value, … ────────▶
+ *         ask ────────────────────▶   answer as soon as so many are handled
+ *                          ◀─ taken   so many values and bytes are handled
+ *         end ────────────────────▶   both directions are over
+ *
+ * `number` names one direction of one conversation, and is chosen by its sender.
+ * @module
+ */
+import { bool, bytes, channelMessage, int, text } from "../../../core/codec/index.ts";
+import { registeredChannel, Slab } from "../../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../../core/kernel/index.ts";
+
+export const CHANNELS_ID: Channel = registeredChannel("messaging");
+
+/** Bytes of a channel's name. Longer ones are refused with `ERR_OPTION`. The same as for topics. */
+export const MAX_CHANNEL_NAME_BYTES = 128;
+/**
+ * Bytes of one value on a channel. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. The
+ * receiver holds a whole value in memory.
+ */
+export const MAX_CHANNEL_VALUE_BYTES: number = 64 << 20;
+
+export interface ChannelValue {
+  readonly payload: Uint8Array | undefined;
+  /** Whether the bytes are JSON. Otherwise they are the value. */
+  readonly isJson: boolean;
+}
+
+interface Numbered<Type extends string> {
+  readonly type: Type;
+  readonly number: number;
+}
+
+type Open = Numbered<"open"> & { readonly name: string };
+type Value = Numbered<"value"> & ChannelValue;
+type Ask = Numbered<"ask"> & { readonly count: number };
+type Taken = Numbered<"taken"> & { readonly count: number; readonly bytes: number };
+
+export type ChannelsMessage = Open | Numbered<"decline"> | Value | Ask | Taken | Numbered<"end">;
+
+const number = int(0);
+
+export const CHANNELS_MESSAGES: readonly MessageType<ChannelsMessage>[] = [
+  channelMessage<Open>(CHANNELS_ID, 16, "open", { number, name: text(MAX_CHANNEL_NAME_BYTES) }),
+  channelMessage<Numbered<"decline">>(CHANNELS_ID, 17, "decline", { number }),
+  channelMessage<Value>(CHANNELS_ID, 18, "value", {
+    number,
+    payload: bytes(MAX_CHANNEL_VALUE_BYTES, /* @__PURE__ */ new Slab()),
+    isJson: bool(),
+  }),
+  channelMessage<Ask>(CHANNELS_ID, 19, "ask", { number, count: int(0) }),
+  channelMessage<Taken>(CHANNELS_ID, 20, "taken", { number, count: int(0), bytes: int(0) }),
+  channelMessage<Numbered<"end">>(CHANNELS_ID, 21, "end", { number }),
+];

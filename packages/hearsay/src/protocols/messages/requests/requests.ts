@@ -1,0 +1,596 @@
+/**
+ * Requests from one member to another. Each gets an answer, a stream of answers, or a reason why
+ * there is none.
+ *
+ *     command request ──▶ caller ──── session ────▶ receiver ──▶ event requestReceived
+ *     event answered  ◀── caller ◀─── session ───── receiver ◀── command answer
+ *
+ * The caller keeps each request from its call to its outcome. One time limit covers all attempts.
+ *
+ *     attempt ──answer, end, a failure that is final──▶ done
+ *      │ ▲ └─part─▶ the application reads it; the time limit restarts when it has read all
+ *      │ └── to the same member, or to the owner that the application names now ◀─┐
+ *      ├─nothing has run and the receiver may have changed; or lost, with `retry`─▶ backoff
+ *      ├─the member lacks the handler ─▶ the next in line for the key, see `KeyServers`
+ *
+ * - The session delivers each attempt once, whatever happens to connections. If the session ends,
+ *   the request fails, and says whether the handler may have run.
+ * - A request to a member without this protocol or without sessions fails with `ERR_PEER_INCAPABLE`.
+ * - Requests of a node to itself take the same path without a session.
+ * - An answer in parts can be `STREAM_WINDOW_BYTES` ahead of the program that reads it. Then the
+ *   handler waits (back-pressure).
+ *
+ * @see docs/requests.md
+ * @module
+ */
+import {
+  assertNever,
+  Deadlines,
+  earlier,
+  IdTable,
+  later,
+  LivingMembers,
+} from "../../../core/kernel/index.ts";
+import { MAIN_FLOW, restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
+import type { ErrorCode, Instant, PeerId, Peers, Rng, Saved } from "../../../core/kernel/index.ts";
+import type {
+  SessionEffects,
+  SessionEnd,
+  SessionInput,
+  Tenant,
+} from "../../../core/kernel/index.ts";
+import type { TenantInput, TenantWire } from "../../../core/kernel/index.ts";
+import { isRetriedLoss, LONGEST_BACKOFF_MS, mayRetry, newCall, nextBackoffMs } from "./call.ts";
+import { sessionFailure, timeoutFailure, UNABLE, unknownMember } from "./call.ts";
+import type { AttemptFailure, PendingCall, Rejection } from "./call.ts";
+import { resolveRequestsConfig, SHARES } from "./config.ts";
+import type { RequestsConfig } from "./config.ts";
+import type { RequestCommand, RequestRoute, RequestsCommand, RequestsEvent } from "./events.ts";
+import { KeyServers } from "./key-servers.ts";
+import { Partners, SELF } from "./partners.ts";
+import type { Effects } from "./partners.ts";
+import { MAX_REQUEST_BYTES, readThrown, refusalOf, REQUESTS_CHANNEL } from "./wire.ts";
+import { REQUESTS_MESSAGES, roomFor, STREAM_WINDOW_BYTES } from "./wire.ts";
+import type { AnswerEnd, AnswerMessage, AnswerPart, RefusalMessage } from "./wire.ts";
+import type { RequestMessage, RequestsMessage } from "./wire.ts";
+
+/** Options of `Requests`. */
+export interface RequestsOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /** The peer table that all protocols of a node share. */
+  readonly peers: Peers;
+  /** Largest message on a link. @default 1 MiB */
+  readonly maxFrameBytes?: number;
+  /** Options that differ from the defaults. */
+  readonly config?: Partial<RequestsConfig>;
+}
+
+interface HandledRequest {
+  readonly handling: number;
+  readonly peer: PeerId;
+  /** The id of the request at the asking node. */
+  readonly id: number;
+  readonly handler: string;
+  /** Bytes that the asking node can take; below 0 after a large part. */
+  roomBytes: number;
+}
+
+type Reply = Extract<RequestsCommand, { type: "answer" | "part" | "end" | "refuse" }>;
+
+/**
+ * Bytes of a message for names and numbers, at most. Rounded up from the limits of handler, key and
+ * trace.
+ */
+const MARGIN_BYTES = 2048;
+
+export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
+  readonly name = "requests";
+  readonly wire: TenantWire<RequestsMessage>;
+  /** Largest value of a request or of an answer, encoded. */
+  readonly maxValueBytes: number;
+  readonly #name: string;
+  readonly #peers: Peers;
+  readonly #config: RequestsConfig;
+  private readonly members: LivingMembers;
+  private readonly partners = new Partners();
+  private readonly servers: KeyServers;
+
+  /** The requests of this node, by their id and by the number of their open attempt. */
+  private readonly calls = new IdTable<PendingCall>();
+  private readonly byAttempt = new IdTable<PendingCall>();
+  /** The end of each call, or of its backoff. */
+  private readonly deadlines = new Deadlines<number>();
+  private attempts = 0;
+
+  /** The requests that the application is handling, by `handling` and by the caller's id. */
+  private readonly handled = new IdTable<HandledRequest>();
+  private readonly handledByPeer = new Map<PeerId, IdTable<HandledRequest>>();
+  /** How many requests each handler has. */
+  private readonly running = new Map<string, number>();
+  private handlings = 0;
+
+  constructor({ name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config: given }: RequestsOptions) {
+    const config = resolveRequestsConfig(given);
+    const { maxWaitingBytes: fullBytes, maxMembers: maxLinks } = config;
+    const sessions = { fullBytes, maxLinks };
+    this.wire = wiring({ channel: REQUESTS_CHANNEL, messages: REQUESTS_MESSAGES, sessions });
+    this.maxValueBytes = Math.min(maxFrameBytes, MAX_REQUEST_BYTES) - MARGIN_BYTES;
+    this.#name = name;
+    this.#peers = peers;
+    this.#config = config;
+    this.members = new LivingMembers(peers);
+    this.servers = new KeyServers(name, peers, this.members, this.partners);
+  }
+
+  get deadline(): Instant {
+    return this.deadlines.next;
+  }
+
+  /** Whether the line of a key in a command may end at this member. The owner has rank 0. */
+  endsLine(handler: string, member: string, rank: number): boolean {
+    return this.servers.endsLine(handler, member, rank);
+  }
+
+  handle(
+    input: TenantInput<RequestsMessage, RequestsCommand>,
+    now: Instant,
+    _rng: Rng,
+    effects: SessionEffects<RequestsMessage>,
+  ): void {
+    switch (input.type) {
+      case "message":
+        // Only a session proves which member is at the other end, and can carry the answer.
+        if (input.isPosted !== true) return effects.drop("notLinked");
+        return this.#onMessage(input.peer, input.message, now, effects);
+      case "command":
+        return this.#onCommand(input.command, now, effects);
+      case "signal":
+        if (input.signal.type === "peerUp") this.partners.onReturned(input.signal.peer);
+        if (input.signal.type === "peerDown") this.servers.onPeerDown(input.signal.peer, effects);
+        return this.members.handle(input.signal);
+      case "timeout":
+        return this.#onTimeout(now, effects);
+      default:
+    }
+  }
+
+  handleSession(
+    input: SessionInput,
+    now: Instant,
+    _rng: Rng,
+    effects: SessionEffects<RequestsMessage>,
+  ): void {
+    const { peer } = input;
+    switch (input.type) {
+      case "sessionDown":
+        this.partners.forget(peer, effects);
+        this.servers.onSessionDown(peer, input.reason, now);
+        this.#cancelAllOf(peer, effects);
+        return this.#failAttemptsTo(peer, input.reason, new Set(input.unsent), now, effects);
+      case "sessionFull":
+      case "sessionFree":
+        return this.partners.setFull(peer, input.type === "sessionFull");
+      case "recalled":
+        return this.#onRecalled(input.ticket, input.wasSent, now, effects);
+      default:
+    }
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #onCommand(command: RequestsCommand, now: Instant, effects: Effects): void {
+    switch (command.type) {
+      case "request":
+        return this.#ask(command, now, effects);
+      case "route":
+        return this.#route(command.id, command, now, effects);
+      case "cancel": {
+        const call = this.calls.get(command.id);
+        return call && this.#giveUp(call, "cancel", now, effects);
+      }
+      case "take":
+        return this.#take(command.id, command.bytes, now, effects);
+      case "answer":
+      case "part":
+      case "end":
+      case "refuse":
+        return this.#reply(command, now, effects);
+      case "claim":
+        return this.#claim(command.handling, command.before, now, effects);
+      case "handler":
+        return this.servers.setHandler(command.handler, command.isPresent, effects);
+      case "drain":
+        return this.partners.drain(effects);
+      default:
+        assertNever(command);
+    }
+  }
+
+  #onMessage(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
+    switch (message.type) {
+      case "request":
+        if (message.isQuestion === true)
+          return this.servers.onQuestion(peer, message.handler, effects);
+        return this.#onRequest(peer, message, now, effects);
+      case "answer":
+      case "part":
+      case "end":
+      case "refusal":
+        return this.#onAnswer(peer, message, now, effects);
+      case "presence":
+        return this.servers.onPresence(peer, message, now, effects);
+      case "more":
+        return this.#onMore(peer, message.id, message.bytes, effects);
+      case "cancel":
+        return this.#onCancel(peer, message.id, effects);
+      case "leaving":
+        return this.partners.onLeaving(peer, effects);
+      case "released":
+        return this.partners.onReleased(peer, effects);
+      default:
+        assertNever(message);
+    }
+  }
+
+  /** Posts a message in the session with `peer`. With `SELF`, this node receives it at once. */
+  #send(peer: PeerId, message: RequestsMessage, now: Instant, effects: Effects): void {
+    if (peer === SELF) this.#onMessage(SELF, message, now, effects);
+    else effects.post(peer, message);
+  }
+
+  // The caller.
+
+  #ask(command: RequestCommand, now: Instant, effects: Effects): void {
+    const call = newCall(command, now);
+    const max = SHARES * this.#config.maxRequests;
+    if (this.calls.size >= max) {
+      const message = `${max} requests are under way already`;
+      return this.#fail(call, { code: "ERR_QUEUE_FULL", message, mayHaveRun: false }, effects);
+    }
+    this.calls.set(command.id, call);
+    this.#route(command.id, command, now, effects);
+  }
+
+  /** Makes the next attempt; or, if there is `noOwner`, waits for one. */
+  #route(id: number, route: RequestRoute, now: Instant, effects: Effects): void {
+    const call = this.calls.get(id);
+    if (call === undefined || call.attempt !== 0) return;
+    if (route.noOwner !== undefined) return this.#backOff(call, route.noOwner, now);
+    call.passesOn = route.passesOn === true;
+    call.line = undefined;
+    if (route.line === undefined) return this.#attempt(call, route.to, now, effects);
+    const { handler, timeoutMs } = call.command;
+    const beganAt = call.endsAt - timeoutMs;
+    const choice = this.servers.choose(handler, route.line, beganAt, now, effects);
+    if (choice.type === "member") {
+      if (choice.name !== route.to) call.line = route.line;
+      // A long backoff during a search does not mean that the receiver has missed news.
+      if (call.isSearching) call.backoffMs = 0;
+      call.isSearching = false;
+      return this.#attempt(call, choice.name, now, effects);
+    }
+    call.to = route.to;
+    call.isSearching = true;
+    if (choice.type === "wait") return this.#backOff(call, choice.reason, now);
+    this.#fail(
+      call,
+      { code: "ERR_NO_HANDLER", message: choice.reason, mayHaveRun: false },
+      effects,
+    );
+  }
+
+  /** The application has read a part. */
+  #take(id: number, bytes: number, now: Instant, effects: Effects): void {
+    const call = this.calls.get(id);
+    if (call === undefined || call.attempt === 0) return;
+    call.untakenBytes -= bytes;
+    call.takenBytes += bytes;
+    if (call.untakenBytes <= 0) {
+      call.endsAt = later(now, call.command.timeoutMs);
+      this.deadlines.set(id, call.endsAt);
+    } else if (call.takenBytes < STREAM_WINDOW_BYTES / 2) return;
+    const more = { type: "more", id: call.attempt, bytes: call.takenBytes } as const;
+    call.takenBytes = 0;
+    this.#send(call.peer, more, now, effects);
+  }
+
+  #onAnswer(
+    peer: PeerId,
+    message: AnswerMessage | AnswerPart | AnswerEnd | RefusalMessage,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    const call = this.byAttempt.get(message.id);
+    if (call?.peer !== peer) return effects.drop("lateAnswer");
+    const { id } = call.command;
+    if (message.type === "part") return this.#onPart(call, message, effects);
+    if (message.type === "refusal") {
+      const { code, words, hasRun } = message;
+      // Gossip has had time, and the two still see different members: one of them has missed news.
+      const isStale = code === "ERR_NO_OWNER" && call.backoffMs === LONGEST_BACKOFF_MS;
+      if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
+      const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };
+      return this.#failAttempt(call, { ...failure, thrown: readThrown(message) }, now, effects);
+    }
+    this.#endCall(call, effects);
+    if (message.type === "end") return notify({ type: "requestEnded", id }, effects);
+    const { payload, isJson } = message;
+    notify({ type: "requestAnswered", id, payload, isJson }, effects);
+  }
+
+  #onTimeout(now: Instant, effects: Effects): void {
+    for (;;) {
+      const id = this.deadlines.takeDue(now);
+      if (id === undefined) return;
+      const call = this.calls.get(id) as PendingCall;
+      if (call.endsAt <= now) this.#giveUp(call, "timeout", now, effects);
+      else if (call.command.isOwned !== true) this.#attempt(call, call.to, now, effects);
+      else {
+        this.deadlines.set(id, call.endsAt);
+        notify({ type: "requestOwnerWanted", id }, effects);
+      }
+    }
+  }
+
+  /** The session has said whether an attempt that was given up had been sent. */
+  #onRecalled(attempt: number, wasSent: boolean, now: Instant, effects: Effects): void {
+    const call = this.byAttempt.get(attempt);
+    if (call === undefined) return;
+    if (wasSent) this.#send(call.peer, { type: "cancel", id: attempt }, now, effects);
+    this.#endGivenUp(call, wasSent, effects);
+  }
+
+  #failAttemptsTo(
+    peer: PeerId,
+    reason: SessionEnd,
+    unsent: ReadonlySet<number>,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    for (const call of this.byAttempt.values()) {
+      if (call.peer !== peer) continue;
+      const wasSent = !unsent.has(call.attempt);
+      const failure = sessionFailure(call, reason, wasSent);
+      if (call.givenUp !== undefined) this.#endGivenUp(call, wasSent, effects);
+      else if (!wasSent && reason === "replaced") {
+        this.#closeAttempt(call, effects);
+        this.#backOff(call, failure.message, now);
+      } else this.#failAttempt(call, failure, now, effects);
+    }
+  }
+
+  #attempt(call: PendingCall, to: string, now: Instant, effects: Effects): void {
+    const peer = to === this.#name ? SELF : this.members.get(to);
+    call.to = to;
+    const refusal = this.#whyUnsendable(to, peer);
+    if (refusal !== undefined || peer === undefined) {
+      const [code, message] = refusal ?? unknownMember(to);
+      return this.#failAttempt(call, { code, message, mayHaveRun: false }, now, effects);
+    }
+    const { handler, key, payload, isJson, isStream, trace } = call.command;
+    const attempt = ++this.attempts;
+    call.peer = peer;
+    call.attempt = attempt;
+    this.byAttempt.set(attempt, call);
+    this.deadlines.set(call.command.id, call.endsAt);
+    this.partners.count(peer, "asked", 1, effects);
+    const { isRetry } = call;
+    const type = "request";
+    const message = {
+      type,
+      id: attempt,
+      handler,
+      key,
+      payload,
+      isJson,
+      isStream,
+      isRetry,
+      isPassedOn: call.line === undefined ? undefined : true,
+      trace,
+    } as const;
+    if (peer === SELF) this.#onMessage(SELF, message, now, effects);
+    else effects.post(peer, message, MAIN_FLOW, attempt);
+  }
+
+  /** Why a request cannot be sent. */
+  #whyUnsendable(to: string, peer: PeerId | undefined): Rejection | undefined {
+    if (peer === undefined) return unknownMember(to);
+    if (peer !== SELF && !this.#peers.understands(peer, REQUESTS_CHANNEL)) {
+      const what = `${to} does not handle requests: it has them off, or runs hearsay 0.1 or plain memberlist`;
+      return ["ERR_PEER_INCAPABLE", what];
+    }
+    const partner = this.partners.get(peer);
+    if (partner === undefined) return undefined;
+    if (partner.departure !== "none") return unknownMember(to);
+    if (partner.asked >= this.#config.maxRequests) {
+      return [
+        "ERR_QUEUE_FULL",
+        `${this.#config.maxRequests} requests to ${to} are under way already`,
+      ];
+    }
+    if (!partner.isFull) return undefined;
+    return [
+      "ERR_QUEUE_FULL",
+      `requests of ${this.#config.maxWaitingBytes} bytes wait for ${to} already`,
+    ];
+  }
+
+  /** Updates the cache of handlers from a refusal. */
+  #learn({ peer, line, command }: PendingCall, code: string, now: Instant, effects: Effects): void {
+    if (UNABLE.has(code) && peer !== SELF) {
+      this.servers.onMissing(peer, command.handler, now, effects);
+    } else if (code === "ERR_NO_OWNER" && line !== undefined) {
+      this.servers.recheck(command.handler, line, now, effects);
+    }
+  }
+
+  #onPart(call: PendingCall, part: AnswerPart, effects: Effects): void {
+    const { id, isStream } = call.command;
+    if (!isStream || call.untakenBytes >= STREAM_WINDOW_BYTES) return effects.drop("lateAnswer");
+    const bytes = roomFor(part);
+    call.hasParts = true;
+    call.untakenBytes += bytes;
+    this.deadlines.delete(id);
+    notify({ type: "requestPart", id, payload: part.payload, isJson: part.isJson, bytes }, effects);
+  }
+
+  /** Schedules another attempt if the failure allows one, or else fails the request. */
+  #failAttempt(call: PendingCall, failure: AttemptFailure, now: Instant, effects: Effects): void {
+    const wasRefused = call.attempt !== 0 && !failure.mayHaveRun;
+    if (call.passesOn && wasRefused) this.#learn(call, failure.code, now, effects);
+    if (!mayRetry(call, failure)) return this.#fail(call, failure, effects);
+    this.#closeAttempt(call, effects);
+    call.isRetry ||= isRetriedLoss(call, failure);
+    this.#backOff(call, failure.message, now);
+  }
+
+  #backOff(call: PendingCall, lastError: string, now: Instant): void {
+    call.lastError = lastError;
+    call.backoffMs = nextBackoffMs(call.backoffMs);
+    this.deadlines.set(call.command.id, earlier(later(now, call.backoffMs), call.endsAt));
+  }
+
+  #giveUp(call: PendingCall, why: "timeout" | "cancel", now: Instant, effects: Effects): void {
+    call.givenUp = why;
+    if (call.attempt === 0) this.#endGivenUp(call, false, effects);
+    else if (call.peer === SELF) this.#onRecalled(call.attempt, true, now, effects);
+    else effects.recall(call.peer, call.attempt);
+  }
+
+  #endGivenUp(call: PendingCall, mayHaveRun: boolean, effects: Effects): void {
+    if (call.givenUp === "cancel") return this.#endCall(call, effects);
+    this.#fail(call, timeoutFailure(call, mayHaveRun), effects);
+  }
+
+  #fail(call: PendingCall, failure: AttemptFailure, effects: Effects): void {
+    this.#endCall(call, effects);
+    const mayHaveRun = failure.mayHaveRun || call.isRetry;
+    const member = call.to === "" ? undefined : call.to;
+    notify({ ...failure, type: "requestFailed", id: call.command.id, member, mayHaveRun }, effects);
+  }
+
+  #endCall(call: PendingCall, effects: Effects): void {
+    this.#closeAttempt(call, effects);
+    this.calls.delete(call.command.id);
+    this.deadlines.delete(call.command.id);
+  }
+
+  #closeAttempt(call: PendingCall, effects: Effects): void {
+    if (!this.byAttempt.delete(call.attempt)) return;
+    call.attempt = 0;
+    this.partners.count(call.peer, "asked", -1, effects);
+  }
+
+  // The receiver.
+
+  #onRequest(peer: PeerId, message: RequestMessage, now: Instant, effects: Effects): void {
+    const { id, handler, key, payload, isJson, isStream, isRetry, trace } = message;
+    const running = this.running.get(handler) ?? 0;
+    if (
+      running >= this.#config.maxHandled ||
+      this.handled.size >= SHARES * this.#config.maxHandled
+    ) {
+      effects.drop("tooManyHandled");
+      const reason = `${this.#name} handles ${this.handled.size} requests already, ${running} of this name`;
+      return this.#send(peer, refusalOf(id, "ERR_QUEUE_FULL", reason, false), now, effects);
+    }
+    if (this.handledByPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
+    const handling = ++this.handlings;
+    const row = { handling, peer, id, handler, roomBytes: STREAM_WINDOW_BYTES };
+    const ofPeer = this.handledByPeer.get(peer) ?? new IdTable<HandledRequest>();
+    ofPeer.set(id, row);
+    this.handledByPeer.set(peer, ofPeer);
+    this.handled.set(handling, row);
+    this.running.set(handler, running + 1);
+    this.partners.count(peer, "handled", 1, effects);
+    const from = peer === SELF ? this.#name : this.#peers.nameOf(peer);
+    const type = "requestReceived";
+    const isPassedOn = message.isPassedOn === true;
+    notify(
+      { type, handling, from, handler, key, payload, isJson, isStream, isRetry, isPassedOn, trace },
+      effects,
+    );
+  }
+
+  /** Lets the handler run for a key of another member, or refuses the request: then its caller tries again. */
+  #claim(handling: number, before: readonly string[], now: Instant, effects: Effects): void {
+    const row = this.handled.get(handling);
+    if (row === undefined) return;
+    const words = this.servers.whyNotServe(row.handler, before, now, effects);
+    if (words === undefined) return notify({ type: "requestGranted", handling }, effects);
+    this.#reply(
+      { type: "refuse", handling, code: "ERR_NO_OWNER", words, hasRun: false },
+      now,
+      effects,
+    );
+    notify({ type: "requestCancelled", handling }, effects);
+  }
+
+  /** Sends what the handler has given. */
+  #reply(reply: Reply, now: Instant, effects: Effects): void {
+    const row = this.handled.get(reply.handling);
+    if (row === undefined) return;
+    const { handling, peer } = row;
+    const message = this.#messageOf(reply, row);
+    if (message.type !== "part") this.#endHandling(row, effects);
+    this.#send(peer, message, now, effects);
+    if (message.type !== "part") return;
+    row.roomBytes -= roomFor(message);
+    if (row.roomBytes > 0) notify({ type: "requestPartWanted", handling }, effects);
+  }
+
+  /** The asking node has room again. */
+  #onMore(peer: PeerId, id: number, bytes: number, effects: Effects): void {
+    const row = this.handledByPeer.get(peer)?.get(id);
+    if (row === undefined) return;
+    const hadRoom = row.roomBytes > 0;
+    row.roomBytes = Math.min(row.roomBytes + bytes, STREAM_WINDOW_BYTES);
+    if (hadRoom || row.roomBytes <= 0) return;
+    notify({ type: "requestPartWanted", handling: row.handling }, effects);
+  }
+
+  #onCancel(peer: PeerId, id: number, effects: Effects): void {
+    const row = this.handledByPeer.get(peer)?.get(id);
+    if (row === undefined) return;
+    this.#endHandling(row, effects);
+    notify({ type: "requestCancelled", handling: row.handling }, effects);
+  }
+
+  #cancelAllOf(peer: PeerId, effects: Effects): void {
+    for (const id of this.handledByPeer.get(peer)?.keys() ?? []) this.#onCancel(peer, id, effects);
+    this.handledByPeer.delete(peer);
+  }
+
+  #messageOf(reply: Reply, { id, peer }: HandledRequest): RequestsMessage {
+    if (reply.type === "end") return { type: "end", id };
+    if (reply.type === "refuse") {
+      return refusalOf(id, reply.code, reply.words, reply.hasRun, reply.thrown);
+    }
+    if (reply.type === "answer" && this.partners.get(peer)?.isFull === true) {
+      const reason = `answers of ${this.#config.maxWaitingBytes} bytes wait at ${this.#name} already`;
+      return refusalOf(id, "ERR_QUEUE_FULL", reason, true);
+    }
+    return { type: reply.type, id, payload: reply.payload, isJson: reply.isJson };
+  }
+
+  #endHandling({ handling, peer, id, handler }: HandledRequest, effects: Effects): void {
+    this.handled.delete(handling);
+    this.handledByPeer.get(peer)?.delete(id);
+    const running = (this.running.get(handler) ?? 0) - 1;
+    if (running > 0) this.running.set(handler, running);
+    else this.running.delete(handler);
+    this.partners.count(peer, "handled", -1, effects);
+  }
+}
+
+/** Reports an event. The parameter type makes the compiler check it. */
+function notify(event: RequestsEvent, effects: Effects): void {
+  effects.notify(event);
+}

@@ -1,0 +1,252 @@
+/**
+ * The state of each aggregate's current epoch, one row for each, in one typed array.
+ *
+ *     row 0   deadline · name · epoch · cycle · weight · mean · square · least · most · …     128 bytes
+ *     row 1   …
+ *
+ *     node 7 ──first──▶ row 9 ──next──▶ row 4      a node's aggregates are a chain of rows
+ *
+ * An exchange touches little but two rows. A real node has a table of its own. A million simulated
+ * nodes share one, and their speed depends on cache misses.
+ * @module
+ */
+import { NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import type { AggregateResult } from "./aggregate-result.ts";
+import type { Contribution } from "./contribution.ts";
+import { NO_LISTS } from "./lists.ts";
+import type { Lists } from "./lists.ts";
+
+// Columns.
+export const DEADLINE = 0;
+/** Number of the aggregate's name. */
+export const NAME = 1;
+export const EPOCH = 2;
+/** Cycles of the epoch that have begun; `WAITING` or `ASLEEP` where none is under way. */
+export const CYCLE = 3;
+/** Means over all that take part: of 1 where there is a value, of the values, of their squares. */
+export const WEIGHT = 4;
+export const MEAN = 5;
+export const SQUARE = 6;
+export const MIN = 7;
+export const MAX = 8;
+/** The number of the exchange that is not answered yet, or -1. */
+export const PENDING = 9;
+/** The peer of the exchange. */
+export const PARTNER = 10;
+/** Until then, this node waits for the answer and refuses other exchanges. */
+export const BUSY_UNTIL = 11;
+/** Exchanges that this node has had in the epoch. */
+export const EXCHANGES = 12;
+/** Moving average of the squared difference of the means in an exchange; -1 before the first. */
+export const DIFFERENCE = 13;
+/** The last epoch that a node needs. */
+export const WANTED_UNTIL = 14;
+/** Flags, such as `HAS_BOUNDS`, that say which other data of the row must be read. */
+export const HAS = 15;
+export const HAS_BOUNDS = 1;
+export const HAS_LISTS = 2;
+/** Another aggregate of the node. */
+export const HAS_NEXT = 4;
+/** Peers that take no part. */
+export const HAS_ABSENT = 8;
+/** The row is the first of the node with the same index, so it is found without a search. */
+export const HAS_OWN_ROW = 16;
+/** A round trip that takes longer than a cycle. */
+export const HAS_ROUND_TRIP = 32;
+
+export const COLUMNS = 16;
+
+/** The node waits for a later epoch. */
+export const WAITING = -1;
+/** No node needs it: nothing happens until one does. */
+export const ASLEEP = -2;
+
+/** An exchange whose answer may still come. */
+export interface Unanswered {
+  readonly number: number;
+  readonly partner: PeerId;
+  readonly askedAt: Instant;
+}
+
+/** Data that is read once in an epoch. */
+export interface EpochRecord {
+  contribution: Contribution;
+  /** The row of the node's next aggregate, or -1. */
+  next: number;
+  /** Peers that have answered that they take no part. */
+  absent: Set<PeerId> | undefined;
+  beganAt: Instant;
+  /** The epoch that is waited for. */
+  waitsFor: number;
+  /** Whether the epoch wakes nodes up: it gives no result, because some nodes join it too late. */
+  wakes: boolean;
+  /** The longest round trip recently; 0 before one is known to take longer than a cycle. */
+  roundTripMs: number;
+  /** Exchanges that were not answered before the next one began. */
+  unanswered: readonly Unanswered[];
+  /** The latest report of a distant epoch, and its sender. */
+  claim: { readonly epoch: number; readonly from: PeerId } | undefined;
+  /** Exchanges of the epoch before. */
+  exchangesBefore: number;
+  /** The result of the last finished epoch, and its start. */
+  settled: AggregateResult | undefined;
+  settledFrom: Instant;
+  /** Nodes that took part in it; `undefined` without a count. */
+  size: number | undefined;
+}
+
+/** Shared, because most nodes never have an unanswered exchange. */
+export const NO_UNANSWERED: readonly Unanswered[] = [];
+
+/** Numbers in a cache line of 64 bytes. */
+const CACHE_LINE = 8;
+/**
+ * Padding that aligns rows to 128 bytes, so that each fills exactly two cache lines. Large
+ * allocations begin 16 bytes into a page.
+ */
+const BYTES_BEFORE_ROWS = 112;
+
+function rowsOf(count: number): Float64Array {
+  const before = count > 1 ? BYTES_BEFORE_ROWS : 0;
+  const { BYTES_PER_ELEMENT } = Float64Array;
+  const bytes = new ArrayBuffer(before + count * COLUMNS * BYTES_PER_ELEMENT);
+  return new Float64Array(bytes, before);
+}
+
+export class EpochTable {
+  prefetched = false;
+  /** All rows. Do not keep a reference: the array is replaced when it grows. */
+  numbers: Float64Array;
+  readonly lists: Lists[] = [];
+  readonly records: EpochRecord[] = [];
+  /** The first row of each node, or -1. */
+  private firsts: Int32Array;
+  private readonly freeRows: number[] = [];
+  /** Names by number, how many rows each has, and numbers by name. */
+  private readonly names: string[] = [];
+  private readonly uses: number[] = [];
+  private readonly nameNumbers = new Map<string, number>();
+  private readonly freeNames: number[] = [];
+
+  /** @param nodes that share it, each with a row at first */
+  constructor(nodes: number) {
+    this.numbers = rowsOf(nodes);
+    this.firsts = new Int32Array(nodes).fill(-1);
+  }
+
+  /** The first row of a node, or -1. */
+  first(node: number): number {
+    const has = node * COLUMNS + HAS;
+    const { numbers } = this;
+    if (has < numbers.length && ((numbers[has] as number) & HAS_OWN_ROW) !== 0) return node;
+    return this.firsts[node] ?? -1;
+  }
+
+  /** Prefetches the first rows of some nodes: the CPU loads many cache lines in parallel. */
+  fetch(nodes: Uint32Array, from: number, to: number): void {
+    const { numbers } = this;
+    let read = 0;
+    for (let i = from; i < to; i++) {
+      const at = (nodes[i] as number) * COLUMNS;
+      if (at < numbers.length)
+        read += (numbers[at] as number) + (numbers[at + CACHE_LINE] as number);
+    }
+    // Stored only so that the engine does not remove the reads.
+    this.prefetched = read !== 0;
+  }
+
+  nameOf(number: number): string {
+    return this.names[number] as string;
+  }
+
+  /** Adds a row for a new aggregate of the node, which starts asleep. */
+  add(node: number, contribution: Contribution): number {
+    const row = this.freeRows.pop() ?? this.records.length;
+    const first = row * COLUMNS;
+    if (first >= this.numbers.length) this.#grow();
+    const { numbers } = this;
+    numbers.fill(0, first, first + COLUMNS);
+    numbers[first + DEADLINE] = NEVER;
+    numbers[first + NAME] = this.#use(contribution.aggregate);
+    numbers[first + CYCLE] = ASLEEP;
+    numbers[first + PENDING] = -1;
+    numbers[first + PARTNER] = NO_PEER;
+    numbers[first + BUSY_UNTIL] = -Infinity;
+    numbers[first + DIFFERENCE] = -1;
+    this.lists[row] = NO_LISTS;
+    const next = this.first(node);
+    if (next >= 0) numbers[first + HAS] = HAS_NEXT;
+    if (next === node) this.#flag(node, HAS_OWN_ROW, false);
+    this.records[row] = {
+      contribution,
+      next,
+      absent: undefined,
+      beganAt: 0 as Instant,
+      waitsFor: 0,
+      wakes: false,
+      claim: undefined,
+      exchangesBefore: 0,
+      roundTripMs: 0,
+      unanswered: NO_UNANSWERED,
+      settled: undefined,
+      settledFrom: 0 as Instant,
+      size: undefined,
+    };
+    this.#setFirst(node, row);
+    return row;
+  }
+
+  /** Frees a row of the node. */
+  delete(node: number, row: number): void {
+    const { next } = this.records[row] as EpochRecord;
+    let before = this.first(node);
+    if (before === row) this.#setFirst(node, next);
+    else {
+      while ((this.records[before] as EpochRecord).next !== row) {
+        before = (this.records[before] as EpochRecord).next;
+      }
+      (this.records[before] as EpochRecord).next = next;
+      if (next < 0) this.#flag(before, HAS_NEXT, false);
+    }
+    this.numbers[row * COLUMNS + HAS] = 0;
+    const number = this.numbers[row * COLUMNS + NAME] as number;
+    const uses = (this.uses[number] as number) - 1;
+    this.uses[number] = uses;
+    if (uses === 0) {
+      this.nameNumbers.delete(this.nameOf(number));
+      this.freeNames.push(number);
+    }
+    this.freeRows.push(row);
+  }
+
+  #setFirst(node: number, row: number): void {
+    if (node >= this.firsts.length) {
+      const larger = new Int32Array(2 * (node + 1)).fill(-1);
+      larger.set(this.firsts);
+      this.firsts = larger;
+    }
+    this.firsts[node] = row;
+    if (row === node) this.#flag(row, HAS_OWN_ROW, true);
+  }
+
+  #flag(row: number, bit: number, isOn: boolean): void {
+    const at = row * COLUMNS + HAS;
+    const has = this.numbers[at] as number;
+    this.numbers[at] = isOn ? has | bit : has & ~bit;
+  }
+
+  #use(name: string): number {
+    const number = this.nameNumbers.get(name) ?? this.freeNames.pop() ?? this.names.length;
+    this.names[number] = name;
+    this.nameNumbers.set(name, number);
+    this.uses[number] = (this.uses[number] ?? 0) + 1;
+    return number;
+  }
+
+  #grow(): void {
+    const larger = rowsOf((2 * this.numbers.length) / COLUMNS);
+    larger.set(this.numbers);
+    this.numbers = larger;
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Aggregation on the wire, in datagrams.
+ *
+ *     08 67 01 [name, number, epoch, cycle, wanted, weight, mean, square, least, most, peaks, level, buckets]   exchange   what I hold
+ *     08 67 02 [the same]                           change      what you are to add to yours; least, most: ours
+ *     08 67 03 [name, epoch, cycle]                 elsewhere   I am in this epoch, and so we cannot exchange
+ *     08 67 04 [name]                               absent      I take no part in this aggregate
+ *
+ * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large,
+ * make a message malformed (`outOfRange`): the decoder drops it.
+ * @module
+ */
+import {
+  channelMessage,
+  float64,
+  int,
+  list,
+  record,
+  text,
+  uint32,
+} from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
+import type { Channel, Message, MessageType } from "../../../core/kernel/index.ts";
+import { LARGEST_VALUE } from "./limits.ts";
+import { MAX_PEAKS } from "./peaks.ts";
+import type { Peak } from "./peaks.ts";
+import { MAX_BUCKETS, LARGEST_KEY, COARSEST_LEVEL } from "./sketch.ts";
+import type { Bucket } from "./sketch.ts";
+
+export const AVERAGING_CHANNEL: Channel = registeredChannel("averaging");
+
+// Each message carries the name.
+/**
+ * Bytes of an aggregate's name. Longer ones are refused (`nameTooLong`), or invalid in a message
+ * (`tooLarge`).
+ */
+export const MAX_AGGREGATE_NAME = 64;
+/** Cycles of an epoch: the upper bound of the option `cycles`. */
+const MAX_CYCLES = 1000;
+
+/**
+ * Further epochs that a message may ask for. The first may only wake nodes up, and the second gives
+ * a result.
+ */
+export const MAX_WANTED = 2;
+
+/** A node's estimate in an epoch, or a change to it. */
+export interface Holding {
+  /** Share of participating nodes that have a value; the others have none. */
+  readonly weight: number;
+  /** Mean of the values, those of nodes without one counted as 0; and of their squares. */
+  readonly mean: number;
+  readonly square: number;
+  readonly least: number;
+  readonly most: number;
+  readonly peaks: readonly Peak[];
+  readonly level: number;
+  readonly buckets: readonly Bucket[];
+}
+
+/** One half of an exchange: the sender's values. */
+export interface Exchange extends Message, Holding {
+  readonly type: "exchange" | "change";
+  readonly aggregate: string;
+  /** A random number: only a node that sees the exchange can answer it. */
+  readonly number: number;
+  readonly epoch: number;
+  readonly cycle: number;
+  /** Following epochs that a node needs. */
+  readonly wanted: number;
+}
+
+/** The answer of a node that is in another epoch. */
+export interface Elsewhere extends Message {
+  readonly type: "elsewhere";
+  readonly aggregate: string;
+  readonly epoch: number;
+  readonly cycle: number;
+}
+
+/** The answer of a node that takes no part. */
+export interface Absent extends Message {
+  readonly type: "absent";
+  readonly aggregate: string;
+}
+
+/** A message of push-pull averaging. */
+export type AveragingMessage = Exchange | Elsewhere | Absent;
+
+export function floatWithin(low: number, high: number): Field<number> {
+  const field = float64();
+  return {
+    ...field,
+    read: (reader) => {
+      const value = field.read(reader);
+      // Written so that NaN fails as well.
+      if (value >= low && value <= high) return value;
+      throw new DecodeError("outOfRange", `${value} where ${low}..${high} belongs`);
+    },
+  };
+}
+
+export const VALUE_FIELD: Field<number> = floatWithin(-LARGEST_VALUE, LARGEST_VALUE);
+const SQUARE = floatWithin(-LARGEST_VALUE * LARGEST_VALUE, LARGEST_VALUE * LARGEST_VALUE);
+// A change may be negative, and, if exchanges have crossed, an estimate, too.
+const SHARE = floatWithin(-1, 1);
+export const AGGREGATE_FIELD: Field<string> = text(MAX_AGGREGATE_NAME);
+export const CYCLE_FIELD: Field<number> = int(0, MAX_CYCLES);
+
+const EXCHANGE = {
+  aggregate: AGGREGATE_FIELD,
+  number: uint32(),
+  epoch: uint32(),
+  cycle: CYCLE_FIELD,
+  wanted: int(0, MAX_WANTED),
+  weight: SHARE,
+  mean: VALUE_FIELD,
+  square: SQUARE,
+  least: VALUE_FIELD,
+  most: VALUE_FIELD,
+  peaks: list(record<Peak>({ id: uint32(), weight: SHARE }), MAX_PEAKS),
+  level: int(0, COARSEST_LEVEL),
+  buckets: list(
+    record<Bucket>({ key: int(-LARGEST_KEY, LARGEST_KEY), weight: SHARE }),
+    MAX_BUCKETS,
+  ),
+};
+
+/** The messages of push-pull averaging. */
+export const AVERAGING_MESSAGES: readonly MessageType<AveragingMessage>[] = [
+  channelMessage<Exchange>(AVERAGING_CHANNEL, 1, "exchange", EXCHANGE),
+  channelMessage<Exchange>(AVERAGING_CHANNEL, 2, "change", EXCHANGE),
+  channelMessage<Elsewhere>(AVERAGING_CHANNEL, 3, "elsewhere", {
+    aggregate: AGGREGATE_FIELD,
+    epoch: uint32(),
+    cycle: CYCLE_FIELD,
+  }),
+  channelMessage<Absent>(AVERAGING_CHANNEL, 4, "absent", { aggregate: AGGREGATE_FIELD }),
+];

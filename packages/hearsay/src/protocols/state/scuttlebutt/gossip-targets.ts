@@ -1,0 +1,107 @@
+/**
+ * The peers of a round of gossip: Cassandra's choice.
+ *
+ *     live          one, uniformly
+ *     dead          one, with probability dead / (live + 1)
+ *     seed          one, with probability seeds / (live + dead); always if no member is live; not if the first was
+ *                   a seed, or if there are more live members than seeds
+ *
+ * A member that is considered dead by mistake gets gossip this way, and two halves of a cluster
+ * find a seed that both know.
+ * @see apache/cassandra, Gossiper: doGossipToLiveMember, maybeGossipToUnreachableMember,
+ * maybeGossipToSeed
+ * @module
+ */
+import { NO_PEER, restoreState, saveState } from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+  Saved,
+} from "../../../core/kernel/index.ts";
+
+/** @internal */
+export interface TargetPorts {
+  readonly peers: Peers;
+  /** Live members that run this protocol. */
+  readonly sampler: PeerSampler;
+  /** Whether a peer, dead or a seed, understands us. */
+  understands(peer: PeerId): boolean;
+}
+
+/** Dead members that get gossip. Others get none. */
+const MAX_DEAD = 4096;
+
+export class GossipTargets {
+  readonly #ports: TargetPorts;
+  /** Each is retained. */
+  private dead: PeerId[] = [];
+  private seedAddresses: readonly Address[] = [];
+
+  constructor(ports: TargetPorts) {
+    this.#ports = ports;
+  }
+
+  /** Addresses that were given to the node. */
+  set seeds(addresses: readonly Address[]) {
+    this.seedAddresses = addresses;
+  }
+
+  /** Moves a peer to the dead ones. */
+  died(peer: PeerId): void {
+    if (this.dead.length >= MAX_DEAD) return;
+    this.#ports.peers.retain(peer);
+    this.dead.push(peer);
+  }
+
+  /** Removes a member from the dead ones, at any address: it is alive again, or forgotten. */
+  gone(member: string): void {
+    const { peers } = this.#ports;
+    const gone = this.dead.filter((peer) => peers.nameOf(peer) === member);
+    if (gone.length === 0) return;
+    this.dead = this.dead.filter((peer) => !gone.includes(peer));
+    for (const peer of gone) peers.release(peer);
+  }
+
+  /** One live member. */
+  live(rng: Rng): PeerId | undefined {
+    return this.#ports.sampler.sample(1, NO_PEER, rng)[0];
+  }
+
+  /** Further targets of the round: sometimes a dead member, and sometimes a seed. */
+  others(first: PeerId | undefined, rng: Rng): PeerId[] {
+    const chosen: PeerId[] = [];
+    const live = this.#ports.sampler.size;
+    const dead = this.dead.length;
+    if (dead > 0 && rng.unit() * (live + 1) < dead) {
+      const peer = this.dead[rng.below(dead)] as PeerId;
+      if (this.#ports.understands(peer)) chosen.push(peer);
+    }
+    const seed = this.#seed(first, live, dead, rng);
+    if (seed !== undefined && seed !== first && !chosen.includes(seed)) chosen.push(seed);
+    return chosen;
+  }
+
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
+  }
+
+  /** Restores a saved state into a new object with the same options. */
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #seed(first: PeerId | undefined, live: number, dead: number, rng: Rng): PeerId | undefined {
+    const { peers, understands } = this.#ports;
+    const seeds = this.seedAddresses.length;
+    if (seeds === 0) return undefined;
+    const wasSeed = first !== undefined && this.seedAddresses.includes(peers.addressOf(first));
+    if (wasSeed && live >= seeds) return undefined;
+    if (live > 0 && rng.unit() * (live + dead) >= seeds) return undefined;
+    const peer = peers.at(this.seedAddresses[rng.below(seeds)] as Address);
+    return peer !== NO_PEER && understands(peer) ? peer : undefined;
+  }
+}

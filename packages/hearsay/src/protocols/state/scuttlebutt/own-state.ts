@@ -1,0 +1,189 @@
+/**
+ * The keys of this node, and the number of its run.
+ *
+ *     set · delete ──▶ write ──▶ table ──▶ event for the application
+ *     a key's time is over ──▶ write, as deleted
+ *     another node has versions that this one never wrote ──▶ a new run, with the same keys
+ *
+ * @module
+ */
+import { assertNever, later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant, Rng, TenantEffects } from "../../../core/kernel/index.ts";
+import type { StateConfig } from "./config.ts";
+import type { StateCommand, StateDefended } from "./events.ts";
+import { entryBytes } from "./owner-state.ts";
+import type { StateTable } from "./state-table.ts";
+import type { StateReporter } from "./state-reporter.ts";
+import type { StateDigest, StateMessage } from "./wire.ts";
+
+type Effects = TenantEffects<StateMessage>;
+type Refusal = "tooManyKeys" | "stateTooLarge";
+type Write = Exclude<StateCommand, { readonly type: "seeds" }>;
+
+export interface OwnStateOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /** Seconds since 1970 at boot: our first generation. */
+  readonly epoch: number;
+  readonly table: StateTable;
+  readonly reporter: StateReporter;
+  readonly config: StateConfig;
+}
+
+/**
+ * The last number of a run, in seconds since 1970: clocks show it in the year 2098. It does not depend on this node's clock, so
+ * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
+ */
+export const MAX_GENERATION = 4_060_000_000;
+/** Generations that stay free if the clock is beyond that year. More than a node ever restarts. */
+const MANY_RUNS = 1_000_000;
+/**
+ * No owner can reach a greater version by writing: 2⁴⁸ takes nine years at a million writes a
+ * second.
+ */
+const LARGEST_VERSION = 0x1_0000_0000_0000;
+
+export class OwnState {
+  readonly #name: string;
+  readonly #table: StateTable;
+  readonly #reporter: StateReporter;
+  readonly #config: StateConfig;
+  private generation: number;
+  private defendedAt: Instant = -Infinity as Instant;
+  /** The versions of this run begin after this one. */
+  private firstVersion = 0;
+
+  constructor({ name, epoch, table, reporter, config }: OwnStateOptions) {
+    this.#name = name;
+    this.generation = Math.min(epoch, MAX_GENERATION - MANY_RUNS);
+    this.#table = table;
+    this.#reporter = reporter;
+    this.#config = config;
+  }
+
+  start(rng: Rng): void {
+    const { versionsBelow } = this.#config;
+    this.firstVersion = versionsBelow === 0 ? 0 : rng.below(versionsBelow);
+  }
+
+  /**
+   * The limit that this write would exceed, if any. Tombstones, and keys that have expired by
+   * `now`, do not count.
+   */
+  refusal(key: string, value: Uint8Array, now: number = -Infinity): Refusal | undefined {
+    const own = this.#table.get(this.#name);
+    let { keys = 0, bytes = 0 } = own?.deleted ?? {};
+    // The timer that deletes them is late on a busy machine.
+    if (own !== undefined && now >= this.#reporter.expiryAt) {
+      for (const entry of own.entries.values()) {
+        if (now < entry.expiresAt || entry.key === key) continue;
+        keys++;
+        bytes += entryBytes(entry);
+      }
+    }
+    return this.#overflow(key, value, keys, bytes);
+  }
+
+  /** Which limit this key would exceed if so many deletions were forgotten. */
+  #overflow(
+    key: string,
+    value: Uint8Array,
+    forgottenKeys: number,
+    forgottenBytes: number,
+  ): Refusal | undefined {
+    const own = this.#table.get(this.#name);
+    const { maxKeys, maxOwnerBytes } = this.#config;
+    const known = own?.entries.get(key);
+    // A deleted one is among the forgotten.
+    const before = known?.value === undefined && forgottenKeys > 0 ? undefined : known;
+    const size = (own?.entries.size ?? 0) - forgottenKeys;
+    if (before === undefined && size >= maxKeys) return "tooManyKeys";
+    const bytes = (own?.bytes ?? 0) - forgottenBytes;
+    const old = before === undefined ? 0 : entryBytes(before);
+    return bytes - old + entryBytes({ key, value }) > maxOwnerBytes ? "stateTooLarge" : undefined;
+  }
+
+  /** Forgets deletions early, as far as this key needs their room. */
+  #makeRoom(key: string, value: Uint8Array): void {
+    while (this.#overflow(key, value, 0, 0) !== undefined) {
+      const state = this.#table.get(this.#name);
+      if (state === undefined || state.deleted.keys === 0) return;
+      this.#table.change(this.#name, this.generation, (own) => own.forgetHalf());
+    }
+  }
+
+  onCommand(command: Write, now: Instant, effects: Effects): void {
+    switch (command.type) {
+      case "set": {
+        const { key, value, ttlMs } = command;
+        if (now >= this.#reporter.expiryAt) this.expire(now, effects);
+        const refusal = this.refusal(key, value);
+        if (refusal !== undefined) return effects.drop(refusal);
+        this.#makeRoom(key, value);
+        const expiresAt = ttlMs === 0 ? NEVER : later(now, ttlMs);
+        return this.#write(key, value, expiresAt, "deleted", now, effects);
+      }
+      case "delete": {
+        const entry = this.#table.get(this.#name)?.entries.get(command.key);
+        if (entry?.value === undefined) return;
+        return this.#write(command.key, undefined, NEVER, "deleted", now, effects);
+      }
+      default:
+        assertNever(command);
+    }
+  }
+
+  /**
+   * Own keys whose time is over are deleted; others' read as missing until their owner has deleted
+   * them.
+   */
+  expire(now: Instant, effects: Effects): void {
+    const over = this.#reporter.expiryAt;
+    for (const { key } of this.#reporter.expire(now, effects)) {
+      // A tombstone with a time to live marks the key as expired, for peers whose own copy has not
+      // expired yet.
+      this.#write(key, undefined, over, "expired", over, effects);
+    }
+  }
+
+  /** Forgets old deletions. */
+  collect(now: Instant): void {
+    if (this.#table.get(this.#name) === undefined) return;
+    const { graceMs } = this.#config;
+    this.#table.change(this.#name, this.generation, (state) => state.collect(graceMs, now));
+  }
+
+  /**
+   * Another node has a newer version of this node's state than it ever wrote: it starts a newer
+   * run.
+   */
+  defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
+    if (now < later(this.defendedAt, this.#config.intervalMs)) return;
+    this.defendedAt = now;
+    // With the same generation, peers would mix the keys of both runs.
+    if (theirs >= this.generation) this.generation = theirs + 1;
+    const generation = this.generation;
+    this.#table.change(this.#name, generation, (state) => state.moveTo(generation, now));
+    effects.notify<StateDefended>({ type: "stateDefended", generation });
+  }
+
+  /** Whether a run can have such a number, and have written so much. */
+  isCredible({ generation, version }: StateDigest): boolean {
+    return generation <= MAX_GENERATION && version <= LARGEST_VERSION;
+  }
+
+  #write(
+    key: string,
+    value: Uint8Array | undefined,
+    expiresAt: Instant,
+    why: "deleted" | "expired",
+    now: Instant,
+    effects: Effects,
+  ): void {
+    const change = this.#table.change(this.#name, this.generation, (state) => {
+      if (state.version === 0) state.beginAfter(this.firstVersion);
+      return state.write(key, value, expiresAt, now);
+    });
+    this.#reporter.report(this.#name, [change], why, now, effects);
+  }
+}

@@ -1,0 +1,280 @@
+/**
+ * The keys of one owner, in the order of their versions: what Scuttlebutt reconciles.
+ *
+ *     version   1     2     3     4     5     6     7        version = 7, the newest
+ *               ·    zone   ·     ·   ✝ip    ·    load       · written over since;  ✝ deleted, still remembered
+ *                                 floor                      deletions up to here are remembered no more
+ *
+ * Each write takes the next version, and each key has the version of its last write. So a node that
+ * has the state up to version v lacks exactly the keys with greater versions, and a delta that ends
+ * early leaves out only the newest. That is the invariant of Scuttlebutt.
+ *
+ * A deletion is a tombstone. The floor is the version of the last tombstone that was collected. A
+ * node below the floor may still have deleted keys, so it gets the whole state.
+ * @see van Renesse, Dumitriu, Gough, Thomas 2008, Efficient reconciliation and flow control for
+ * anti-entropy protocols
+ * @module
+ */
+import { utf8Size } from "../../../core/codec/index.ts";
+import { later, NEVER, stateClass } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { StateConfig } from "./config.ts";
+import type { DeltaEntry, OwnerDelta } from "./wire.ts";
+
+/** A key of an owner. Never changed: a write makes a new one. */
+export interface StateEntry {
+  readonly key: string;
+  readonly version: number;
+  /** `undefined` for one that was deleted. */
+  readonly value: Uint8Array | undefined;
+  /** When it ends by itself, on our clock. */
+  readonly expiresAt: Instant;
+  /** Time of the latest news, by this node's clock. */
+  readonly since: Instant;
+}
+
+/** A key before and after a delta or a write. */
+export interface KeyChange {
+  readonly before: StateEntry | undefined;
+  readonly after: StateEntry | undefined;
+}
+
+/** Why a delta was not taken in; a drop reason. */
+export type DeltaRefusal = "staleDelta" | "gapInDelta" | "disorderedDelta" | "ownerTooLarge";
+
+/**
+ * What a key takes beside its own bytes and those of its value. A round figure for its version and
+ * times.
+ */
+const ENTRY_BYTES = 32;
+
+export class OwnerState {
+  static {
+    stateClass("OwnerState", this);
+  }
+
+  readonly owner: string;
+  readonly hash: number;
+  generation: number;
+  version = 0;
+  /** Deletions up to this version are remembered no more. */
+  floor = 0;
+  bytes = 0;
+  /** Deletions that are remembered, and their part of the bytes. */
+  deleted = { keys: 0, bytes: 0 };
+  /** Deleted keys included that are still remembered. */
+  readonly entries: Map<string, StateEntry> = new Map();
+
+  constructor(owner: string, generation: number) {
+    this.owner = owner;
+    this.hash = hashOf(owner);
+    this.generation = generation;
+  }
+
+  /** Those with a version greater than `version`, the oldest first. */
+  after(version: number): StateEntry[] {
+    const newer: StateEntry[] = [];
+    if (version >= this.version) return newer;
+    for (const entry of this.entries.values()) if (entry.version > version) newer.push(entry);
+    return newer;
+  }
+
+  /** Whether a node at `version` may have keys whose deletion is forgotten. */
+  needsWholeState(version: number): boolean {
+    return version > 0 && version < this.floor;
+  }
+
+  /**
+   * A run of the owner begins: a node before that version has keys of another run, and gets the
+   * whole state.
+   */
+  beginAfter(version: number): void {
+    this.version = version;
+    this.floor = version;
+  }
+
+  /** A write by the owner; `undefined` deletes. */
+  write(key: string, value: Uint8Array | undefined, expiresAt: Instant, now: Instant): KeyChange {
+    const before = this.entries.get(key);
+    const after = { key, version: ++this.version, value, expiresAt, since: now };
+    this.put(after);
+    return { before, after };
+  }
+
+  /** The owner forgets deletions that are older than `graceMs`; false if there are none. */
+  collect(graceMs: number, now: Instant): boolean {
+    return this.forgetWhile(({ since }) => now >= later(since, graceMs));
+  }
+
+  /** The owner forgets the older half of its deletions early, to make room; false if there are none. */
+  forgetHalf(): boolean {
+    let left = Math.ceil(this.deleted.keys / 2);
+    return this.forgetWhile(() => left-- > 0);
+  }
+
+  private forgetWhile(isDue: (entry: StateEntry) => boolean): boolean {
+    let floor = 0;
+    for (const entry of this.entries.values()) {
+      if (entry.value !== undefined) continue;
+      if (!isDue(entry)) break;
+      floor = entry.version;
+      this.remove(entry.key);
+    }
+    if (floor === 0) return false;
+    this.floor = floor;
+    // A version of its own, so that others notice the change.
+    this.version++;
+    return true;
+  }
+
+  /** The owner begins another run with the keys that it has. */
+  moveTo(generation: number, now: Instant): void {
+    const all = [...this.entries.values()];
+    this.generation = generation;
+    this.version = 0;
+    this.floor = 0;
+    this.clear();
+    for (const { key, value, expiresAt } of all) {
+      if (value !== undefined) this.write(key, value, expiresAt, now);
+    }
+    // So that others notice it, even without a key.
+    this.version++;
+  }
+
+  /** Merges a received delta; returns the changes, or why there are none. */
+  apply(delta: OwnerDelta, limits: StateConfig, now: Instant): KeyChange[] | DeltaRefusal {
+    const isNewRun = delta.generation > this.generation;
+    const known = isNewRun ? 0 : this.version;
+    if (delta.generation < this.generation || delta.upTo <= known) return "staleDelta";
+    if (delta.from > known) return "gapInDelta";
+    if (!isOrdered(delta)) return "disorderedDelta";
+    // A delta for a node without any state lists all present keys: keys that came meanwhile from
+    // others may have been deleted, and the deletion forgotten.
+    const isOutrun = delta.from === 0 && known < delta.floor;
+    const replaces = isNewRun || delta.whole || isOutrun;
+    const received = replaces
+      ? delta.entries
+      : delta.entries.filter((entry) => entry.version > known);
+    if (!this.hasRoom(received, replaces, delta.floor, limits)) return "ownerTooLarge";
+    const old = replaces ? this.clear() : undefined;
+    const changes: KeyChange[] = [];
+    for (const { key, version, value, ttlMs } of received) {
+      const before = old === undefined ? this.entries.get(key) : old.get(key);
+      if (!isNewRun && before?.version === version) {
+        this.put(before);
+        continue;
+      }
+      const expiresAt = ttlMs === 0 ? NEVER : later(now, ttlMs);
+      const after = { key, version, value, expiresAt, since: now };
+      this.put(after);
+      changes.push({ before, after });
+    }
+    for (const before of old?.values() ?? []) {
+      if (!this.entries.has(before.key)) changes.push({ before, after: undefined });
+    }
+    if (isNewRun) this.floor = 0;
+    this.generation = delta.generation;
+    this.version = delta.upTo;
+    this.raiseFloor(delta.floor);
+    return changes;
+  }
+
+  /** All previous keys, for a caller that replaces them with the present ones. */
+  private clear(): Map<string, StateEntry> {
+    const old = new Map(this.entries);
+    this.entries.clear();
+    this.bytes = 0;
+    this.deleted = { keys: 0, bytes: 0 };
+    return old;
+  }
+
+  /** A node that has everything up to the floor needs no memory of deletions up to there. */
+  private raiseFloor(floor: number): void {
+    if (floor <= this.floor || floor > this.version) return;
+    this.floor = floor;
+    for (const { key, version, value } of this.entries.values()) {
+      if (version > floor) break;
+      if (value === undefined) this.remove(key);
+    }
+  }
+
+  private hasRoom(
+    entries: readonly DeltaEntry[],
+    replaces: boolean,
+    floor: number,
+    limits: StateConfig,
+  ): boolean {
+    let bytes = replaces ? 0 : this.bytes;
+    let count = replaces ? 0 : this.entries.size;
+    for (const entry of replaces ? [] : this.entries.values()) {
+      // These deletions are forgotten with the delta.
+      if (entry.version > floor) break;
+      if (entry.value !== undefined) continue;
+      count--;
+      bytes -= entryBytes(entry);
+    }
+    for (const { key, value } of entries) {
+      const known = replaces ? undefined : this.entries.get(key);
+      const isForgotten = known?.value === undefined && (known?.version ?? 0) <= floor;
+      const before = isForgotten ? undefined : known;
+      if (before === undefined) count++;
+      else bytes -= entryBytes(before);
+      bytes += entryBytes({ key, value });
+    }
+    return bytes <= limits.maxOwnerBytes && count <= limits.maxKeys;
+  }
+
+  private put(entry: StateEntry): void {
+    this.remove(entry.key);
+    this.entries.set(entry.key, entry);
+    this.count(entry, 1);
+  }
+
+  private remove(key: string): void {
+    const entry = this.entries.get(key);
+    if (entry === undefined) return;
+    this.entries.delete(key);
+    this.count(entry, -1);
+  }
+
+  private count(entry: StateEntry, sign: 1 | -1): void {
+    const bytes = sign * entryBytes(entry);
+    this.bytes += bytes;
+    if (entry.value !== undefined) return;
+    this.deleted.keys += sign;
+    this.deleted.bytes += bytes;
+  }
+}
+
+/** What a key counts for in the limits of an owner. */
+export function entryBytes({ key, value }: Pick<StateEntry, "key" | "value">): number {
+  return ENTRY_BYTES + utf8Size(key) + (value?.length ?? 0);
+}
+
+/** Whether versions rise, no key comes twice, and all is within the delta's range. */
+function isOrdered({ from, upTo, entries, whole }: OwnerDelta): boolean {
+  let last = whole ? 0 : from;
+  const keys = new Set<string>();
+  for (const { key, version } of entries) {
+    if (version <= last || version > upTo || keys.has(key)) return false;
+    last = version;
+    keys.add(key);
+  }
+  return true;
+}
+
+/** FNV-1a over the UTF-16 units, then mixed: owners are spread over 32 bits. */
+export function hashOf(name: string): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
+  return mixed(hash);
+}
+
+/** The last step of MurmurHash3: each bit of the number moves half of the bits of the result. */
+export function mixed(number: number): number {
+  let hash = number ^ (number >>> 16);
+  hash = Math.imul(hash, 0x85ebca6b);
+  hash ^= hash >>> 13;
+  hash = Math.imul(hash, 0xc2b2ae35);
+  return (hash ^ (hash >>> 16)) >>> 0;
+}

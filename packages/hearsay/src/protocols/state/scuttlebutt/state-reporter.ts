@@ -1,0 +1,85 @@
+/**
+ * Reports changes of keys to the application, and knows when the next of them expires.
+ * @module
+ */
+import { earlier, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant, TenantEffects } from "../../../core/kernel/index.ts";
+import type { StateChanged, StateLoss } from "./events.ts";
+import type { KeyChange, OwnerState, StateEntry } from "./owner-state.ts";
+import type { StateTable } from "./state-table.ts";
+import type { StateMessage } from "./wire.ts";
+
+type Effects = TenantEffects<StateMessage>;
+
+export class StateReporter {
+  readonly #self: string;
+  readonly #table: StateTable;
+  /** When the next key expires. It can be too early, if that key was overwritten. */
+  expiryAt: Instant = NEVER;
+
+  constructor(self: string, table: StateTable) {
+    this.#self = self;
+    this.#table = table;
+  }
+
+  /** Keys of an owner have changed at `at`; `why` is the reason for those that are gone. */
+  report(
+    owner: string,
+    changes: readonly KeyChange[],
+    why: StateLoss,
+    at: Instant,
+    effects: Effects,
+  ): void {
+    const { generation = 0, version: latest = 0 } = this.#table.owners.get(owner) ?? {};
+    for (const { before, after } of changes) {
+      const { key, version = latest } = after ?? { key: (before as StateEntry).key };
+      const value = after === undefined || after.expiresAt <= at ? undefined : after.value;
+      if (after !== undefined && value !== undefined) {
+        this.expiryAt = earlier(this.expiryAt, after.expiresAt);
+      }
+      // Keys that had expired before were reported then.
+      const had = before?.value !== undefined && (before.expiresAt > at || why === "expired");
+      if (value === undefined && !had) continue;
+      const hasExpired = why === "deleted" && after !== undefined && after.expiresAt !== NEVER;
+      const reason = value === undefined ? (hasExpired ? "expired" : why) : "set";
+      effects.notify<StateChanged>({
+        type: "stateChanged",
+        owner,
+        key,
+        value,
+        generation,
+        version,
+        reason,
+      });
+    }
+  }
+
+  /** Reports expired keys of others; returns the own ones, which this node has to delete. */
+  expire(now: Instant, effects: Effects): StateEntry[] {
+    const over = this.expiryAt;
+    this.expiryAt = NEVER;
+    const own: StateEntry[] = [];
+    for (const { owner, entries } of this.#table.owners.values()) {
+      const ended: KeyChange[] = [];
+      for (const entry of entries.values()) {
+        const { expiresAt, value } = entry;
+        if (value === undefined || expiresAt === NEVER) continue;
+        if (now < expiresAt) this.expiryAt = earlier(this.expiryAt, expiresAt);
+        else if (owner === this.#self) own.push(entry);
+        else if (expiresAt >= over) ended.push({ before: entry, after: undefined });
+      }
+      if (this.#table.isLive(owner)) this.report(owner, ended, "expired", over, effects);
+    }
+    return own;
+  }
+}
+
+/** All keys of a member that is back, as if they were set now. */
+export function reread({ entries }: OwnerState): KeyChange[] {
+  return [...entries.values()].map((after) => ({ before: undefined, after }));
+}
+
+/** All keys of a member that is gone. */
+export function lostKeys({ entries }: OwnerState): KeyChange[] {
+  return [...entries.values()].map((before) => ({ before, after: undefined }));
+}

@@ -1,0 +1,170 @@
+/**
+ * Streams for nodes that lack more than packets carry, above all joining ones.
+ *
+ *     dialer  ── pull: all digests ──▶  acceptor
+ *             ◀── ack2: what it lacks, piece by piece, each as the last has gone out
+ *
+ * One at a time is dialed; a few are answered.
+ * @module
+ */
+import { DecodeError, later } from "../../../core/kernel/index.ts";
+import type { Address, ExchangeId, Instant, TenantEffects } from "../../../core/kernel/index.ts";
+import { wholeDeltas } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
+import { ALL_OWNERS, compareWithTable, lagOf } from "./digest-comparison.ts";
+import { entryBytes } from "./owner-state.ts";
+import { framed, FrameInbox } from "./frames.ts";
+import type { StateTable } from "./state-table.ts";
+import { STATE_ACK2, PULL } from "./wire.ts";
+import type { StateAck2, StateDigest, OwnerDelta, StateMessage } from "./wire.ts";
+
+/**
+ * Streams of state answered at the same time. More are refused (`tooManyStateStreams`), and
+ * requested again. Many joins at once must not overload one node.
+ */
+const MAX_ANSWERED = 4;
+/** Ms from the end of a stream to the next that we dial. One default interval. */
+const PAUSE_MS = 1000;
+/**
+ * Bytes of one piece of an answer, about: an owner's whole state goes in one. One read of a socket.
+ */
+const PIECE_BYTES = 65_536;
+/**
+ * Bytes of a request on a stream: the digests of 65,536 owners. With more, the stream ends
+ * (`malformedStateStream`).
+ */
+const MAX_REQUEST_BYTES = 4 << 20;
+
+type Effects = TenantEffects<StateMessage>;
+
+type DeltaHandler = (deltas: readonly OwnerDelta[], now: Instant, effects: Effects) => void;
+
+interface Answering {
+  readonly inbox: FrameInbox;
+  /** The versions of the peer with what is still to be sent; `undefined` before its request. */
+  lags: StateDigest[] | undefined;
+  /** The rest of the owner that is being sent. */
+  pieces: OwnerDelta[][];
+}
+
+interface Asking {
+  readonly exchange: ExchangeId;
+  readonly inbox: FrameInbox;
+}
+
+export class StateStreams {
+  readonly #table: StateTable;
+  readonly #maxOwnerBytes: number;
+  readonly #take: DeltaHandler;
+  private readonly answering = new Map<ExchangeId, Answering>();
+  private asking: Asking | undefined;
+  private count = 0;
+  private notBefore: Instant = 0 as Instant;
+
+  constructor(table: StateTable, maxOwnerBytes: number, take: DeltaHandler) {
+    this.#table = table;
+    this.#maxOwnerBytes = maxOwnerBytes;
+    this.#take = take;
+  }
+
+  /** Asks for all that we lack, unless a stream is open or has just ended. */
+  ask(to: Address, now: Instant, effects: Effects): void {
+    if (this.asking !== undefined || now < this.notBefore) return;
+    const exchange = ++this.count as ExchangeId;
+    this.asking = { exchange, inbox: new FrameInbox() };
+    effects.dial(exchange, to);
+  }
+
+  opened(exchange: ExchangeId, effects: Effects): void {
+    if (exchange !== this.asking?.exchange) return;
+    effects.write(exchange, framed(PULL, { type: "pull", digests: this.#table.allDigests() }));
+    effects.finish(exchange);
+  }
+
+  accepted(exchange: ExchangeId, effects: Effects): void {
+    if (this.answering.size >= MAX_ANSWERED) {
+      effects.drop("tooManyStateStreams");
+      return effects.abort(exchange);
+    }
+    this.answering.set(exchange, newAnswering());
+  }
+
+  chunk(exchange: ExchangeId, bytes: Uint8Array, now: Instant, effects: Effects): void {
+    try {
+      if (exchange === this.asking?.exchange) {
+        const maxBytes = 2 * (this.#maxOwnerBytes + PIECE_BYTES);
+        for (const { deltas } of this.asking.inbox.push(bytes, STATE_ACK2, maxBytes)) {
+          this.#take(deltas, now, effects);
+        }
+        return;
+      }
+      const answering = this.answering.get(exchange);
+      if (answering === undefined || answering.lags !== undefined) return;
+      const [pull] = answering.inbox.push(bytes, PULL, MAX_REQUEST_BYTES);
+      if (pull === undefined) return;
+      answering.lags = compareWithTable(this.#table, pull.digests, ALL_OWNERS).lags.map(
+        peerDigestOf,
+      );
+      this.writable(exchange, now, effects);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      effects.drop("malformedStateStream");
+      effects.abort(exchange);
+      this.over(exchange, now);
+    }
+  }
+
+  /** The last piece has gone out: the next, or the end. */
+  writable(exchange: ExchangeId, now: Instant, effects: Effects): void {
+    const answering = this.answering.get(exchange);
+    if (answering?.lags === undefined) return;
+    const deltas: OwnerDelta[] = [];
+    let bytes = 0;
+    while (bytes < PIECE_BYTES) {
+      const piece = this.#nextPiece(answering, now);
+      if (piece === undefined) break;
+      for (const delta of piece) {
+        deltas.push(delta);
+        for (const entry of delta.entries) bytes += entryBytes(entry);
+      }
+    }
+    if (deltas.length > 0) {
+      const ack2: StateAck2 = { type: "ack2", wants: [], deltas, stream: false };
+      return effects.write(exchange, framed(STATE_ACK2, ack2));
+    }
+    this.answering.delete(exchange);
+    effects.finish(exchange);
+  }
+
+  /** Ended or failed. */
+  over(exchange: ExchangeId, now: Instant): void {
+    if (exchange !== this.asking?.exchange) return;
+    this.asking = undefined;
+    this.notBefore = later(now, PAUSE_MS);
+  }
+
+  failed(exchange: ExchangeId, now: Instant): void {
+    this.answering.delete(exchange);
+    this.over(exchange, now);
+  }
+
+  #nextPiece(answering: Answering, now: Instant): OwnerDelta[] | undefined {
+    for (;;) {
+      const piece = answering.pieces.shift();
+      if (piece !== undefined) return piece;
+      const digest = answering.lags?.pop();
+      if (digest === undefined) return undefined;
+      const lag = lagOf(this.#table, digest);
+      if (lag !== undefined) answering.pieces = wholeDeltas(lag, PIECE_BYTES, now);
+    }
+  }
+}
+
+function newAnswering(): Answering {
+  return { inbox: new FrameInbox(), lags: undefined, pieces: [] };
+}
+
+/** The peer's digest. A stream keeps this and not the state, which may be deleted meanwhile. */
+function peerDigestOf({ state: { owner, generation }, from }: PeerLag): StateDigest {
+  return { owner, generation, version: from };
+}

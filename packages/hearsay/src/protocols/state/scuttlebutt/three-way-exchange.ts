@@ -1,0 +1,459 @@
+/**
+ * The state that each node owns, reconciled by three-way exchanges.
+ *
+ *     every intervalMs      a   syn    ──▶  b     sums of my digests, and the digests of what has changed lately
+ *                           a   ◀── ack     b     what you lack · what I lack · digests of where else we differ
+ *                           a   ack2   ──▶  b     what you lack · what I lack of where else we differ
+ *                           a  (◀── ack2)   b     that
+ *
+ * Guarantee: eventual, for each owner in the order of its writes. A node's copy of an owner's state
+ * is the state at some version, without keys that were overwritten since: keys left out of a delta
+ * have greater versions than all keys in it. Connected members have the same in the end.
+ *
+ * A node's state lives as long as its member: others send and accept it while membership considers
+ * the member alive or suspect. The generation distinguishes runs. Without state, nothing is sent.
+ * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
+ * @module
+ */
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+} from "../../../core/kernel/index.ts";
+import type {
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../../core/kernel/index.ts";
+import { resolveStateConfig } from "./config.ts";
+import type { StateConfig } from "./config.ts";
+import { packDeltas } from "./delta-packing.ts";
+import type { PeerLag } from "./delta-packing.ts";
+import { compareWithTable, lagsOf, wantOf } from "./digest-comparison.ts";
+import type { StateCommand } from "./events.ts";
+import { GossipTargets } from "./gossip-targets.ts";
+import { OwnState } from "./own-state.ts";
+import type { StateEntry } from "./owner-state.ts";
+import { digestOf, StateTable } from "./state-table.ts";
+import { lostKeys, reread, StateReporter } from "./state-reporter.ts";
+import { StateStreams } from "./state-streams.ts";
+import { digestSize, STATE_ACK, STATE_ACK2, STATE_CHANNEL, STATE_SYN } from "./wire.ts";
+import type {
+  OwnerDelta,
+  StateAck,
+  StateAck2,
+  StateDigest,
+  StateMessage,
+  StateSyn,
+} from "./wire.ts";
+
+/** Options of `ThreeWayExchange`. */
+export interface ThreeWayExchangeOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /** Seconds since 1970 at boot: our generation. */
+  readonly epoch: number;
+  /** The table of peers, which all protocols of a node share. */
+  readonly peers: Peers;
+  /** Live members that run this protocol. */
+  readonly sampler: PeerSampler;
+  /** Options that differ from the defaults. */
+  readonly config?: Partial<StateConfig>;
+}
+
+/** A key as a program reads it. */
+export type StateRow = Pick<StateEntry, "key" | "version"> & { readonly value: Uint8Array };
+
+type Effects = TenantEffects<StateMessage>;
+
+/** Makes a message of deltas; the first also carries the other fields. */
+type ReplyMaker = (
+  deltas: readonly OwnerDelta[],
+  stream: boolean,
+  isFirst: boolean,
+) => StateAck | StateAck2;
+
+/**
+ * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
+ * Far above the few that come on average.
+ */
+const MAX_ANSWERS = 256;
+/**
+ * Owners that each syn lists in rotation, and their bytes. This finds differences that a collision
+ * of sums hides. A tenth of a packet.
+ */
+const ROTATING_DIGESTS = 4;
+const ROTATING_BYTES = 128;
+/** Bytes of a syn or an ack without its contents. Rounded up from the wire format. */
+const SYN_BYTES = 24;
+const ACK_BYTES = 32;
+
+const WIRE: TenantWire<StateMessage> = {
+  channel: STATE_CHANNEL,
+  messages: [STATE_SYN, STATE_ACK, STATE_ACK2],
+};
+
+export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
+  readonly name: string = "state";
+  readonly wire: TenantWire<StateMessage> = WIRE;
+  readonly #self: string;
+  readonly #peers: Peers;
+  readonly #config: StateConfig;
+  private readonly table = new StateTable();
+  private readonly reporter: StateReporter;
+  private readonly own: OwnState;
+  private readonly targets: GossipTargets;
+  private readonly streams: StateStreams;
+  /** Messages that were answered since this node last began a round. */
+  private answers = 0;
+  private roundAt: Instant = NEVER;
+
+  constructor({ name, epoch, peers, sampler, config }: ThreeWayExchangeOptions) {
+    this.#self = name;
+    this.#peers = peers;
+    this.#config = resolveStateConfig(config);
+    const understands = (peer: PeerId): boolean => {
+      return peers.has(peer) && peers.understands(peer, STATE_CHANNEL);
+    };
+    this.targets = new GossipTargets({ peers, sampler, understands });
+    this.table.admit(name);
+    this.reporter = new StateReporter(name, this.table);
+    this.own = new OwnState({
+      name,
+      epoch,
+      table: this.table,
+      reporter: this.reporter,
+      config: this.#config,
+    });
+    this.streams = new StateStreams(
+      this.table,
+      this.#config.maxOwnerBytes,
+      (deltas, now, effects) => this.#take(deltas, now, effects),
+    );
+  }
+
+  get deadline(): Instant {
+    return earlier(this.roundAt, this.reporter.expiryAt);
+  }
+
+  /** Owners whose state is known, and the bytes of all. */
+  get size(): { readonly owners: number; readonly bytes: number } {
+    return { owners: this.table.size, bytes: this.table.bytes };
+  }
+
+  /** The digest of each owner. */
+  digests(): StateDigest[] {
+    return this.table.allDigests();
+  }
+
+  /** The digest of a live member's state, if any is known. */
+  standing(owner: string): StateDigest | undefined {
+    const state = this.table.get(owner);
+    return state && digestOf(state);
+  }
+
+  /** The keys of a live member, in the order of their writes. */
+  of(member: string, now: Instant): StateRow[] {
+    const rows: StateRow[] = [];
+    for (const { key, version, value, expiresAt } of this.table.get(member)?.entries.values() ??
+      []) {
+      if (value !== undefined && now < expiresAt) rows.push({ key, version, value });
+    }
+    return rows;
+  }
+
+  /** One key of a live member. */
+  get(member: string, key: string, now: Instant): Uint8Array | undefined {
+    const entry = this.table.get(member)?.entries.get(key);
+    return entry !== undefined && now < entry.expiresAt ? entry.value : undefined;
+  }
+
+  /** The names of live members that have state. */
+  owners(): string[] {
+    return this.table.allDigests().map(({ owner }) => owner);
+  }
+
+  /**
+   * The limit that this write would exceed, if any. Keys that have expired by `now` do not count.
+   */
+  refusal(
+    key: string,
+    value: Uint8Array,
+    now?: Instant,
+  ): "tooManyKeys" | "stateTooLarge" | undefined {
+    return this.own.refusal(key, value, now);
+  }
+
+  handle(
+    input: TenantInput<StateMessage, StateCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { streams } = this;
+    // Also before a delta: after the owner's tombstone has replaced a key, a late timeout would not
+    // find it.
+    const isRead = input.type === "timeout" || input.type === "message" || input.type === "chunk";
+    if (isRead && now >= this.reporter.expiryAt) this.own.expire(now, effects);
+    switch (input.type) {
+      case "message":
+        this.#onMessage(input.message, input.peer, now, effects);
+        break;
+      case "timeout":
+        if (now >= this.roundAt) this.#round(now, rng, effects);
+        break;
+      case "signal":
+        this.#onSignal(input.signal, now, effects);
+        break;
+      case "command":
+        this.#onCommand(input.command, now, effects);
+        break;
+      case "chunk":
+        streams.chunk(input.exchange, input.bytes, now, effects);
+        break;
+      case "start":
+        return this.own.start(rng);
+      case "accepted":
+        return streams.accepted(input.exchange, effects);
+      case "opened":
+        return streams.opened(input.exchange, effects);
+      case "writable":
+        return streams.writable(input.exchange, now, effects);
+      case "ended":
+        return streams.over(input.exchange, now);
+      case "failed":
+        return streams.failed(input.exchange, now);
+      default:
+        return;
+    }
+    this.#scheduleRound(now, rng);
+  }
+
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
+  }
+
+  /** Restores a saved state into a new object with the same options. */
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  /**
+   * Without any state there is no timer; with news, a node does not wait for the end of the
+   * interval.
+   */
+  #scheduleRound(now: Instant, rng: Rng): void {
+    if (this.table.size === 0) {
+      this.roundAt = NEVER;
+      return;
+    }
+    const { intervalMs, eagerMs } = this.#config;
+    const waitMs = this.table.isHot ? eagerMs : intervalMs;
+    if (this.roundAt === NEVER || this.roundAt > later(now, waitMs)) {
+      this.roundAt = later(now, 1 + rng.below(waitMs));
+    }
+  }
+
+  #round(now: Instant, rng: Rng, effects: Effects): void {
+    const { intervalMs, eagerMs, toDeadAndSeeds } = this.#config;
+    const isEager = this.table.isHot;
+    this.roundAt = later(now, isEager ? eagerMs : intervalMs);
+    this.answers = 0;
+    this.own.collect(now);
+    const first = this.targets.live(rng);
+    if (first !== undefined) this.#begin(first, effects);
+    else this.table.cool();
+    // Eager rounds do not contact dead members and seeds more often.
+    if (!toDeadAndSeeds || (isEager && first !== undefined)) return;
+    for (const peer of this.targets.others(first, rng)) this.#begin(peer, effects);
+  }
+
+  #onSignal(signal: NodeSignal, now: Instant, effects: Effects): void {
+    if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
+    const { peer } = signal;
+    const member = this.#peers.nameOf(peer);
+    this.targets.gone(member);
+    if (signal.type === "peerUp") {
+      const kept = this.table.admit(member);
+      if (kept !== undefined) this.reporter.report(member, reread(kept), "deleted", now, effects);
+      return;
+    }
+    // It is up at another address already, or will be at once.
+    if (member === this.#self || signal.reason === "moved") return;
+    const failed = signal.reason === "failed";
+    if (failed) this.targets.died(peer);
+    const lost = this.table.dismiss(member, failed);
+    if (lost === undefined) return;
+    this.reporter.report(member, lostKeys(lost), "memberGone", now, effects);
+  }
+
+  #onCommand(command: StateCommand, now: Instant, effects: Effects): void {
+    if (command.type === "seeds") this.targets.seeds = command.addresses;
+    else this.own.onCommand(command, now, effects);
+  }
+
+  #begin(peer: PeerId, effects: Effects): void {
+    const { digest, packetBytes } = this.#config;
+    if (digest === "full") {
+      for (const part of this.table.allParts(packetBytes - SYN_BYTES)) {
+        effects.send(peer, { type: "syn", sums: undefined, ...part });
+      }
+      return this.table.cool();
+    }
+    const sums = this.table.sums();
+    const hot = this.table.hotDigests(packetBytes - SYN_BYTES - sums.length - ROTATING_BYTES);
+    const { ranges, digests } = this.table.rotatingPart(ROTATING_BYTES, ROTATING_DIGESTS);
+    const named = new Set(hot.map(({ owner }) => owner));
+    const others = digests.filter(({ owner }) => !named.has(owner));
+    effects.send(peer, { type: "syn", sums, ranges, digests: [...hot, ...others] });
+  }
+
+  #onMessage(message: StateMessage, from: PeerId, now: Instant, effects: Effects): void {
+    if (from === NO_PEER) return effects.drop("stranger");
+    if (this.answers >= MAX_ANSWERS) return effects.drop("tooManyExchanges");
+    this.answers++;
+    switch (message.type) {
+      case "syn":
+        return this.#onSyn(message, from, now, effects);
+      case "ack":
+        return this.#onAck(message, from, now, effects);
+      case "ack2":
+        return this.#onAck2(message, from, now, effects);
+      case "pull":
+        return effects.drop("misplacedPull");
+      default:
+        assertNever(message);
+    }
+  }
+
+  #onSyn({ sums, ranges, digests }: StateSyn, from: PeerId, now: Instant, effects: Effects): void {
+    const { lags, ahead } = compareWithTable(this.table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
+    const room = this.#config.packetBytes - ACK_BYTES;
+    const { fitting, left } = fit(wants, room);
+    const elsewhere = sums && this.table.unexplained(sums, digests, left);
+    // The peer already has everything, so the hot owners cool down.
+    if (lags.length + wants.length === 0 && elsewhere?.ranges.length === 0) this.table.cool();
+    this.#sendReplies(from, lags, now, effects, (deltas, stream, isFirst) => ({
+      type: "ack",
+      ranges: (isFirst && elsewhere?.ranges) || [],
+      digests: (isFirst && elsewhere?.digests) || [],
+      wants: isFirst ? fitting : [],
+      deltas,
+      stream,
+    }));
+  }
+
+  #onAck(message: StateAck, from: PeerId, now: Instant, effects: Effects): void {
+    this.#take(message.deltas, now, effects);
+    const { digests, ranges, wants: theirs } = message;
+    const { lags, ahead } = compareWithTable(this.table, digests, ranges);
+    const wants = this.#credibleWants(ahead, now, effects);
+    const { fitting } = fit(wants, this.#config.packetBytes - ACK_BYTES);
+    this.#sendAck2(from, [...lagsOf(this.table, theirs), ...lags], fitting, now, effects);
+    if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
+  }
+
+  #onAck2(message: StateAck2, from: PeerId, now: Instant, effects: Effects): void {
+    this.#take(message.deltas, now, effects);
+    this.#sendAck2(from, lagsOf(this.table, message.wants), [], now, effects);
+    if (message.stream) this.streams.ask(this.#peers.addressOf(from), now, effects);
+  }
+
+  #sendAck2(
+    to: PeerId,
+    lags: readonly PeerLag[],
+    wants: readonly StateDigest[],
+    now: Instant,
+    effects: Effects,
+  ): void {
+    this.#sendReplies(to, lags, now, effects, (deltas, stream, isFirst) => {
+      return { type: "ack2", wants: isFirst ? wants : [], deltas, stream };
+    });
+  }
+
+  /** Sends the pending data, within the budget; nothing if there is none. */
+  #sendReplies(
+    to: PeerId,
+    lags: readonly PeerLag[],
+    now: Instant,
+    effects: Effects,
+    make: ReplyMaker,
+  ): void {
+    const config = this.#config;
+    const head = make([], false, true);
+    const size = head.type === "ack" ? STATE_ACK.sizeOf(head) : STATE_ACK2.sizeOf(head);
+    const isEmpty = head.wants.length === 0 && (head.type === "ack2" || head.ranges.length === 0);
+    const { packets, stream } = packDeltas(lags, config, config.packetBytes - size, now);
+    if (packets.length === 0 && (!isEmpty || stream)) packets.push([]);
+    for (const [i, deltas] of packets.entries()) {
+      // The first packet had no room for a delta, and there is nothing else in it.
+      if (i === 0 && deltas.length === 0 && isEmpty && packets.length > 1) continue;
+      const isLast = i === packets.length - 1;
+      effects.send(to, make(deltas, stream && isLast, i === 0));
+    }
+  }
+
+  /** What this node lacks and a peer has, as far as it is credible; not the own state. */
+  #credibleWants(ahead: readonly StateDigest[], now: Instant, effects: Effects): StateDigest[] {
+    const wants: StateDigest[] = [];
+    for (const digest of ahead) {
+      if (!this.own.isCredible(digest)) effects.drop("incredibleState");
+      else if (digest.owner === this.#self) this.own.defend(digest, now, effects);
+      else wants.push(wantOf(this.table, digest));
+    }
+    return wants;
+  }
+
+  #take(deltas: readonly OwnerDelta[], now: Instant, effects: Effects): void {
+    const { maxBytes } = this.#config;
+    for (const delta of deltas) {
+      const { owner, generation, upTo } = delta;
+      // Membership does not know it yet, or knows that it is gone.
+      if (owner === this.#self || !this.table.isLive(owner)) continue;
+      if (!this.own.isCredible({ owner, generation, version: upTo })) {
+        effects.drop("incredibleState");
+        continue;
+      }
+      if (this.table.bytes >= maxBytes) {
+        effects.drop("stateFull");
+        continue;
+      }
+      const isNewRun = (this.table.get(owner)?.generation ?? generation) < generation;
+      const outcome = this.table.change(owner, generation, (state) => {
+        return state.apply(delta, this.#config, now);
+      });
+      if (typeof outcome === "string") effects.drop(outcome);
+      else this.reporter.report(owner, outcome, isNewRun ? "restarted" : "deleted", now, effects);
+    }
+  }
+}
+
+/** As many digests as there is room for, and what room is left. */
+function fit(
+  digests: readonly StateDigest[],
+  room: number,
+): { readonly fitting: StateDigest[]; readonly left: number } {
+  const fitting: StateDigest[] = [];
+  let left = room;
+  for (const digest of digests) {
+    const size = digestSize(digest);
+    if (size > left) break;
+    left -= size;
+    fitting.push(digest);
+  }
+  return { fitting, left };
+}

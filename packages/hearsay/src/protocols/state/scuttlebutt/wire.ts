@@ -1,0 +1,177 @@
+/**
+ * The state of nodes on the wire. A digest is `[owner, generation, version]`; a range is two hashes
+ * of owners, both included, in which the digests beside it are all that the sender has.
+ *
+ *     08 73 01 [sums, ranges, digests]                      syn     my digests
+ *     08 73 02 [ranges, digests, wants, deltas, stream]     ack     what you lack, what I lack, and my digests
+ *     08 73 03 [wants, deltas, stream]                      ack2    what you want, and what I want of that
+ *     08 73 04 [digests]                                    pull    on a stream: all that I have; replied to by ack2s
+ *
+ *     delta   [owner, generation, from, upTo, floor, whole, [[key, version, ttl, value], …]]
+ *
+ * A value that is nil is a deletion; a ttl of 0 is none. On a stream each message has its length in
+ * front, in four bytes.
+ * @module
+ */
+import {
+  bool,
+  bytes,
+  channelMessage,
+  int,
+  list,
+  record,
+  text,
+  uint32,
+} from "../../../core/codec/index.ts";
+import type { WireMessage } from "../../../core/codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../../core/kernel/index.ts";
+import type { Channel, Message } from "../../../core/kernel/index.ts";
+
+export const STATE_CHANNEL: Channel = registeredChannel("state");
+
+/** A node's version of an owner's state. */
+export interface StateDigest {
+  readonly owner: string;
+  readonly generation: number;
+  readonly version: number;
+}
+
+/** A key as it travels. */
+export interface DeltaEntry {
+  readonly key: string;
+  readonly version: number;
+  /** Ms that it has left; 0 for no end. A deletion has 1 if the key has expired. */
+  readonly ttlMs: number;
+  /** `undefined` for a key that was deleted. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** All that has changed in one owner's state after version `from`, up to and including `upTo`. */
+export interface OwnerDelta {
+  readonly owner: string;
+  readonly generation: number;
+  readonly from: number;
+  readonly upTo: number;
+  /** Deletions up to this version are remembered no more. */
+  readonly floor: number;
+  /** This is all there is: keys that are not in it are gone. */
+  readonly whole: boolean;
+  readonly entries: readonly DeltaEntry[];
+}
+
+/** The first message of an exchange: digests of the sender's state. */
+export interface StateSyn extends Message {
+  readonly type: "syn";
+  /** Four bytes for each part of all owners, the parts a power of two. */
+  readonly sums: Uint8Array | undefined;
+  readonly ranges: readonly number[];
+  readonly digests: readonly StateDigest[];
+}
+
+/** The second message: what the sender lacks, and what the receiver lacks. */
+export interface StateAck extends Message {
+  readonly type: "ack";
+  readonly ranges: readonly number[];
+  readonly digests: readonly StateDigest[];
+  readonly wants: readonly StateDigest[];
+  readonly deltas: readonly OwnerDelta[];
+  /** There is more than packets carry: ask for it on a stream. */
+  readonly stream: boolean;
+}
+
+/** The third message: what the receiver asked for. */
+export interface StateAck2 extends Message {
+  readonly type: "ack2";
+  readonly wants: readonly StateDigest[];
+  readonly deltas: readonly OwnerDelta[];
+  readonly stream: boolean;
+}
+
+export interface Pull extends Message {
+  readonly type: "pull";
+  readonly digests: readonly StateDigest[];
+}
+
+/** A message of three-way exchanges. */
+export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
+
+/**
+ * Parts of the owners for which sums are sent. Beyond it, the parts become larger. 256 bytes of
+ * sums in a syn.
+ */
+export const MAX_PARTS = 64;
+/** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
+const MAX_RANGES = 128;
+/**
+ * Owners in one message. A message with more is invalid (`tooMany`). Far above any real cluster.
+ */
+export const MAX_DIGESTS = 65_536;
+/**
+ * Keys in one message. A message with more is invalid (`tooMany`). The upper bound of the option
+ * `maxKeys`.
+ */
+const MAX_ENTRIES = 65_536;
+/** The upper bound of the option `maxValueBytes`. */
+const LARGEST_VALUE_BYTES = 1 << 20;
+
+const VERSION = int(0, Number.MAX_SAFE_INTEGER);
+const DIGEST = record<StateDigest>({
+  owner: text(MAX_NAME_BYTES),
+  generation: uint32(),
+  version: VERSION,
+});
+const ENTRY = record<DeltaEntry>({
+  key: text(1024),
+  version: VERSION,
+  ttlMs: VERSION,
+  value: bytes(LARGEST_VALUE_BYTES),
+});
+const DELTA = record<OwnerDelta>({
+  owner: text(MAX_NAME_BYTES),
+  generation: uint32(),
+  from: VERSION,
+  upTo: VERSION,
+  floor: VERSION,
+  whole: bool(),
+  entries: list(ENTRY, MAX_ENTRIES),
+});
+
+export const STATE_SYN: WireMessage<StateSyn> = channelMessage<StateSyn>(STATE_CHANNEL, 1, "syn", {
+  sums: bytes(4 * MAX_PARTS),
+  ranges: list(uint32(), MAX_RANGES),
+  digests: list(DIGEST, MAX_DIGESTS),
+});
+export const STATE_ACK: WireMessage<StateAck> = channelMessage<StateAck>(STATE_CHANNEL, 2, "ack", {
+  ranges: list(uint32(), MAX_RANGES),
+  digests: list(DIGEST, MAX_DIGESTS),
+  wants: list(DIGEST, MAX_DIGESTS),
+  deltas: list(DELTA, MAX_DIGESTS),
+  stream: bool(),
+});
+export const STATE_ACK2: WireMessage<StateAck2> = channelMessage<StateAck2>(
+  STATE_CHANNEL,
+  3,
+  "ack2",
+  {
+    wants: list(DIGEST, MAX_DIGESTS),
+    deltas: list(DELTA, MAX_DIGESTS),
+    stream: bool(),
+  },
+);
+export const PULL: WireMessage<Pull> = channelMessage<Pull>(STATE_CHANNEL, 4, "pull", {
+  digests: list(DIGEST, MAX_DIGESTS),
+});
+
+export function digestSize(digest: StateDigest): number {
+  return DIGEST.sizeOf(digest);
+}
+
+export function entrySize(entry: DeltaEntry): number {
+  return ENTRY.sizeOf(entry);
+}
+
+/** Bytes of a delta beside its entries. */
+export function deltaHeadSize(delta: OwnerDelta): number {
+  // The count of entries may take two bytes more than none does.
+  return DELTA.sizeOf({ ...delta, entries: [] }) + 2;
+}

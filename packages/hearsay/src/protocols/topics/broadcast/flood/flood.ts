@@ -1,0 +1,133 @@
+/**
+ * Flooding: a node sends everything new to all its neighbours except the sender.
+ *
+ * Guarantee: reaches every node that the overlay connects at that moment, with a copy for each link
+ * and direction. The baseline for trees.
+ * @module
+ */
+import { channelMessage } from "../../../../core/codec/index.ts";
+import {
+  NEVER,
+  NO_PEER,
+  registeredChannel,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../../core/kernel/index.ts";
+import type {
+  Instant,
+  Message,
+  PeerId,
+  Rng,
+  Saved,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../../../core/kernel/index.ts";
+import type { Broadcaster } from "../broadcaster.ts";
+import { Neighbours } from "../neighbours.ts";
+import { delivered, MAX_HOPS, PUBLICATION_FIELDS } from "../publication.ts";
+import type { Publication, PublishCommand } from "../publication.ts";
+import { Publisher } from "../publisher.ts";
+
+/** Options of `Flood`. */
+export interface FloodOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+  /** Name of the overlay whose links it uses. @default "hyparview" */
+  readonly overlay?: string;
+  /** Senders that are remembered. @default 4096 */
+  readonly maxOrigins?: number;
+}
+
+interface FloodMessage extends Message, Publication {
+  readonly type: "flood";
+  readonly hops: number;
+}
+
+const FLOOD_CHANNEL = registeredChannel("flood");
+const FLOOD = channelMessage<FloodMessage>(FLOOD_CHANNEL, 1, "flood", PUBLICATION_FIELDS);
+
+const WIRE: TenantWire<FloodMessage> = { channel: FLOOD_CHANNEL, messages: [FLOOD] };
+
+export class Flood implements Broadcaster<FloodMessage> {
+  readonly name = "flood";
+  readonly wire: TenantWire<FloodMessage> = wiring(WIRE);
+  readonly deadline: Instant = NEVER;
+  private readonly publisher: Publisher;
+  private readonly neighbours: Neighbours;
+
+  // The default of `maxOrigins` is Plumtree's.
+  constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096 }: FloodOptions) {
+    this.publisher = new Publisher({ name, epoch, maxOrigins });
+    this.neighbours = new Neighbours(overlay);
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  handle(
+    input: TenantInput<FloodMessage, PublishCommand>,
+    now: Instant,
+    _rng: Rng,
+    effects: TenantEffects<FloodMessage>,
+  ): void {
+    switch (input.type) {
+      case "message": {
+        const { message, peer } = input;
+        return this.#receive(message, message.hops, peer, now, effects);
+      }
+      case "command":
+        return this.#spread(this.publisher.publish(input.command, now), 0, NO_PEER, effects);
+      case "signal":
+        this.neighbours.onSignal(input.signal);
+        this.publisher.onSignal(input.signal);
+        return;
+      default:
+        return;
+    }
+  }
+
+  takeUp(
+    publication: Publication,
+    hops: number,
+    now: Instant,
+    effects: TenantEffects<FloodMessage>,
+  ): boolean {
+    this.#receive(publication, hops, NO_PEER, now, effects);
+    return this.publisher.hasSeen(publication);
+  }
+
+  #receive(
+    { topic, origin, epoch, number, payload }: Publication,
+    hops: number,
+    from: PeerId,
+    now: Instant,
+    effects: TenantEffects<FloodMessage>,
+  ): void {
+    const publication = { topic, origin, epoch, number, payload };
+    const sighting = this.publisher.see(publication, now);
+    if (sighting !== "new") return effects.drop(sighting);
+    this.#spread(publication, Math.min(hops, MAX_HOPS - 1) + 1, from, effects);
+  }
+
+  #spread(
+    publication: Publication,
+    hops: number,
+    from: PeerId,
+    effects: TenantEffects<FloodMessage>,
+  ): void {
+    effects.notify(delivered(publication, hops));
+    const message: FloodMessage = { ...publication, type: "flood", hops };
+    for (const peer of this.neighbours.members) {
+      if (peer !== from) effects.sendLinked(peer, message);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The message that carries the payloads of a burst. Its decoder is written by hand, for speed.
+ *
+ * A test compares it with the generic one for the same fields.
+ * @module
+ */
+import { bytes, list, text, uint16, uint32 } from "../../../../core/codec/index.ts";
+import type { FastBody, Field, Reader, RecordTable, Writer } from "../../../../core/codec/index.ts";
+import type { Message } from "../../../../core/kernel/index.ts";
+import {
+  MAX_PAYLOAD_BYTES,
+  MAX_TOPIC_BYTES,
+  PAYLOADS,
+  PUBLICATION_ID_FIELDS,
+} from "../publication.ts";
+import type { PublicationId } from "../publication.ts";
+import { TREE } from "./gossip.ts";
+
+/**
+ * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). Far above the
+ * `MAX_BURST` that this version sends.
+ */
+const MAX_BATCHED = 1024;
+
+/** Publications of one origin on one topic, with numbers that follow each other. */
+export interface Batch extends Message, PublicationId {
+  readonly type: "batch";
+  readonly topic: string;
+  /** This field and the next two are as in `Gossip`. */
+  readonly hops: number;
+  readonly tree: string;
+  readonly askAfterMs: number;
+  readonly payloads: readonly (Uint8Array | undefined)[];
+}
+
+/** The table that `batchBody` writes out. */
+export const BATCH_FIELDS: RecordTable<Batch> = {
+  ...PUBLICATION_ID_FIELDS,
+  topic: text(MAX_TOPIC_BYTES),
+  hops: uint16(),
+  tree: TREE,
+  askAfterMs: uint32(),
+  payloads: list(bytes(MAX_PAYLOAD_BYTES, PAYLOADS), MAX_BATCHED),
+};
+
+/** msgpack's header of an array of eight. */
+const ARRAY_OF_8 = 0x98;
+
+/** @param table the generic decoder, for another number of fields */
+export function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Batch> {
+  const { origin, epoch, number, topic, hops, tree, askAfterMs, payloads } = fields;
+  return {
+    read(reader: Reader): Batch {
+      if (reader.left === 0 || reader.bytes[reader.at] !== ARRAY_OF_8) return table.read(reader);
+      reader.at++;
+      return {
+        type: "batch",
+        origin: origin.read(reader),
+        epoch: epoch.read(reader),
+        number: number.read(reader),
+        topic: topic.read(reader),
+        hops: hops.read(reader),
+        tree: tree.read(reader),
+        askAfterMs: askAfterMs.read(reader),
+        payloads: payloads.read(reader),
+      };
+    },
+    write: (writer: Writer, batch: Batch) => table.write(writer, batch),
+    sizeOf: (batch: Batch) => table.sizeOf(batch),
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * Terms that all broadcast protocols share.
+ *
+ *     command  publish { topic, payload }      ──▶  machine of one node
+ *     event    delivered { topic, … payload }  ◀──  machine of every node that it reaches, its own too
+ *
+ * A publication is named by its origin, the origin's boot time and a number that counts from 1. So
+ * duplicates are recognised by name, and gaps in the numbers show what is missing.
+ * @module
+ */
+import { bytes, text, uint16, uint32 } from "../../../core/codec/index.ts";
+import type { RecordTable } from "../../../core/codec/index.ts";
+import { MAX_NAME_BYTES, option, Slab } from "../../../core/kernel/index.ts";
+import type { Command, Instant, NodeEvent, OptionRow } from "../../../core/kernel/index.ts";
+
+/** Names one publication, the same at every node. */
+export interface PublicationId {
+  /** Name of the node that has published it. */
+  readonly origin: string;
+  /** The origin's boot, in seconds since 1970: a restarted origin counts from 1 again. */
+  readonly epoch: number;
+  /** Counts the origin's publications from 1. */
+  readonly number: number;
+}
+
+export interface Publication extends PublicationId {
+  readonly topic: string;
+  readonly payload: Uint8Array | undefined;
+}
+
+/** A publication that was fetched after it had travelled. */
+export interface FetchedPublication extends Publication {
+  /** Its approximate age. @default unknown */
+  readonly ageMs?: number | undefined;
+}
+
+/** Sends bytes to all nodes; `delivered` reports their arrival at each. */
+export interface PublishCommand extends Command {
+  readonly type: "publish";
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  /** How long nodes to which it is announced wait for it, ms. @default their own option */
+  readonly askAfterMs?: number | undefined;
+}
+
+/** A publication has come, for the first and only time. */
+export interface Delivered extends NodeEvent {
+  readonly type: "delivered";
+  readonly topic: string;
+  readonly origin: string;
+  readonly epoch: number;
+  readonly number: number;
+  /** May be part of a larger buffer. */
+  readonly payload: Uint8Array;
+  /** Links that it has crossed; 0 at its origin. */
+  readonly hops: number;
+  /** Its approximate age, if it did not come at once but was fetched. */
+  readonly ageMs?: number;
+}
+
+// Each message carries the name.
+/** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
+export const MAX_TOPIC_BYTES = 128;
+/**
+ * Bytes of a message on a topic, as much as a frame of a link holds. Larger ones are refused, or
+ * invalid if received (`tooLarge`).
+ */
+export const MAX_PAYLOAD_BYTES: number = 1 << 20;
+/** Counted hops. No useful overlay has more. The field on the wire has 16 bits. */
+export const MAX_HOPS = 65_535;
+
+export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
+  origin: text(MAX_NAME_BYTES),
+  epoch: uint32(),
+  number: uint32(),
+};
+
+/** One slab for all stored payloads: they are freed in about the order in which they came. */
+export const PAYLOADS: Slab = /* @__PURE__ */ new Slab();
+
+export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: number }> = {
+  ...PUBLICATION_ID_FIELDS,
+  topic: text(MAX_TOPIC_BYTES),
+  hops: uint16(),
+  payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
+};
+
+/** A publication's key in a `Map`. The number is first, because keys differ there. */
+export function keyOf({ origin, epoch, number }: PublicationId): string {
+  return `${number} ${epoch} ${origin}`;
+}
+
+const NO_PAYLOAD = new Uint8Array(0);
+
+export function delivered(publication: FetchedPublication, hops: number): Delivered {
+  const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs } = publication;
+  const event: Delivered = { type: "delivered", topic, origin, epoch, number, payload, hops };
+  return ageMs === undefined ? event : { ...event, ageMs };
+}
+
+/** What a stored publication costs in memory beside its payload. An estimate. */
+const OVERHEAD_BYTES = 200;
+
+/** What a stored publication counts toward a limit of bytes. */
+export function storedSizeOf(payload: Uint8Array | undefined): number {
+  return OVERHEAD_BYTES + (payload?.length ?? 0);
+}
+
+/** Rounded down: a message that was published after a topic was opened must not seem older. */
+export function ageSince(publishedAt: Instant, now: Instant): number {
+  return Math.max(0, Math.floor(now - publishedAt));
+}
+
+/** An option that counts up to what a counter on the wire can hold, or has no limit. */
+export function countOrInfinity(byDefault: number): OptionRow<number> {
+  const { expected, parse } = option.integer<number>(1, 1_000_000, byDefault);
+  return option.parsed<number>(
+    `${expected}, or Infinity`,
+    (name, value) => (value === Infinity ? value : parse(name, value)),
+    byDefault,
+  );
+}

@@ -1,0 +1,30 @@
+/**
+ * Events of overlays for the application.
+ * @module
+ */
+import type {
+  Message,
+  NodeEvent,
+  PeerId,
+  Peers,
+  TenantEffects,
+} from "../../../core/kernel/index.ts";
+
+/** A link of an overlay has opened or closed. */
+export interface NeighbourEvent extends NodeEvent {
+  readonly type: "neighbourUp" | "neighbourDown";
+  readonly overlay: "hyparview" | "randomLinks";
+  readonly name: string;
+}
+
+/** Reports a change of the neighbours to the other protocols and to the application. */
+export function reportNeighbour(
+  type: NeighbourEvent["type"],
+  overlay: NeighbourEvent["overlay"],
+  peer: PeerId,
+  peers: Peers,
+  effects: Pick<TenantEffects<Message>, "signal" | "notify">,
+): void {
+  effects.signal({ type, peer, overlay });
+  effects.notify({ type, overlay, name: peers.nameOf(peer) } satisfies NeighbourEvent);
+}

@@ -1,0 +1,66 @@
+/**
+ * Options of random links.
+ * @module
+ */
+import type { OptionTable } from "../../../../core/kernel/index.ts";
+import {
+  DAY_MS,
+  MINUTE_MS,
+  option,
+  optionTable,
+  RESPONSE_MS,
+} from "../../../../core/kernel/index.ts";
+
+export interface RandomLinksConfig {
+  /**
+   * Links that a node looks for beyond ln n. With c of them, n nodes are connected with probability
+   * e^(-e^(-c)). @default 1
+   */
+  readonly spareLinks: number;
+  /** Links that a node looks for at most. @default 16 */
+  readonly maxWanted: number;
+  /** Ms to wait for a new neighbour before another member is asked. @default 2000 */
+  readonly neighbourTimeoutMs: number;
+  /**
+   * Ms to wait if no member is left to ask, and before a member that refused is asked again. @default 1000
+   */
+  readonly retryMs: number;
+  /**
+   * Ms after which a link is replaced by a new one, so that a badly connected graph does not last;
+   * 0 is never. @default 600000
+   */
+  readonly renewMs: number;
+}
+
+export const RANDOM_LINKS_OPTIONS: OptionTable<RandomLinksConfig> = optionTable<RandomLinksConfig>({
+  // Kermarrec et al. 2003 give the chance of a connected graph for each value.
+  spareLinks: option.integer(0, 32, 1),
+  // Enough for a million nodes.
+  maxWanted: option.integer(1, 64, 16),
+  neighbourTimeoutMs: option.integer(10, 60_000, 2 * RESPONSE_MS),
+  retryMs: option.integer(10, 600_000, 1000),
+  renewMs: option.integer(0, DAY_MS, 10 * MINUTE_MS),
+});
+
+/** The defaults of `RandomLinksConfig`. */
+export const RANDOM_LINKS_DEFAULTS: RandomLinksConfig = RANDOM_LINKS_OPTIONS.defaults;
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveRandomLinksConfig(partial?: Partial<RandomLinksConfig>): RandomLinksConfig {
+  return RANDOM_LINKS_OPTIONS.resolve(partial);
+}
+
+/**
+ * Links that a node with `others` to choose from looks for: ceil(ln n) + spare, computed in a way
+ * that gives the same result in each engine.
+ */
+export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLinksConfig): number {
+  let logarithm = 0;
+  // Thresholds of e^k, rounded up, instead of Math.log, whose last bit differs between engines.
+  for (let power = Math.E; power < others + 1 && logarithm < maxWanted; power *= Math.E)
+    logarithm++;
+  return Math.min(logarithm + 1 + spareLinks, maxWanted, others);
+}
+
+/** Name of the tenant and of the overlay in signals. */
+export const RANDOM_LINKS = "randomLinks";

@@ -1,0 +1,159 @@
+/**
+ * Plumtree's eager edges: the peers to which this node sends a stream, each from its own position in the log.
+ *
+ * New messages, repairs and history all go this way, as fast as the session takes them. The edges begin as the branches of the
+ * multicast tree, so no first message has to flood. A graft adds one, and a prune removes it.
+ * @module
+ */
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { EVERY_ZONE } from "../../../core/multicast/index.ts";
+import type { Branch } from "../../../core/multicast/index.ts";
+import type { TopicSendQueues } from "./send-queues.ts";
+import { ageOf, isRelay, runAt, streamEndOf } from "./stream.ts";
+import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
+import type { TopicStreams } from "./streams.ts";
+import type { PubSubContext, RunMessage } from "./wire.ts";
+
+/** Hops that a message counts. After more, the count stays. The field on the wire has 16 bits. */
+const MAX_HOPS = 0xffff;
+
+export class EagerPush {
+  readonly #streams: TopicStreams;
+  readonly #queues: TopicSendQueues;
+
+  constructor(streams: TopicStreams, queues: TopicSendQueues) {
+    this.#streams = streams;
+    this.#queues = queues;
+  }
+
+  /** The receivers of a stream in the multicast tree. */
+  branchesOf(stream: TopicStream): readonly Branch[] {
+    const reach = stream.isOwn ? EVERY_ZONE : Math.max(stream.treeReach, stream.graftReach);
+    return reach === 0 ? [] : this.#streams.treeOf(this.#streams.topicOf(stream)).branches(reach);
+  }
+
+  /** The next in line for the part of each branch. */
+  substitutesOf(stream: TopicStream): Branch[] {
+    const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
+    const relays = this.branchesOf(stream).filter(isRelay);
+    return relays.flatMap((branch) => tree.substitute(branch) ?? []);
+  }
+
+  /**
+   * Follows a change of the subscribers or of this node's reach.
+   * @param from where new edges begin
+   * @param isSubscriber whether a grafted edge stays
+   * @returns the edges that are new, or have another reach
+   */
+  reshape(
+    stream: TopicStream,
+    from: number,
+    isSubscriber: (peer: PeerId) => boolean = () => true,
+  ): StreamFeed[] {
+    const changed: StreamFeed[] = [];
+    const feeds = this.branchesOf(stream).map(({ peer, reach }) => {
+      const known = feedOf(stream, peer);
+      if (known?.isTree === true && known.reach === reach) return known;
+      const feed = { peer, next: known?.next ?? from, reach, isTree: true };
+      changed.push(feed);
+      return feed;
+    });
+    for (const feed of stream.feeds) {
+      const stays = !feed.isTree && isSubscriber(feed.peer);
+      if (stays && !feeds.some(({ peer }) => peer === feed.peer)) feeds.push(feed);
+    }
+    stream.feeds = feeds;
+    return changed;
+  }
+
+  /** Sends each peer what it lacks, as far as there is room. Peers that get the same share one encoding. */
+  pump(stream: TopicStream, context: PubSubContext, ignoresRoom = false): void {
+    let latest: RunMessage | undefined;
+    for (const feed of stream.feeds)
+      latest = this.#send(stream, feed, context, ignoresRoom, latest);
+  }
+
+  /** Sends a peer what it is due to get, and then announces the stream's head. */
+  announce(stream: TopicStream, peer: PeerId, waitMs: number, context: PubSubContext): void {
+    const feed = feedOf(stream, peer);
+    if (feed !== undefined) this.#send(stream, feed, context, false, undefined);
+    if (stream.head === 0) return;
+    stream.wasAnnounced = true;
+    if (!this.#queues.hasRoom(peer, stream.name.id)) return;
+    const { isTree = false, reach = 0 } = feed ?? {};
+    const end = streamEndOf(stream, context.now);
+    const wait = feed === undefined ? waitMs : 0;
+    const have = { type: "have", ...end, waitMs: wait, isTree, reach } as const;
+    this.#queues.post(peer, have, 0, context);
+  }
+
+  onGraft(stream: TopicStream, peer: PeerId, position: number, context: PubSubContext): void {
+    let feed = feedOf(stream, peer);
+    if (feed === undefined) {
+      const reach = this.substitutesOf(stream).find((one) => one.peer === peer)?.reach ?? 0;
+      feed = { peer, next: position, reach, isTree: false };
+      stream.feeds.push(feed);
+    }
+    feed.next = Math.max(1, position);
+    this.#send(stream, feed, context, false, undefined);
+  }
+
+  onPrune(stream: TopicStream, peer: PeerId): void {
+    stream.feeds = stream.feeds.filter((feed) => feed.isTree || feed.peer !== peer);
+  }
+
+  /** Returns the last run that it has sent, or else `shared`. */
+  #send(
+    stream: TopicStream,
+    feed: StreamFeed,
+    context: PubSubContext,
+    ignoresRoom: boolean,
+    shared: RunMessage | undefined,
+  ): RunMessage | undefined {
+    const queues = this.#queues;
+    const { peer, reach, isTree } = feed;
+    let message = shared;
+    while (feed.next <= stream.head) {
+      const mayOverdraw = ignoresRoom && queues.stateOf(peer) !== "free";
+      if (!queues.hasRoom(peer, stream.name.id) && !mayOverdraw) break;
+      if (feed.next <= stream.floor) {
+        const { name, floor: position, floorNumber: number } = stream;
+        const ageMs = ageOf(stream.floorAt, context.now);
+        queues.post(peer, { type: "gone", stream: name, position, number, ageMs }, 0, context);
+        feed.next = position + 1;
+        continue;
+      }
+      const run = runAt(stream, feed.next);
+      if (
+        message?.position !== run.position ||
+        message.reach !== reach ||
+        message.isTree !== isTree
+      ) {
+        message = messageOf(stream, run, feed, context.now);
+      }
+      queues.post(peer, message, run.payloads?.length ?? 0, context);
+      feed.next = run.position + run.count;
+    }
+    return message;
+  }
+}
+
+export function feedOf({ feeds }: TopicStream, peer: PeerId): StreamFeed | undefined {
+  return feeds.find((feed) => feed.peer === peer);
+}
+
+function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Instant): RunMessage {
+  return {
+    type: "run",
+    stream: stream.name,
+    position: run.position,
+    count: run.count,
+    number: run.number,
+    ageMs: ageOf(run.publishedAt, now),
+    hops: Math.min(run.hops + 1, MAX_HOPS),
+    askAfterMs: stream.askAfterMs,
+    isTree: feed.isTree,
+    reach: feed.reach,
+    payloads: run.payloads,
+  };
+}

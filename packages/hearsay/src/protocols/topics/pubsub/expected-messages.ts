@@ -1,0 +1,76 @@
+/**
+ * Messages that travel by flood, rumor or mail, which repair nothing. Their publisher's stream names them, so a subscriber finds
+ * out which of them never came.
+ * @module
+ */
+import { CONVERGENCE_MS, Fifo, later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { MessagesLost, TopicOrigin } from "./events.ts";
+import type { PubSubContext } from "./wire.ts";
+
+/**
+ * How long such a message may take. A rumor has died out by then, also among thousands of nodes. 25
+ * cycles of a rumor at its default interval.
+ */
+const EXPECTED_MS = CONVERGENCE_MS;
+/**
+ * Messages by flood, rumor or mail that have come before their publisher has named them. Beyond it,
+ * the older half is forgotten.
+ */
+const MAX_UNNAMED_MESSAGES = 32_768;
+
+interface Source extends TopicOrigin {
+  readonly topic: string;
+}
+
+interface Expected {
+  readonly source: Source;
+  readonly number: number;
+  readonly count: number;
+  readonly dueAt: Instant;
+}
+
+export class ExpectedMessages {
+  private readonly runs = new Fifo<Expected>();
+  private readonly awaited = new Set<string>();
+  private unnamed = new Set<string>();
+
+  get deadline(): Instant {
+    return this.runs.first?.dueAt ?? NEVER;
+  }
+
+  /** @param isDue whether this node has subscribed in time for them */
+  onNamed(source: Source, number: number, count: number, isDue: boolean, now: Instant): void {
+    const before = this.awaited.size;
+    for (let i = 0; i < count; i++) {
+      const key = keyOf(source, number + i);
+      if (!this.unnamed.delete(key) && isDue) this.awaited.add(key);
+    }
+    if (this.awaited.size === before) return;
+    this.runs.push({ source, number, count, dueAt: later(now, EXPECTED_MS) });
+  }
+
+  onArrived(source: Source, number: number): void {
+    const key = keyOf(source, number);
+    if (this.awaited.delete(key)) return;
+    if (this.unnamed.add(key).size <= MAX_UNNAMED_MESSAGES) return;
+    this.unnamed = new Set([...this.unnamed].slice(MAX_UNNAMED_MESSAGES / 2));
+  }
+
+  timeout({ now, effects }: PubSubContext): void {
+    while (this.deadline <= now) {
+      const { source, number, count } = this.runs.shift() as Expected;
+      const numbers = Array.from({ length: count }, (_, i) => number + i);
+      const lost = numbers.filter((one) => this.awaited.delete(keyOf(source, one)));
+      const [from, to] = [lost[0], lost.at(-1)];
+      if (from === undefined || to === undefined) continue;
+      const { topic, origin, epoch } = source;
+      const loss = { topic, origin, epoch, from, to, count: lost.length };
+      effects.notify<MessagesLost>({ type: "messagesLost", ...loss });
+    }
+  }
+}
+
+function keyOf({ topic, origin, epoch }: Source, number: number): string {
+  return `${number} ${epoch} ${origin.length} ${origin}${topic}`;
+}

@@ -1,0 +1,630 @@
+/**
+ * Publish and subscribe: what a process publishes on a topic is a stream, and goes to the members
+ * that subscribe to the topic.
+ *
+ *     few subscribers    the publisher sends to each
+ *     many               Plumtree among them: eager edges in `eager-push.ts`, lazy ones in `lazy-push.ts`, and `grafts.ts`
+ *
+ * A subscriber gets each message of a stream once and in order. Messages that no log has any more
+ * are reported as lost.
+ * @see docs/protocols/publish-subscribe.md; Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast
+ * Trees
+ * @module
+ */
+import {
+  assertNever,
+  earlier,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../core/kernel/index.ts";
+import type {
+  DirectoryInput,
+  DirectoryView,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  Rng,
+  Saved,
+  SessionInput,
+  Tenant,
+  TenantInput,
+  TenantWire,
+} from "../../../core/kernel/index.ts";
+import { MAX_DIRECT } from "../../../core/multicast/index.ts";
+import { EagerPush, feedOf } from "./eager-push.ts";
+import type {
+  MessagesLost,
+  PublishRun,
+  PubSubCommand,
+  PubSubProgress,
+  RunReceived,
+} from "./events.ts";
+import { ExpectedMessages } from "./expected-messages.ts";
+import { Grafts } from "./grafts.ts";
+import { StreamHandOvers } from "./hand-overs.ts";
+import { LazyPush } from "./lazy-push.ts";
+import type { LazyPushConfig } from "./lazy-push.ts";
+import { unpackPayloads } from "./payloads.ts";
+import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
+import { headNumber, runAt } from "./stream.ts";
+import type { TopicStream } from "./stream.ts";
+import { TopicStreams } from "./streams.ts";
+import type { LogLimits, TopicRow } from "./streams.ts";
+import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
+import type {
+  Edge,
+  GapEnd,
+  GoneMessage,
+  GraftMessage,
+  PubSubContext,
+  PubSubMessage,
+  RunMessage,
+  SubscriberMessage,
+} from "./wire.ts";
+
+export interface PubSubConfig extends LogLimits, LazyPushConfig {}
+
+export interface PubSubOptions {
+  readonly name: string;
+  readonly peers: Peers;
+  readonly directory: DirectoryView;
+  readonly config: PubSubConfig;
+}
+
+type Effects = PubSubContext["effects"];
+
+const FREE: PubSubProgress = { type: "subscribersFree" };
+
+export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
+  readonly name = "hearsay.topics";
+  readonly wire: TenantWire<PubSubMessage> = wiring({
+    messages: PUB_SUB_MESSAGES,
+    sessions: { fullBytes: SEND_QUEUE_BYTES },
+  });
+  readonly #self: string;
+  readonly #peers: Peers;
+  readonly #directory: DirectoryView;
+  private readonly streams: TopicStreams;
+  private readonly queues: TopicSendQueues;
+  private readonly eager: EagerPush;
+  private readonly lazy: LazyPush;
+  private readonly grafts: Grafts;
+  private readonly handOvers: StreamHandOvers;
+  private readonly expected = new ExpectedMessages();
+
+  /** Changes of one instant are applied together. */
+  private reshapeAt: Instant = NEVER;
+  private readonly unsettled = new Set<string>();
+  /** Topics whose subscribers have changed, with those that have come or begun anew. */
+  private readonly changed = new Map<string, Set<PeerId>>();
+
+  constructor({ name, peers, directory, config }: PubSubOptions) {
+    const streams = new TopicStreams(directory, config);
+    const queues = new TopicSendQueues(peers);
+    const eager = new EagerPush(streams, queues);
+    const lazy = new LazyPush(streams, eager, directory, config);
+    const grafts = new Grafts(streams, peers, directory);
+    this.#self = name;
+    this.#peers = peers;
+    this.#directory = directory;
+    this.streams = streams;
+    this.queues = queues;
+    this.eager = eager;
+    this.lazy = lazy;
+    this.grafts = grafts;
+    this.handOvers = new StreamHandOvers(streams, grafts, peers, directory);
+  }
+
+  get deadline(): Instant {
+    const edges = earlier(this.lazy.deadline, this.grafts.deadline);
+    const peers = earlier(this.queues.deadline, this.reshapeAt);
+    return earlier(
+      earlier(edges, peers),
+      earlier(this.expected.deadline, this.handOvers.waves.deadline),
+    );
+  }
+
+  /**
+   * Back-pressure: a publisher waits for a slow subscriber. It waits for a stuck one only if no
+   * other reads.
+   */
+  mustWait(topic: string): boolean {
+    const stream = this.streams.topic(topic)?.own;
+    if (stream === undefined) return false;
+    let isStuck = false;
+    let isRead = false;
+    for (const { peer, next } of stream.feeds) {
+      const state = this.queues.stateOf(peer);
+      if (state === "slow" && next <= stream.head) return true;
+      if (state === "stuck") isStuck ||= next <= stream.head;
+      else isRead ||= state !== "down";
+    }
+    return isStuck && !isRead;
+  }
+
+  /** The members to which this node sends its own messages, of one topic or of all. */
+  receivers(topic: string | undefined): Set<string> {
+    const feeds = this.#ownStreams(topic).flatMap((stream) => stream.feeds);
+    const living = feeds.filter(({ peer }) => this.#peers.has(peer));
+    return new Set(living.map(({ peer }) => this.#peers.nameOf(peer)));
+  }
+
+  handle(
+    input: TenantInput<PubSubMessage, PubSubCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const context = this.#begin(now, effects);
+    switch (input.type) {
+      case "message":
+        if (input.isPosted !== true) return effects.drop("notLinked");
+        return this.#onMessage(input.message, input.peer, context);
+      case "command":
+        return this.#onCommand(input.command, rng, context);
+      case "signal":
+        return this.#onSignal(input.signal, context);
+      case "timeout":
+        return this.#onTimeout(context);
+      default:
+    }
+  }
+
+  handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
+    const context = this.#begin(now, effects);
+    const { peer } = input;
+    this.handOvers.waves.onSession(input, context);
+    if (input.type === "sessionFull") this.queues.onFull(peer, now);
+    if (input.type === "sessionFree") this.#release(peer, context);
+    if (input.type !== "sessionDown") return;
+    const affected: number[] = [];
+    for (const stream of this.streams.all) {
+      const feed = feedOf(stream, peer);
+      if (feed || this.streams.topicOf(stream).successor === peer) affected.push(stream.name.id);
+      if (feed !== undefined && feed.reach > 0) this.lazy.toSubstitutes(stream, 0, context);
+    }
+    this.queues.onDown(peer, input.reason === "replaced", affected, now);
+    this.grafts.onSourceLost(peer, now);
+    if (input.reason === "refused") this.grafts.onEnded(peer, now);
+    this.#onProcessGone(peer, context);
+    effects.notify(FREE);
+  }
+
+  handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
+    const context = this.#begin(now, effects);
+    this.#onDirectory(input, context);
+    if (input.type === "restarted") {
+      this.grafts.onEnded(input.peer, now);
+      this.#onProcessGone(input.peer, context);
+    }
+    // A process that has just subscribed does not refuse connections.
+    const hasOpened = input.type === "changed" && input.isOpen;
+    if (hasOpened && this.queues.stateOf(input.peer) === "down") this.#release(input.peer, context);
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #begin(now: Instant, effects: Effects): PubSubContext {
+    this.queues.nextInput();
+    return { now, effects };
+  }
+
+  #onCommand(command: PubSubCommand, rng: Rng, context: PubSubContext): void {
+    switch (command.type) {
+      case "publish":
+        return this.#publish(command, rng, context);
+      case "subscribe":
+        this.#subscribe(command.topic, command.isSubscribed, context);
+        return this.handOvers.reviewAll(context);
+      case "wake":
+        return context.effects.signalDirectory({ type: "wake" });
+      case "arrived":
+        return this.expected.onArrived(command, command.number);
+      case "drain":
+        this.#reshape(context);
+        for (const stream of this.#ownStreams(command.topic)) {
+          this.eager.pump(stream, context, true);
+        }
+        return;
+      case "handOver": {
+        this.#reshape(context);
+        const own = this.#ownStreams(command.topic);
+        return this.handOvers.begin(command.ticket, own, context);
+      }
+      default:
+        assertNever(command);
+    }
+  }
+
+  #publish(command: PublishRun, rng: Rng, context: PubSubContext): void {
+    const { topic, epoch, number, count, payloads } = command;
+    const { now } = context;
+    const streams = this.streams;
+    let stream = streams.topic(topic)?.own;
+    // Numbers begin anew with an epoch, and their subscribers know them by it.
+    if (stream?.name.epoch !== epoch) {
+      const id = rng.below(0x100_0000) * 0x100_0000 + rng.below(0x100_0000);
+      stream = streams.add({ id, topic, origin: this.#self, epoch }, true);
+      this.eager.reshape(stream, 1);
+    }
+    stream.askAfterMs = command.askAfterMs ?? 0;
+    const position = stream.head + 1;
+    const run = { position, count, number, hops: 0, publishedAt: now, cameAt: now, payloads };
+    streams.append(stream, run);
+    this.eager.pump(stream, context);
+    this.lazy.note(stream, context);
+    streams.trim();
+  }
+
+  #onMessage(message: PubSubMessage, peer: PeerId, context: PubSubContext): void {
+    switch (message.type) {
+      case "graftStream":
+        return this.#onGraft(message, peer, context);
+      case "pruneStream": {
+        const stream = this.streams.get(message.id);
+        return stream === undefined ? undefined : this.eager.onPrune(stream, peer);
+      }
+      case "streamEcho":
+        return this.handOvers.waves.onEcho(peer, message.id, [], context);
+      case "streamWave": {
+        const { type: _, id, reach, ...end } = message;
+        this.#receive(message, peer, context);
+        return this.handOvers.onWave({ peer, id, reach }, end, context);
+      }
+      default:
+        this.#receive(message, peer, context);
+        this.handOvers.review(message.stream.id, context);
+    }
+  }
+
+  #onGraft({ id, position }: GraftMessage, peer: PeerId, context: PubSubContext): void {
+    const stream = this.streams.get(id);
+    const isMember = this.#directory.member(this.#peers.nameOf(peer)) === peer;
+    if (isMember && stream !== undefined && stream.head >= position) {
+      return this.eager.onGraft(stream, peer, position, context);
+    }
+    context.effects.post(peer, notKept(id));
+  }
+
+  #onSignal(signal: NodeSignal, context: PubSubContext): void {
+    if (signal.type !== "peerDown") return;
+    this.queues.forget(signal.peer);
+    if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
+    else this.grafts.onSourceLost(signal.peer, context.now);
+    this.handOvers.waves.onGone(signal.peer, context);
+    this.#onProcessGone(signal.peer, context);
+    context.effects.notify(FREE);
+  }
+
+  #onProcessGone(peer: PeerId, context: PubSubContext): void {
+    if (this.#peers.has(peer)) this.lazy.onPublisherGone(this.#peers.nameOf(peer), context);
+  }
+
+  #onTimeout(context: PubSubContext): void {
+    if (this.reshapeAt !== NEVER) this.#reshape(context);
+    for (let peer; (peer = this.queues.takeDue(context.now)) !== undefined;) {
+      if (this.queues.stateOf(peer) === "down") this.#release(peer, context);
+      else context.effects.notify(FREE);
+    }
+    this.lazy.timeout(context);
+    for (const [stream, end] of this.grafts.timeout(context)) {
+      this.#onSourceless(stream, end, context);
+    }
+    this.handOvers.reviewAll(context);
+    this.handOvers.waves.timeout(context);
+    this.expected.timeout(context);
+  }
+
+  /** Each stream that has waited for this peer goes on. */
+  #release(peer: PeerId, context: PubSubContext): void {
+    for (const id of this.queues.release(peer)) {
+      const stream = this.streams.get(id);
+      if (stream !== undefined)
+        this.eager.announce(stream, peer, this.lazy.waitOf(stream), context);
+    }
+    context.effects.notify(FREE);
+  }
+
+  // A subscriber accepts only the next run of a stream. A run after a gap is dropped, and its sender
+  // goes back to the gap (go-back-N). So nothing is held back, and nothing arrives twice or out of order.
+
+  #receive(message: SubscriberMessage, peer: PeerId, context: PubSubContext): void {
+    const { streams, lazy, grafts } = this;
+    const directory = this.#directory;
+    const name = message.stream;
+    if (message.type === "gone" && message.position === 0) {
+      return grafts.onSourceLost(peer, context.now, name.id);
+    }
+    const known = streams.get(name.id);
+    const topic = streams.topic(known?.name.topic ?? name.topic);
+    if (known?.isOwn === true) return;
+    // The sender does not know yet that the topic is closed here.
+    if (topic?.isSubscribed !== true) return context.effects.drop("notSubscribed");
+    const stream = known ?? streams.add(name, false);
+    if (message.type === "run") this.#onRun(topic, stream, message, peer, context);
+    else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
+    else if (message.type === "have") {
+      if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
+      grafts.onAnnounced(stream, message, peer, message.waitMs, context.now);
+    } else {
+      // The sender of a wave may lack the messages too.
+      const source = directory.member(name.origin) ?? peer;
+      grafts.onAnnounced(stream, message, source, lazy.waitOf(stream), context.now);
+    }
+    streams.trim();
+  }
+
+  /** No node is known to have a gap. History is not skipped, because it may still be announced. */
+  #onSourceless(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
+    const { streams, grafts } = this;
+    if (isDue(streams.topicOf(stream), end, context.now)) this.#skip(stream, end, context);
+    else grafts.forget(stream.name.id);
+  }
+
+  /** Goes on behind a gap that cannot be filled, and reports what was due in it. */
+  #skip(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
+    const { streams, eager, lazy, grafts } = this;
+    const { topic, origin, epoch } = stream.name;
+    const count = end.position - grafts.historyOf(stream);
+    if (count > 0 && isDue(streams.topicOf(stream), end, context.now)) {
+      const loss = { from: headNumber(stream) + 1, to: end.number, count };
+      context.effects.notify<MessagesLost>({ type: "messagesLost", topic, origin, epoch, ...loss });
+    }
+    streams.skip(stream, end, context.now);
+    grafts.onProgress(stream, context.now);
+    eager.pump(stream, context);
+    lazy.note(stream, context);
+  }
+
+  #onRun(
+    topic: TopicRow,
+    stream: TopicStream,
+    message: RunMessage,
+    peer: PeerId,
+    context: PubSubContext,
+  ): void {
+    const { streams, eager, lazy, grafts, expected } = this;
+    const { position, count, number, hops, ageMs, payloads } = message;
+    const { now, effects } = context;
+    const isWhole = payloads === undefined || unpackPayloads(payloads) === count;
+    if (count === 0 || !isWhole) return effects.drop("malformed");
+    if (position <= stream.head) return this.#onRepeated(stream, message, peer, context);
+    if (position > stream.head + 1) {
+      effects.drop("afterGap");
+      const last = { head: position + count - 1, number: number + count - 1, ageMs };
+      return grafts.onAnnounced(stream, last, peer, 0, now);
+    }
+    const publishedAt = (now - ageMs) as Instant;
+    stream.askAfterMs = message.askAfterMs;
+    this.#follow(stream, message, peer, true, context);
+    streams.append(stream, { position, count, number, hops, publishedAt, cameAt: now, payloads });
+    eager.pump(stream, context);
+    grafts.onProgress(stream, now);
+    lazy.note(stream, context);
+    // No tree has brought it, so the next subscriber may lack it too.
+    if (!message.isTree && stream.treeReach + stream.graftReach === 0 && ageMs > 0) {
+      lazy.toSuccessor(stream, 0, context);
+    }
+    if (publishedAt <= topic.forgottenAt) return;
+    const { name } = stream;
+    if (payloads === undefined) {
+      return expected.onNamed(name, number, count, publishedAt >= topic.readyAt, now);
+    }
+    effects.notify<RunReceived>({
+      type: "runReceived",
+      topic: name.topic,
+      origin: name.origin,
+      epoch: name.epoch,
+      number,
+      count,
+      payloads,
+      hops,
+      ageMs,
+    });
+  }
+
+  /** If two edges deliver the same run, the tree's edge stays, unless it lags. */
+  #onRepeated(
+    stream: TopicStream,
+    message: RunMessage,
+    peer: PeerId,
+    context: PubSubContext,
+  ): void {
+    const { position, isTree } = message;
+    context.effects.drop("repeated");
+    if (!isTree) {
+      if (peer !== stream.grafted)
+        context.effects.post(peer, { type: "pruneStream", id: stream.name.id });
+      return;
+    }
+    if (position <= stream.floor) return;
+    const lagMs = context.now - runAt(stream, position).cameAt;
+    if (lagMs < this.lazy.waitOf(stream)) this.#follow(stream, message, peer, false, context);
+  }
+
+  #onGone(
+    topic: TopicRow,
+    stream: TopicStream,
+    message: GoneMessage,
+    peer: PeerId,
+    context: PubSubContext,
+  ): void {
+    if (message.position <= stream.head) return;
+    const isWanted = isDue(topic, message, context.now);
+    if (isWanted && !this.grafts.onLacking(stream, peer, message, context)) return;
+    this.#skip(stream, message, context);
+  }
+
+  /**
+   * Adopts the reach that an edge without a gap assigns to this node.
+   * @param hasRun a run follows at once, so new receivers need no announcement
+   */
+  #follow(
+    stream: TopicStream,
+    edge: Edge,
+    peer: PeerId,
+    hasRun: boolean,
+    context: PubSubContext,
+  ): void {
+    const { eager, grafts, lazy } = this;
+    const before = Math.max(stream.treeReach, stream.graftReach);
+    if (edge.isTree) {
+      stream.treeReach = edge.reach;
+      if (stream.grafted === peer) stream.grafted = NO_PEER;
+      else grafts.prune(stream, context);
+    } else if (peer === stream.grafted) stream.graftReach = edge.reach;
+    if (stream.grafted === NO_PEER) stream.graftReach = 0;
+    if (Math.max(stream.treeReach, stream.graftReach) === before) return;
+    const changed = eager.reshape(stream, stream.head + 1);
+    if (hasRun) return;
+    for (const feed of changed) eager.announce(stream, feed.peer, 0, context);
+    lazy.note(stream, context);
+  }
+
+  // The edges of each stream follow the subscribers. A new subscriber gets an announcement of each
+  // stream, and then requests the history.
+
+  /** Of one topic, or of all. */
+  #ownStreams(topic: string | undefined): TopicStream[] {
+    const { streams } = this;
+    const topics = topic === undefined ? [...streams.topics] : [streams.topic(topic)];
+    return topics.flatMap((one) => one?.own ?? []);
+  }
+
+  #subscribe(name: string, isSubscribed: boolean, context: PubSubContext): void {
+    const { streams } = this;
+    if (isSubscribed === (streams.topic(name)?.isSubscribed ?? false)) return;
+    const topic = streams.openTopic(name);
+    topic.isSubscribed = isSubscribed;
+    topic.readyAt = NEVER;
+    context.effects.signalDirectory({ type: "declare", kind: "topic", name, isOpen: isSubscribed });
+    if (isSubscribed) {
+      this.unsettled.add(name);
+      return void this.#note(name, context.now);
+    }
+    this.unsettled.delete(name);
+    topic.successor = undefined;
+    for (const stream of topic.streams ?? []) if (!stream.isOwn) this.#leave(stream, context);
+    streams.tidy(topic);
+  }
+
+  #onDirectory(input: DirectoryInput, context: PubSubContext): void {
+    const { streams } = this;
+    if (input.type === "settled") {
+      if (input.isFirst) this.#reshape(context, true);
+      this.#onSettled(context);
+    }
+    if (input.type === "zonesChanged") {
+      for (const { name } of streams.topics) this.#note(name, context.now);
+    }
+    if (input.type !== "changed" || input.kind !== "topic") return;
+    for (const name of input.names) {
+      const newcomers = this.#note(name, context.now);
+      if (input.isOpen) newcomers?.add(input.peer);
+    }
+  }
+
+  /**
+   * Follows the changes that wait.
+   * @param isSurvey this node is learning the subscribers for the first time. It may exit as soon
+   * as it knows them, so they get what it has published meanwhile without asking.
+   */
+  #reshape(context: PubSubContext, isSurvey: boolean = !this.#directory.isComplete): void {
+    for (const [name, newcomers] of this.changed) {
+      const topic = this.streams.topic(name);
+      if (topic !== undefined) this.#reshapeTopic(topic, newcomers, isSurvey, context);
+    }
+    this.changed.clear();
+    this.reshapeAt = NEVER;
+  }
+
+  /** `undefined` for a topic that this node has no part in. */
+  #note(name: string, now: Instant): Set<PeerId> | undefined {
+    const topic = this.streams.topic(name);
+    if (topic === undefined) return undefined;
+    const newcomers = this.changed.get(name) ?? new Set();
+    this.streams.forgetTree(name);
+    this.changed.set(name, newcomers);
+    this.reshapeAt = now;
+    return newcomers;
+  }
+
+  #onSettled({ now, effects }: PubSubContext): void {
+    const { streams } = this;
+    const directory = this.#directory;
+    // A node that is alone has no guarantee of delivery yet.
+    for (const name of directory.hasOthers ? this.unsettled : []) {
+      if (!directory.isSettled("topic", name)) continue;
+      this.unsettled.delete(name);
+      (streams.topic(name) as TopicRow).readyAt = now;
+    }
+    effects.notify<PubSubProgress>({ type: "subscriptionsSettled" });
+  }
+
+  #reshapeTopic(
+    topic: TopicRow,
+    newcomers: ReadonlySet<PeerId>,
+    isSurvey: boolean,
+    context: PubSubContext,
+  ): void {
+    const { streams, eager, lazy } = this;
+    const directory = this.#directory;
+    const before = topic.successor;
+    const subscribers = directory.membersWith("topic", topic.name);
+    const successor = topic.isSubscribed ? nearest(subscribers, directory) : undefined;
+    const isFlat =
+      subscribers.length < MAX_DIRECT &&
+      subscribers.every((peer) => directory.zoneOf(peer) === directory.zone);
+    const hasNewSuccessor = successor !== before || newcomers.has(successor ?? NO_PEER);
+    const mustAnnounce = hasNewSuccessor || (topic.isFlat && !isFlat);
+    topic.successor = successor;
+    topic.isFlat = isFlat;
+    for (const stream of topic.streams ?? []) {
+      const from = stream.isOwn && isSurvey ? 1 : stream.head + 1;
+      const changed = eager.reshape(stream, from, (peer) => subscribers.includes(peer));
+      for (const feed of stream.feeds) {
+        if (changed.includes(feed) || newcomers.has(feed.peer))
+          eager.announce(stream, feed.peer, 0, context);
+      }
+      if (changed.length > 0) lazy.note(stream, context);
+      if (mustAnnounce) lazy.toSuccessor(stream, lazy.waitOf(stream), context);
+    }
+    streams.tidy(topic);
+  }
+
+  /** Its head stays, so that nothing comes twice if the topic is opened again. */
+  #leave(stream: TopicStream, context: PubSubContext): void {
+    const { grafts } = this;
+    grafts.prune(stream, context);
+    grafts.forget(stream.name.id);
+    stream.treeReach = stream.graftReach = 0;
+    // Those that have grafted this node would wait for it.
+    for (const { peer, isTree, next } of stream.feeds) {
+      if (!isTree && next <= stream.head) context.effects.post(peer, notKept(stream.name.id));
+    }
+    stream.feeds = [];
+  }
+}
+
+/** Whether a message is a loss if it does not come. */
+function isDue({ readyAt, forgottenAt }: TopicRow, { ageMs }: GapEnd, now: Instant): boolean {
+  return now - ageMs >= readyAt && now - ageMs > forgottenAt;
+}
+
+function nearest(members: readonly PeerId[], directory: DirectoryView): PeerId | undefined {
+  let best = members[0];
+  for (const peer of members) {
+    if (directory.distanceTo(peer) < directory.distanceTo(best as PeerId)) best = peer;
+  }
+  return best;
+}

@@ -1,0 +1,112 @@
+/**
+ * A stream at one node: what one process publishes on one topic.
+ *
+ *     1 ………… floor │ floor + 1 ………… head │ head + 1
+ *     gone         │ in the log          │ the only position that is taken next
+ *
+ * @module
+ */
+import { NO_PEER } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import type { StreamEnd, StreamName } from "./wire.ts";
+
+/** Messages that were published together. A run is never split or joined. */
+export interface KeptRun {
+  readonly position: number;
+  readonly count: number;
+  readonly number: number;
+  readonly hops: number;
+  readonly publishedAt: Instant;
+  readonly cameAt: Instant;
+  readonly payloads: Uint8Array | undefined;
+}
+
+/** A peer to which this node sends the stream. */
+export interface StreamFeed {
+  readonly peer: PeerId;
+  /** The position that it gets next. */
+  next: number;
+  reach: number;
+  isTree: boolean;
+}
+
+export interface TopicStream {
+  readonly name: StreamName;
+  readonly isOwn: boolean;
+  head: number;
+  floor: number;
+  /** Of the message at `floor`. */
+  floorNumber: number;
+  floorAt: number;
+  /** The log, from `firstRun` on. */
+  runs: (KeptRun | undefined)[];
+  firstRun: number;
+  /** The publisher's option; 0 if it has none. */
+  askAfterMs: number;
+  /** How far this node passes the stream on for its parent in the tree, and for the peer that it has grafted. */
+  treeReach: number;
+  graftReach: number;
+  grafted: PeerId;
+  feeds: StreamFeed[];
+  /** Whether a peer was told of positions that it was not sent, and may have a gap. */
+  wasAnnounced: boolean;
+}
+
+export function newStream(name: StreamName, isOwn: boolean): TopicStream {
+  return {
+    name,
+    isOwn,
+    head: 0,
+    floor: 0,
+    floorNumber: 0,
+    floorAt: -Infinity,
+    runs: [],
+    firstRun: 0,
+    askAfterMs: 0,
+    treeReach: 0,
+    graftReach: 0,
+    grafted: NO_PEER,
+    feeds: [],
+    wasAnnounced: false,
+  };
+}
+
+/** The run with this position, which is above `floor` and at most `head`. */
+export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRun {
+  let high = runs.length - 1;
+  const last = runs[high] as KeptRun;
+  if (last.position <= position) return last;
+  for (let low = firstRun; low < high;) {
+    const middle = (low + high + 1) >>> 1;
+    if ((runs[middle] as KeptRun).position <= position) low = middle;
+    else high = middle - 1;
+  }
+  return runs[high] as KeptRun;
+}
+
+/** The publisher's number of the message at `head`. */
+export function headNumber(stream: TopicStream): number {
+  if (stream.floor === stream.head) return stream.floorNumber;
+  const { number, count } = runAt(stream, stream.head);
+  return number + count - 1;
+}
+
+/** For a stream with at least one position. */
+export function streamEndOf(stream: TopicStream, now: Instant): StreamEnd {
+  const { head, floor, floorAt } = stream;
+  const publishedAt = floor === head ? floorAt : runAt(stream, head).publishedAt;
+  return { stream: stream.name, head, number: headNumber(stream), ageMs: ageOf(publishedAt, now) };
+}
+
+/**
+ * A message that was published after a topic was opened must not seem older, also if this clock
+ * runs faster than the subscriber's. A tenth less, and rounded down.
+ */
+export function ageOf(publishedAt: number, now: Instant): number {
+  const ms = Math.min(Math.max(0, Math.floor(now - publishedAt)), 0xffff_ffff_ffff);
+  return ms - Math.floor(ms / 10);
+}
+
+export function isRelay({ reach }: { readonly reach: number }): boolean {
+  return reach > 0;
+}

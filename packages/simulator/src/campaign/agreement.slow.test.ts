@@ -1,0 +1,198 @@
+/** One runner means one, under overlapping faults; and each checker finds a planted fault. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { isNightly, SEED, seeds } from "../../../../scripts/gate.mjs";
+import { AgreementProtocol } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
+import type { AgreementEvent } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
+import { ClusterState } from "../../../hearsay/src/protocols/locks/agreement/cluster-state.ts";
+import { Group } from "../../../hearsay/src/api/agreement/group.ts";
+import { ReplicatedMap } from "../../../hearsay/src/api/maps/map.ts";
+import { HaltWatch } from "../../../hearsay/src/api/rings/halt-watch.ts";
+import { Ring } from "../../../hearsay/src/api/rings/ring.ts";
+import { jsonLinesOf } from "../test/agreement/linearizability.ts";
+import { planOf } from "../test/agreement/plan.ts";
+import { setupOf } from "../test/agreement/setup.ts";
+import type { Setup } from "../test/agreement/setup.ts";
+import { AgreementTrial } from "../test/agreement/trial.ts";
+import type { Tally } from "../test/agreement/trial.ts";
+import { runCampaign } from "./program-campaign.ts";
+import { runTrial } from "./trial.ts";
+
+const DAY_MS = 86_400_000;
+/** Three for each of the nine draws of a policy. They play every command. */
+const GATE_SEEDS = 27;
+/** A folder that gets the calls of each history. */
+const HISTORIES = process.env["HEARSAY_HISTORIES"];
+const COMMANDS =
+  "kill pause partition cut repair clock drift restart reinstall replace add retire leave stop " +
+  "close role weight arbiter coordinator disk loss slow";
+
+async function campaign(count: number, nodes: readonly [number, number], maxTries: number) {
+  const tally: Tally = {};
+  let last: AgreementTrial | undefined;
+  const write = (): void => {
+    if (HISTORIES === undefined || last === undefined) return;
+    mkdirSync(HISTORIES, { recursive: true });
+    const file = `${last.setup.seed}-${last.setup.nodes}-nodes.jsonl`;
+    writeFileSync(join(HISTORIES, file), jsonLinesOf(last.calls));
+  };
+  const make = (seed: number): AgreementTrial => {
+    write();
+    return (last = new AgreementTrial(setupOf(seed, nodes), tally));
+  };
+  const plan = (seed: number): string => planOf(setupOf(seed, nodes));
+  const options = { seeds: count, firstSeed: SEED, maxTries, plan };
+  const { faults } = await runCampaign(make, options).finally(write);
+  process.stdout.write(`agreement, ${nodes.join(" to ")} nodes: ${JSON.stringify(tally)}\n`);
+  return { tally, faults };
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test(
+  "never two act while a quorum remembers, and all work goes on after the faults",
+  async () => {
+    const count = seeds(GATE_SEEDS, 9900).length;
+    const { tally, faults } = await campaign(count, [3, 7], 40);
+    if (count < GATE_SEEDS) return;
+    for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
+    const { judged = 0, excused = 0 } = tally;
+    expect(judged).toBeGreaterThan(excused);
+    for (const name of ["acquire", "add", "update", "ticks"]) {
+      expect(tally[name], name).toBeGreaterThan(count);
+    }
+    // A share, and what is rare, need many histories.
+    if (count < 200) return;
+    expect(judged).toBeGreaterThan(2 * excused);
+    for (const name of ["forced", "memoryLost", "unknown"]) {
+      expect(tally[name], name).toBeGreaterThan(0);
+    }
+  },
+  DAY_MS,
+);
+
+test.runIf(isNightly)(
+  "the same with 100 to 300 nodes",
+  async () => {
+    const { tally } = await campaign(seeds(0, 100).length, [100, 300], 0);
+    expect(tally["judged"]).toBeGreaterThan(tally["excused"] ?? 0);
+  },
+  DAY_MS,
+);
+
+test.each([
+  [
+    "a coordinator without a policy never knew a voter",
+    "cluster n1..n4 seed=952;run 3s;partition n3 | n4 | n2 | n1;run 4s;kill n4;retire n4;run 4s;" +
+      "add x1;add x2;run 500ms;kill n2;run 500ms;add x3;run 500ms;kill n1;" +
+      "partition n1 n4 | n2 n3 x1 x2 x3;kill x1;run 100ms",
+  ],
+  [
+    "the last voter leaves after the others were removed",
+    "cluster n1..n3 seed=1583;run 1500ms;kill n2 n3;retire n2 n3;role n1 idle",
+  ],
+  [
+    "the last voter leaves after another has restarted",
+    "cluster n1..n3 seed=1900;run 1500ms;reinstall n1;role n2 n3 idle;role n1 n3 idle",
+  ],
+  [
+    "a voter dies just after it has returned under a new name",
+    "cluster n1..n4 seed=2051;run 3s;disk n3 denied;replace n4 x2;run 800ms;kill x2;retire x2",
+  ],
+])("work goes on if %s", async (_, faults) => {
+  const trial = new AgreementTrial(setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]), {});
+  const report = await runTrial(trial, `${faults};calm;revive`.replaceAll(";", "\n"));
+  expect(report).not.toHaveProperty("error");
+});
+
+describe("a planted fault is found:", () => {
+  const ONE_BY_ONE = ["n1", "n2", "n3"].map((name) => `isolate ${name};run 9s;repair;run 3s`);
+  const TWO_DIE = ["kill n1 n2;retire n1 n2"];
+
+  /** What the checkers say. */
+  async function verdict(faults: readonly string[], own: Partial<Setup> = {}): Promise<string> {
+    const plain = { policy: "majority", least: 1, latencyMs: [1, 5], hasMap: false } as const;
+    const setup = { ...setupOf(1, [3, 3]), ...plain, ...own };
+    const lines = ["cluster n1..n3 seed=1", "run 3s", ...faults, "calm", "revive"];
+    const report = await runTrial(
+      new AgreementTrial(setup, {}),
+      lines.join(";").replaceAll(";", "\n"),
+    );
+    return "error" in report ? String(report.error) : "right";
+  }
+
+  function changeEvents(change: (event: AgreementEvent) => AgreementEvent | undefined): void {
+    const { deliver } = Group.prototype;
+    vi.spyOn(Group.prototype, "deliver").mockImplementation(function (this: Group, event) {
+      const changed = change(event);
+      if (changed !== undefined) deliver.call(this, changed);
+    });
+  }
+
+  test("none, if none is planted", async () => {
+    expect(await verdict(ONE_BY_ONE, { hasMap: true })).toBe("right");
+    expect(await verdict(TWO_DIE)).toBe("right");
+  });
+
+  test("keys are owned without a lease", async () => {
+    vi.spyOn(AgreementProtocol.prototype, "mayAct").mockReturnValue(true);
+    expect(await verdict(ONE_BY_ONE)).toContain("two own key");
+  });
+
+  test("work goes on without a lease", async () => {
+    changeEvents((event) => ("why" in event && event.why === "leaseEnded" ? undefined : event));
+    expect(await verdict(ONE_BY_ONE)).toContain("two act for");
+  });
+
+  test("a job goes on twice where two sides meet", async () => {
+    changeEvents((event) => ("why" in event && event.why === "moved" ? undefined : event));
+    const cut = ["partition n1 | n2 n3;run 20s"];
+    expect(await verdict(cut, { policy: "all" })).toContain("the job has 2 runners");
+  });
+
+  test("tokens repeat", async () => {
+    changeEvents((event) => (event.type === "claimGranted" ? { ...event, token: 7 } : event));
+    expect(await verdict(ONE_BY_ONE)).toContain("has not grown");
+  });
+
+  test("each node runs each tick", async () => {
+    vi.spyOn(Ring.prototype, "once").mockResolvedValue(true);
+    expect(await verdict([])).toContain("ran twice");
+  });
+
+  test("a number is given twice", async () => {
+    vi.spyOn(ReplicatedMap.prototype, "add").mockResolvedValue(1);
+    expect(await verdict(["run 10s"], { hasMap: true })).toContain("not linearizable");
+  });
+
+  test("the machine throws", async () => {
+    vi.spyOn(AgreementProtocol.prototype, "handleSession").mockImplementation(() => {
+      throw new Error("BUG: planted");
+    });
+    expect(await verdict(["restart n1;run 1s"])).toContain("BUG: planted");
+  });
+
+  test("a quorum elects no second coordinator", async () => {
+    const { handle } = AgreementProtocol.prototype;
+    vi.spyOn(AgreementProtocol.prototype, "handle").mockImplementation(function (
+      this: AgreementProtocol,
+      input,
+      ...rest
+    ) {
+      const message = input.type === "message" ? input.message : undefined;
+      if (message?.type !== "canvass" || message.term < 2) handle.call(this, input, ...rest);
+    });
+    expect(await verdict(["coordinator kill;run 9s"])).toContain("a quorum has survived");
+  });
+
+  test("a halt is silent", async () => {
+    vi.spyOn(HaltWatch.prototype, "set").mockImplementation(() => {});
+    expect(await verdict(TWO_DIE)).toContain("reports no halt");
+  });
+
+  test("forceLeave does not reach the rings", async () => {
+    vi.spyOn(ClusterState.prototype, "dismiss").mockImplementation(() => {});
+    expect(await verdict(TWO_DIE)).toContain("after forceLeave");
+  });
+});

@@ -1,0 +1,18 @@
+/**
+ * The contract of a class of faults.
+ * @module
+ */
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { PlannedNodes } from "./planned-nodes.ts";
+
+export interface Fault {
+  /** The name in reports; it does not change. */
+  readonly name: string;
+  /** Whether the fault needs keys and labels. */
+  readonly isOfSecrets?: boolean;
+  /** The next commands, or nothing if the fault is not possible now. */
+  commands(planned: PlannedNodes, rng: Rng): string[];
+}
+
+/** Live nodes that must be left: the smallest cluster. */
+export const MIN_LIVE = 2;

@@ -1,0 +1,229 @@
+/**
+ * Plans the faults of one seed, as a scenario that a person can read.
+ *
+ *     swarm    half of all classes of faults are off, at random, so that unusual mixtures happen
+ *     faults   a fault, some time, another fault …
+ *     end      all faults stop; the cluster must agree within its bound, without a manual join
+ *
+ * @module
+ */
+import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { MembershipPreset } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { agreementBoundMs } from "../checkers/liveness.ts";
+import { DETECTORS } from "../hosted/detectors.ts";
+import { mapsWord } from "../hosted/map-kinds.ts";
+
+import { FAULTS } from "./faults.ts";
+import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
+import type { Pace } from "./planning.ts";
+import { RARE_FAULTS } from "./rare-faults.ts";
+import { FIRST_KEY, LABEL, PlannedNodes } from "./planned-nodes.ts";
+
+/** What the plan of a campaign may contain. */
+export interface PlanOptions {
+  /** Least and most nodes; most seeds have few. @default [2, 64] */
+  readonly nodes?: readonly [least: number, most: number];
+  /** Whether there are keys and labels. @default in one seed of eight */
+  readonly sealed?: boolean | undefined;
+  /** Whether nodes have topics, and publish. @default in one seed of eight */
+  readonly topics?: boolean | undefined;
+  /** Whether nodes share a map, and write to it. @default in one seed of eight */
+  readonly maps?: boolean | undefined;
+  /** Whether nodes have state, and change it. @default in one seed of eight */
+  readonly state?: boolean | undefined;
+  /** Whether nodes have a second failure detector. @default in one seed of eight */
+  readonly detector?: boolean | undefined;
+  /** Whether nodes have an aggregate. @default in one seed of eight */
+  readonly aggregates?: boolean | undefined;
+}
+
+export interface Plan {
+  /** The scenario, without results. */
+  readonly text: string;
+  readonly nodes: number;
+  readonly isSealed: boolean;
+  /** Names of the options for what nodes have beside membership. */
+  readonly carried: readonly string[];
+  /** Names of the classes of faults that can happen. */
+  readonly faults: readonly string[];
+}
+
+/** As many as a range of names in a scenario can have. */
+const MAX_NODES = 1024;
+const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
+/**
+ * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Most
+ * seeds stay fast, and 64 seeds have each of them.
+ */
+const ONE_IN = 8;
+/** With keys, at least one fault of so many is about them. There are many other classes. */
+const SECRETS_ONE_IN = 3;
+/**
+ * Each part draws from a random stream of its own, so that a seed has the same faults with the part
+ * and without. The numbers are arbitrary, but other numbers would change the plans of known seeds.
+ */
+const STREAMS = {
+  parts: 8,
+  maps: 8,
+  conflict: 10,
+  state: 9,
+  detector: 16,
+  aggregates: 10,
+  rare: 25,
+} as const;
+/**
+ * Faults after which a node can number its publications from the beginning again. It then publishes
+ * nothing more.
+ */
+const RESETS_NUMBERS = /^(?:kill|restart|clock|drift|add|leave|renew|keys|label|version) /;
+/** Few keys, so that several nodes write the same ones. */
+const MAP_KEYS = 5;
+/** Jumps of a wall clock. Such a node writes with times so far in the future that others refuse them. */
+const SETS_CLOCK = /^(?:clock) /;
+/**
+ * Time from the end of the faults until all nodes have the same data. After packet loss, a stream
+ * can stall this long: ten retransmissions from 200 ms on, each twice as late, take about 200 s.
+ */
+const CATCH_UP_MS = 200_000;
+/** Waits from less than a probe to longer than a suspicion. */
+const PACE: Pace = {
+  minFaults: 4,
+  maxFaults: 17,
+  waitsMs: [50, 200, 500, 1000, 2000, 5000, 10_000, 30_000],
+};
+
+/** @throws HearsayError `ERR_OPTION` */
+export function planOf(seed: number, options: PlanOptions = {}): Plan {
+  const [least, most] = options.nodes ?? [2, 64];
+  checkNodeRange([least, most], 2, MAX_NODES);
+  const rng = new Sfc32(seed);
+  const nodes = nodesOf(least, most, rng);
+  const preset = pickOne(PRESETS, rng);
+  const has = (option: boolean | undefined, from: Rng): boolean => {
+    const isDrawn = from.below(ONE_IN) === 0;
+    return option ?? isDrawn;
+  };
+  const stream = (name: keyof typeof STREAMS): Rng => new Sfc32(seed, STREAMS.parts, STREAMS[name]);
+  const isSealed = has(options.sealed, rng);
+  const topicsRng = new Sfc32(seed, STREAMS.parts);
+  const hasTopics = has(options.topics, topicsRng);
+  const overlay = pickOne(["randomLinks", "hyparview"], topicsRng);
+  const topics = hasTopics ? ` topics=${overlay}` : "";
+  const [mapsRng, stateRng, detectorRng] = [stream("maps"), stream("state"), stream("detector")];
+  const conflict = pickOne(["observed-remove", "last-writer-wins"] as const, stream("conflict"));
+  const maps = has(options.maps, mapsRng) ? ` ${mapsWord(conflict)}` : "";
+  const state = has(options.state, stateRng) ? " state=on" : "";
+  const detector = has(options.detector, detectorRng)
+    ? ` detector=${pickOne([...DETECTORS], detectorRng)}`
+    : "";
+  const aggregates = has(options.aggregates, stream("aggregates")) ? " aggregates=on" : "";
+  const words = { topics, maps, state, detector, aggregates };
+  const parts = Object.values(words).join("");
+  const planned = new PlannedNodes(nodes, rng, isSealed);
+  const swarm = swarmOf(FAULTS, rng).filter(({ isOfSecrets = false }) => isSealed || !isOfSecrets);
+  const rareRng = stream("rare");
+  swarm.push(...RARE_FAULTS.filter(() => rareRng.below(ONE_IN) === 0));
+  const secretFaults = swarm.filter((fault) => fault.isOfSecrets);
+  const seeds = planned.seeds.join(",");
+  const secrets = isSealed ? ` key=${FIRST_KEY} label=${LABEL}` : "";
+  const lines = [
+    `cluster ${planned.range} preset=${preset} seed=${seed} seeds=${seeds}${secrets}${parts}`,
+  ];
+  const played = new Set<string>();
+  const nextFault = (): string[] => {
+    const isOfSecrets = secretFaults.length > 0 && rng.below(SECRETS_ONE_IN) === 0;
+    const fault = pickOne(isOfSecrets ? secretFaults : swarm, rng);
+    // Before the fault is planned: nodes that it adds do not exist yet.
+    const writes = maps === "" ? [] : writing(planned, lines, mapsRng);
+    const stateChanges = state === "" ? [] : changingState(planned, stateRng);
+    const commands = fault.commands(planned, rng);
+    if (commands.length > 0) played.add(fault.name);
+    const published = hasTopics ? publishing(planned, lines, topicsRng) : [];
+    return [...published, ...writes, ...stateChanges, ...commands];
+  };
+  if (swarm.length > 0) appendFaults(lines, PACE, rng, nextFault);
+  lines.push(...ending(planned, preset, rng));
+  // If one part stays broken, the connected part may lack its data.
+  const isWhole = !lines.some((line) => line.startsWith("run until agreed among"));
+  if (parts !== "" && isWhole) lines.push(`run ${CATCH_UP_MS}ms`);
+  if (aggregates !== "" && isWhole) lines.push("aggregates");
+  if (topics !== "" && isWhole) lines.push("topics");
+  if (maps !== "" && isWhole && haveEnoughRightClocks(planned, lines)) lines.push("maps");
+  if (state !== "" && isWhole) lines.push("state");
+  if (detector !== "" && isWhole) lines.push("judgements");
+  const carried = Object.entries(words).flatMap(([name, word]) => (word === "" ? [] : [name]));
+  return { text: `${lines.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
+}
+
+/** A node that no fault has affected publishes something, if there is one. */
+function publishing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
+  const unsettled = new Set(
+    lines.filter((line) => RESETS_NUMBERS.test(line)).flatMap((line) => line.split(" ")),
+  );
+  const settled = planned.live.filter((name) => name.startsWith("n") && !unsettled.has(name));
+  return settled.length === 0 ? [] : [`publish ${settled[rng.below(settled.length)]}`];
+}
+
+/** Some live nodes change their state. */
+function changingState({ live }: PlannedNodes, rng: Rng): string[] {
+  if (live.length === 0) return [];
+  const writers = new Set(
+    Array.from({ length: rng.below(5) }, () => live[rng.below(live.length)] as string),
+  );
+  return writers.size === 0 ? [] : [`tell ${[...writers].join(" ")}`];
+}
+
+/** Whether enough clocks are right for the other nodes to notice that theirs are wrong. */
+function haveEnoughRightClocks(planned: PlannedNodes, lines: readonly string[]): boolean {
+  const wrong = planned.running.filter((name) => withWrongClocks(lines).has(name)).length;
+  return wrong === 0 || planned.running.length - wrong >= wrong + 2;
+}
+
+function withWrongClocks(lines: readonly string[]): ReadonlySet<string> {
+  return new Set(lines.filter((line) => SETS_CLOCK.test(line)).flatMap((line) => line.split(" ")));
+}
+
+/** A node with a correct clock sets one or two keys, or deletes one. */
+function writing(planned: PlannedNodes, lines: readonly string[], rng: Rng): string[] {
+  const wrong = withWrongClocks(lines);
+  const writers = planned.live.filter((name) => !wrong.has(name));
+  const count = rng.below(4);
+  if (writers.length === 0) return [];
+  return Array.from({ length: count }, () => {
+    const [writer, key] = [writers[rng.below(writers.length)], `k${rng.below(MAP_KEYS)}`];
+    return rng.below(3) === 0
+      ? `delete ${writer} ${key}`
+      : `set ${writer} ${key}=${rng.below(1000)}`;
+  });
+}
+
+/**
+ * All faults stop and all nodes agree, or some faults go on and a connected part agrees all the
+ * same. One seed node always lives, because parts that never knew of each other could not meet
+ * without it.
+ */
+function ending(planned: PlannedNodes, preset: MembershipPreset, rng: Rng): string[] {
+  const lines: string[] = [];
+  const [first] = planned.seeds;
+  if (first !== undefined && !planned.seeds.some((seed) => planned.running.includes(seed))) {
+    lines.push(`restart ${first}${planned.isEvicted(first) ? ` at ${planned.move(first)}` : ""}`);
+    planned.set(first, "live");
+  }
+  const gone = planned.dead.length + planned.left.length;
+  lines.push("calm", ...planned.putRight());
+  const boundMs = Math.ceil(agreementBoundMs(planned.running.length, gone, { preset }));
+  const core = planned.running.filter((name) => planned.seeds.includes(name) || rng.below(4) > 0);
+  const isWhole = core.length === planned.running.length || rng.below(3) > 0;
+  if (isWhole) return [...lines, `run until agreed max ${boundMs}ms`];
+  const outside = planned.all.filter((name) => !core.includes(name));
+  const broken = `partition ${core.join(" ")} | ${outside.join(" | ")}`;
+  return [...lines, broken, `run until agreed among ${core.join(" ")} max ${boundMs}ms`];
+}
+
+/** Small clusters more often than large ones: a power of two at random, then a number below it. */
+function nodesOf(least: number, most: number, rng: Rng): number {
+  const bits = 33 - Math.clz32(most - least);
+  const span = Math.min(most - least, (1 << rng.below(bits)) - 1);
+  return least + rng.below(span + 1);
+}

@@ -1,0 +1,212 @@
+/**
+ * The nodes of a plan while it is made, and what was done to them.
+ * @module
+ */
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+
+/**
+ * `stranger`: a node without the key, or with another label. It runs, but never becomes a member.
+ */
+type Condition = "live" | "paused" | "dead" | "left" | "stranger";
+
+/** The first key and the label of all nodes. */
+export const FIRST_KEY = "k1";
+export const LABEL = "dc1";
+/** Time between the two halves of a cluster in a step of a key rotation. A few rounds of gossip. */
+const HALF_STEP = "run 300ms";
+
+/** This many of the first nodes are seeds of all nodes. Two of them can fail. */
+const SEEDS = 3;
+
+export class PlannedNodes {
+  /** All nodes of the beginning, as scenarios write them. */
+  readonly range: string;
+  /** The seeds of all nodes. They do not leave. */
+  readonly seeds: readonly string[];
+  readonly #conditions = new Map<string, Condition>();
+  /** Nodes with an address that the scenario has set. */
+  readonly #moved = new Set<string>();
+  /** Dead nodes whose address another node has. */
+  readonly #evicted = new Set<string>();
+  readonly #rng: Rng;
+  /** Whether there are keys and labels. */
+  readonly isSealed: boolean;
+  /** Nodes with a wrong key or label, by a mistake of their operator. */
+  readonly #mistaken = new Set<string>();
+  /** Keys of all nodes without such a mistake. The first one encrypts. */
+  #ring: readonly string[] = [FIRST_KEY];
+  #keys = 1;
+  #added = 0;
+  #strangers = 0;
+  #addresses = 0;
+
+  constructor(nodes: number, rng: Rng, isSealed = false) {
+    this.range = `n1..n${nodes}`;
+    this.#rng = rng;
+    this.isSealed = isSealed;
+    for (let i = 1; i <= nodes; i++) this.#conditions.set(`n${i}`, "live");
+    this.seeds = [...this.#conditions.keys()].slice(0, SEEDS);
+  }
+
+  get live(): readonly string[] {
+    return this.#in("live");
+  }
+
+  get paused(): readonly string[] {
+    return this.#in("paused");
+  }
+
+  get dead(): readonly string[] {
+    return this.#in("dead");
+  }
+
+  get left(): readonly string[] {
+    return this.#in("left");
+  }
+
+  /** Nodes that run and have not left. */
+  get running(): readonly string[] {
+    return [...this.live, ...this.paused];
+  }
+
+  /** All nodes that ever existed. */
+  get all(): readonly string[] {
+    return [...this.#conditions.keys()];
+  }
+
+  set(name: string, condition: Condition): void {
+    this.#conditions.set(name, condition);
+  }
+
+  /** A name that no node has had. */
+  newcomer(): string {
+    return `x${++this.#added}`;
+  }
+
+  get strangers(): readonly string[] {
+    return this.#in("stranger");
+  }
+
+  /** The name of a node that is not a member. */
+  stranger(): string {
+    return `s${++this.#strangers}`;
+  }
+
+  /**
+   * The next step of a key rotation, forwards or backwards: first on half of all nodes, then on the
+   * other half.
+   */
+  rotate(): string[] {
+    const names = this.all.filter((name) => !this.#mistaken.has(name) && !this.#isStranger(name));
+    if (names.length === 0) return [];
+    const [current = "", next] = this.#ring;
+    let step: string;
+    if (next === undefined) {
+      const fresh = `k${++this.#keys}`;
+      step = `install ${fresh}`;
+      this.#ring = [current, fresh];
+    } else if (next > current) {
+      step = `use ${next}`;
+      this.#ring = [next, current];
+    } else {
+      step = `remove ${next}`;
+      this.#ring = [current];
+    }
+    const first = this.some(names, names.length);
+    const second = names.filter((name) => !first.includes(name));
+    const firstStep = `keys ${first.join(" ")} ${step}`;
+    return second.length === 0
+      ? [firstStep]
+      : [firstStep, HALF_STEP, `keys ${second.join(" ")} ${step}`];
+  }
+
+  /** Notes that the key or label of a node is wrong. */
+  mistake(name: string): void {
+    this.#mistaken.add(name);
+  }
+
+  /** Gives a new node its keys. */
+  keysOf(names: readonly string[]): string[] {
+    const isFirst = this.#ring.length === 1 && this.#ring[0] === FIRST_KEY;
+    if (!this.isSealed || isFirst) return [];
+    return [`keys ${names.join(" ")} only ${this.#ring.join(" ")}`];
+  }
+
+  /** Ends nodes that are not members, and corrects mistakes with keys and labels. */
+  putRight(): string[] {
+    const { strangers } = this;
+    for (const name of strangers) this.#conditions.delete(name);
+    const mistaken = [...this.#mistaken].join(" ");
+    return [
+      ...(strangers.length === 0 ? [] : [`kill ${strangers.join(" ")}`]),
+      ...(mistaken === "" ? [] : [`keys ${mistaken} only ${this.#ring.join(" ")}`]),
+      ...(mistaken === "" ? [] : [`label ${mistaken} ${LABEL}`]),
+    ];
+  }
+
+  #isStranger(name: string): boolean {
+    return this.#conditions.get(name) === "stranger";
+  }
+
+  /** Moves a node to an address that the scenario sets. Its first address is then free. */
+  move(name: string): string {
+    this.#moved.add(name);
+    this.#evicted.delete(name);
+    return this.#address();
+  }
+
+  /** Notes that another node has the address of this one. */
+  evict(name: string): void {
+    this.#moved.add(name);
+    this.#evicted.add(name);
+  }
+
+  isEvicted(name: string): boolean {
+    return this.#evicted.has(name);
+  }
+
+  /** The first address of a node, unless the scenario has set another. */
+  home(name: string): string | undefined {
+    if (this.#moved.has(name)) return undefined;
+    const n = this.all.indexOf(name) + 1;
+    return `10.0.${n >> 8}.${n & 255}:7946`;
+  }
+
+  one(names: readonly string[]): string {
+    return names[this.#rng.below(names.length)] as string;
+  }
+
+  /** One to `most` of these nodes, in their order. */
+  some(names: readonly string[], most: number): string[] {
+    let left = names.length;
+    let open = 1 + this.#rng.below(Math.min(most, names.length));
+    return names.filter(() => {
+      const isChosen = this.#rng.below(left--) < open;
+      if (isChosen) open--;
+      return isChosen;
+    });
+  }
+
+  /** A random direction between two nodes. */
+  way(): string {
+    const { all } = this;
+    const from = this.one(all);
+    return `${from} -> ${this.one(all.filter((name) => name !== from))}`;
+  }
+
+  /** The join of a node that has just started, through a live one. */
+  joinOf(name: string): string[] {
+    const others = this.live.filter((other) => other !== name);
+    return others.length === 0 ? [] : [`join ${name} ${this.one(others)}`];
+  }
+
+  /** An address that no node has had. */
+  #address(): string {
+    this.#addresses++;
+    return `10.99.${this.#addresses >> 8}.${this.#addresses & 255}:7946`;
+  }
+
+  #in(condition: Condition): string[] {
+    return [...this.#conditions].filter(([, one]) => one === condition).map(([name]) => name);
+  }
+}

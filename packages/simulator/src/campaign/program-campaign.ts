@@ -1,0 +1,94 @@
+/**
+ * Many trials of a program, and the fewest faults that make it fail.
+ *
+ *     await runCampaign(() => ({ program, check }), { seeds: 200 });
+ *
+ * @see docs/testing.md
+ * @module
+ */
+import { checkInteger, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import { runSeeds } from "./runner.ts";
+import type { CampaignSubject } from "./runner.ts";
+import { runAsync } from "./steps.ts";
+import { planTrial } from "./trial-plan.ts";
+import type { TrialPlanOptions } from "./trial-plan.ts";
+import { runTrial } from "./trial.ts";
+import type { Trial, TrialReport } from "./trial.ts";
+
+/** Options of a campaign with a program of your own. */
+export interface ProgramCampaignOptions extends TrialPlanOptions {
+  /** How many trials, each with its own faults. @default 100 */
+  readonly seeds?: number;
+  /** The first seed. @default 1 */
+  readonly firstSeed?: number;
+  /** Trials that look for fewer faults after a failure; 0 for none. @default 100 */
+  readonly maxTries?: number;
+  /** Writes the faults of a seed, in place of `nodes` and `faults`. @default `planTrial` */
+  readonly plan?: (seed: number) => string;
+}
+
+/** What a campaign has run. */
+export interface ProgramCampaignReport {
+  readonly seeds: number;
+  readonly virtualMs: number;
+  /** How often each command was carried out: `{ kill: 41, partition: 63, … }`. */
+  readonly faults: Readonly<Record<string, number>>;
+}
+
+/** A trial has failed. `cause` is what the program or the check has thrown. */
+export class TrialError extends HearsayError {
+  override readonly name = "TrialError";
+  readonly seed: number;
+  /**
+   * The fewest faults that still caused an error in the same phase. `runTrial` runs them again.
+   */
+  readonly faults: string;
+  readonly report: TrialReport;
+
+  constructor(seed: number, faults: string, report: TrialReport) {
+    const why = report.error instanceof Error ? report.error.message : String(report.error);
+    const lines = faults.trim().split("\n");
+    const message = `seed ${seed}, ${WHERE[report.phase]}: ${why}\nRun it again with runTrial(trial, faults):\n  ${lines.join("\n  ")}`;
+    super("ERR_TRIAL", message, { cause: report.error });
+    this.seed = seed;
+    this.faults = faults;
+    this.report = report;
+  }
+}
+
+const WHERE: Readonly<Record<TrialReport["phase"], string>> = {
+  program: "while faults happened",
+  always: "what must always hold did not",
+  reunion: "the nodes did not find each other after the faults",
+  check: "after the faults",
+};
+
+/**
+ * Runs trials, each with faults drawn from its seed.
+ * @param make makes the trial of a seed, with a state of its own
+ * @throws TrialError for the first that fails, with as few faults as were found
+ */
+export async function runCampaign(
+  make: (seed: number) => Trial,
+  options: ProgramCampaignOptions = {},
+): Promise<ProgramCampaignReport> {
+  // More seeds find rarer faults, and more tries a smaller scenario, but each is a whole run.
+  const { seeds = 100, firstSeed = 1, maxTries = 100 } = options;
+  checkInteger("seeds", seeds, 1, 0xffff_ffff);
+  checkInteger("firstSeed", firstSeed, 0, 0xffff_ffff - seeds);
+
+  const faults: Record<string, number> = {};
+  let virtualMs = 0;
+  const subject: CampaignSubject<TrialReport> = {
+    plan: (seed) => options.plan?.(seed) ?? planTrial(seed, options),
+    run: (plan, seed) => runTrial(make(seed), plan),
+    failureOf: (report) => ("error" in report ? report.phase : undefined),
+    onPassed: (report, plan) => {
+      virtualMs += report.virtualMs;
+      for (const [verb = ""] of plan.matchAll(/^\w+/gmu)) faults[verb] = (faults[verb] ?? 0) + 1;
+    },
+  };
+  const { seed, smallest } = await runAsync(runSeeds(subject, { firstSeed, seeds, maxTries }));
+  if (smallest !== undefined) throw new TrialError(seed, smallest.plan, smallest.report);
+  return { seeds, virtualMs, faults };
+}

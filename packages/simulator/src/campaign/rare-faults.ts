@@ -1,0 +1,59 @@
+/**
+ * Classes of faults that happen in few seeds. They have a random source of their own, so all other
+ * seeds stay the same.
+ *
+ *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a      in another order, old news all at once
+ *     namesake   n3 lives, and another node starts with the name n3
+ *
+ * @see FoundationDB, Simulation and Testing: swizzle-clogging
+ * @module
+ */
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { MIN_LIVE } from "./fault.ts";
+import type { Fault } from "./fault.ts";
+
+/** Enough for mixtures, and plans stay short. */
+const MAX_SWIZZLED = 6;
+const MAX_NAMESAKES = 2;
+/**
+ * Time between two clogs and between two unclogs. All together take seconds, and some are shorter
+ * than a probe.
+ */
+const STEPS_MS = [100, 300, 1000, 2000] as const;
+
+const swizzle: Fault = {
+  name: "swizzle",
+  commands: (planned, rng) => {
+    const names = planned.some(planned.all, MAX_SWIZZLED);
+    const clogs = shuffled(names, rng).map((name) => `clog ${name}`);
+    const unclogs = shuffled(names, rng).map((name) => `unclog ${name}`);
+    const all = [...clogs, ...unclogs];
+    const wait = (): string => `run ${STEPS_MS[rng.below(STEPS_MS.length)]}ms`;
+    return all.flatMap((command, i) => (i < all.length - 1 ? [command, wait()] : [command]));
+  },
+};
+
+/**
+ * Two nodes with one name, as after a machine was copied. The second one stays until the faults
+ * stop.
+ */
+const namesake: Fault = {
+  name: "namesake",
+  commands: (planned) => {
+    if (planned.live.length <= MIN_LIVE || planned.strangers.length >= MAX_NAMESAKES) return [];
+    const [name, claimed, via] = [
+      planned.stranger(),
+      planned.one(planned.live),
+      planned.one(planned.live),
+    ];
+    planned.set(name, "stranger");
+    return [`add ${name} as ${claimed}`, ...planned.keysOf([name]), `join ${name} ${via}`];
+  },
+};
+
+function shuffled(names: readonly string[], rng: Rng): string[] {
+  const left = [...names];
+  return names.map(() => left.splice(rng.below(left.length), 1)[0] as string);
+}
+
+export const RARE_FAULTS: readonly Fault[] = [swizzle, namesake];

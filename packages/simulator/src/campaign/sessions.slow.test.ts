@@ -1,0 +1,91 @@
+/** Sessions lose, repeat and reorder nothing, whatever happens; and each checker finds a planted fault. */
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
+import { Inbox } from "../../../hearsay/src/core/composition/inbox.ts";
+import { Forwarder } from "../../../hearsay/src/core/composition/sessions/forwarder.ts";
+import { SendQueue } from "../../../hearsay/src/core/composition/sessions/send-queue.ts";
+import { sessionTrial } from "../test/session-trial.ts";
+import { runCampaign } from "./program-campaign.ts";
+
+const HOUR_MS = 3_600_000;
+
+async function campaign(mood: "mild" | "wild", count: number, maxTries = 30) {
+  const tally = { values: 0, requests: 0, breaks: 0, endings: 0, relays: 0 };
+  const plan = mood === "mild" ? { nodes: [3, 6] as const, faults: [] } : {};
+  const options = { ...plan, seeds: count, firstSeed: SEED, maxTries };
+  await runCampaign((seed) => sessionTrial(seed, mood, tally), options);
+  if (count > 100) process.stdout.write(`${mood}, ${count} seeds: ${JSON.stringify(tally)}\n`);
+  return tally;
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test(
+  "nothing fails while links break and are evicted, and a pair is cut",
+  async () => {
+    const { values, requests, breaks, relays } = await campaign("mild", seeds(8, 2000).length);
+    expect(Math.min(values, requests, breaks)).toBeGreaterThan(10);
+    expect(relays).toBeGreaterThan(sized(2, 10));
+  },
+  HOUR_MS,
+);
+
+test(
+  "under all faults, what does not arrive once and in order is reported",
+  async () => {
+    const { values, requests, breaks, endings } = await campaign("wild", seeds(16, 2000).length);
+    expect(Math.min(values, requests, breaks, endings)).toBeGreaterThan(5);
+  },
+  HOUR_MS,
+);
+
+describe("a planted fault is found:", () => {
+  /** Treats every hundredth value on a channel in another way. */
+  function plant(fault: (deliver: () => void, later: (() => void)[]) => void) {
+    const { posted } = Inbox.prototype;
+    const held = new Map<unknown, (() => void)[]>();
+    let count = 0;
+    vi.spyOn(Inbox.prototype, "posted").mockImplementation(function (this: Inbox, peer, bytes) {
+      const copy = bytes.slice();
+      const deliver = () => posted.call(this, peer, copy);
+      const isValue = bytes[1] === 0x6d && bytes[2] === 18;
+      if (!isValue) return deliver();
+      const later = held.get(this) ?? [];
+      held.set(this, later);
+      if (++count % 100 === 0) return fault(deliver, later);
+      deliver();
+      for (const late of later.splice(0)) late();
+    });
+  }
+
+  test("a value that comes twice", async () => {
+    plant((deliver) => (deliver(), deliver()));
+    await expect(campaign("mild", 3, 0)).rejects.toThrow("repeated: value");
+  });
+
+  test("a value that is overtaken", async () => {
+    plant((deliver, later) => later.push(deliver));
+    await expect(campaign("mild", 3, 0)).rejects.toThrow("reordered: value");
+  });
+
+  test("a value that is dropped", async () => {
+    plant(() => {});
+    await expect(campaign("mild", 3, 0)).rejects.toThrow("lost: value");
+  });
+
+  test("nothing is sent again on a new link", async () => {
+    vi.spyOn(SendQueue.prototype, "rewind").mockImplementation(() => {});
+    await expect(campaign("mild", 3, 0)).rejects.toThrow(/lost|failed/u);
+  });
+
+  test("a request counts as taken back, though it was sent", async () => {
+    const posted = { tenant: 0, ticket: 0, order: 0, isBegun: false };
+    vi.spyOn(SendQueue.prototype, "recall").mockReturnValue({ ...posted, bytes: Uint8Array.of(0) });
+    await expect(campaign("mild", 3, 0)).rejects.toThrow("ran: ");
+  });
+
+  test("no member passes frames on", async () => {
+    vi.spyOn(Forwarder.prototype, "forward").mockImplementation(() => {});
+    await expect(campaign("mild", 3, 0)).rejects.toThrow("failed: ");
+  });
+});

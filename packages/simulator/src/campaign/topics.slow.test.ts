@@ -1,0 +1,83 @@
+/** Topics repeat and reorder nothing, and lose nothing in silence, whatever happens; and each checker finds a planted fault. */
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { SEED, seeds } from "../../../../scripts/gate.mjs";
+import { Grafts } from "../../../hearsay/src/protocols/topics/pubsub/grafts.ts";
+import { Topic } from "../../../hearsay/src/api/topics/topic.ts";
+import { topicTrial } from "../test/topic-trial.ts";
+import { runCampaign } from "./program-campaign.ts";
+
+const HOUR_MS = 3_600_000;
+
+async function campaign(nodes: readonly [number, number], count: number, more: object = {}) {
+  const tally = { delivered: 0, relayed: 0, missed: 0 };
+  const options = { nodes, seeds: count, firstSeed: SEED, maxTries: 30, ...more };
+  await runCampaign((seed) => topicTrial(seed, tally), options);
+  if (count > 30) process.stdout.write(`${nodes}, ${count} seeds: ${JSON.stringify(tally)}\n`);
+  return tally;
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test(
+  "among few subscribers",
+  async () => {
+    const { delivered, missed } = await campaign([2, 6], seeds(8, 1000).length);
+    expect(Math.min(delivered, missed)).toBeGreaterThan(10);
+  },
+  HOUR_MS,
+);
+
+test(
+  "among so many that they pass messages on",
+  async () => {
+    const { relayed } = await campaign([15, 18], seeds(1, 200).length);
+    expect(relayed).toBeGreaterThan(100);
+  },
+  HOUR_MS,
+);
+
+describe("a planted fault is found:", () => {
+  const partitions = (firstSeed: number) => {
+    return campaign([4, 4], 12, { faults: ["partition"], firstSeed, maxTries: 0 });
+  };
+
+  test("a run that comes twice", async () => {
+    const { deliverRun } = Topic.prototype;
+    vi.spyOn(Topic.prototype, "deliverRun").mockImplementation(function (this: Topic, run) {
+      deliverRun.call(this, run);
+      deliverRun.call(this, run);
+    });
+    await expect(partitions(1)).rejects.toThrow("repeated: ");
+  });
+
+  test("a run that is overtaken", async () => {
+    const { deliverRun } = Topic.prototype;
+    const held = new Map<Topic, Parameters<typeof deliverRun>[0]>();
+    vi.spyOn(Topic.prototype, "deliverRun").mockImplementation(function (this: Topic, run) {
+      const earlier = held.get(this);
+      if (earlier === undefined) return void held.set(this, run);
+      held.delete(this);
+      deliverRun.call(this, run);
+      deliverRun.call(this, earlier);
+    });
+    await expect(partitions(1)).rejects.toThrow("reordered: ");
+  });
+
+  test("nobody asks for what was announced", async () => {
+    vi.spyOn(Grafts.prototype, "onAnnounced").mockImplementation(() => {});
+    await expect(partitions(2)).rejects.toThrow("lost: ");
+  });
+
+  test("a loss is kept secret", async () => {
+    vi.spyOn(Topic.prototype, "miss").mockImplementation(() => {});
+    await expect(partitions(1)).rejects.toThrow("lost: ");
+  });
+
+  test("a loss is overstated", async () => {
+    const { miss } = Topic.prototype;
+    vi.spyOn(Topic.prototype, "miss").mockImplementation(function (this: Topic, origin, count) {
+      miss.call(this, origin, 100 * count);
+    });
+    await expect(partitions(1)).rejects.toThrow("reported: ");
+  });
+});

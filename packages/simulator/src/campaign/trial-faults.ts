@@ -1,0 +1,129 @@
+/**
+ * Faults for trials of programs. Faults of the network are those of campaigns of protocols.
+ * @module
+ */
+import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Fault } from "./fault.ts";
+import { FAULTS } from "./faults.ts";
+import { RARE_FAULTS } from "./rare-faults.ts";
+import type { PlannedNodes } from "./planned-nodes.ts";
+
+const OF_THE_NETWORK: ReadonlySet<string> = new Set([
+  "partition",
+  "isolation",
+  "cut",
+  "repair",
+  "clog",
+  "firewall",
+  "loss",
+  "duplicate",
+  "replay",
+  "delay",
+  "jitter",
+  "narrow",
+  "swizzle",
+]);
+
+const OF_PROCESSES: ReadonlySet<string> = new Set(["pause", "resume", "slow", "drift"]);
+
+/**
+ * Jumps of a wall clock. An hour is a wrong time zone. A day is more than nodes accept from each
+ * other, and a year longer than they remember most things.
+ */
+const CLOCK_STEPS = ["1h", "1h", "30h", "8760h"] as const;
+
+const clock: Fault = {
+  name: "clock",
+  commands: (planned, rng) => {
+    if (planned.live.length === 0) return [];
+    const step = CLOCK_STEPS[rng.below(CLOCK_STEPS.length)];
+    return [`clock ${planned.one(planned.live)} ${rng.below(2) === 0 ? "+" : "-"}${step}`];
+  },
+};
+
+/** One node at a time, because the others still have its data. */
+const crash: Fault = {
+  name: "crash",
+  commands: (planned) => {
+    if (planned.live.length < 2 || planned.dead.length > 0) return [];
+    const name = planned.one(planned.live);
+    planned.set(name, "dead");
+    return [`kill ${name}`];
+  },
+};
+
+const restart: Fault = {
+  name: "restart",
+  commands: (planned) => {
+    const gone = [...planned.dead, ...planned.left];
+    if (gone.length === 0 && planned.live.length < 2) return [];
+    const name = planned.one(gone.length > 0 ? gone : planned.live);
+    planned.set(name, "live");
+    return [`restart ${name}`];
+  },
+};
+
+const leave: Fault = {
+  name: "leave",
+  commands: (planned) => {
+    if (planned.live.length < 2 || planned.left.length > 0) return [];
+    const name = planned.one(planned.live);
+    planned.set(name, "left");
+    return [`leave ${name}`];
+  },
+};
+
+const newcomer: Fault = {
+  name: "newcomer",
+  commands: (planned) => {
+    if (planned.running.length >= MAX_RUNNING) return [];
+    const name = planned.newcomer();
+    planned.set(name, "live");
+    return [`add ${name}`];
+  },
+};
+
+function ofDisks(name: string, state: string): Fault {
+  return {
+    name,
+    commands: (planned: PlannedNodes) => [`disk ${planned.one(planned.all)} ${state}`],
+  };
+}
+
+/** Whole nodes are slow. */
+const MAX_RUNNING = 16;
+
+/** Faults of a trial that names none. */
+const USUAL: readonly Fault[] = [
+  ...[...FAULTS, ...RARE_FAULTS].filter(({ name }) => OF_THE_NETWORK.has(name)),
+  ...FAULTS.filter(({ name }) => OF_PROCESSES.has(name)),
+  clock,
+  crash,
+  restart,
+  leave,
+  newcomer,
+  ofDisks("fullDisk", "full"),
+  ofDisks("deniedDisk", "denied"),
+  ofDisks("slowDisk", "slow"),
+  ofDisks("mendedDisk", "mended"),
+];
+
+/** Faults that destroy data. A program must be made for them. */
+const DESTRUCTIVE: readonly Fault[] = [
+  ofDisks("damagedFiles", "damaged"),
+  ofDisks("powerFailure", "undone"),
+  ...FAULTS.filter(({ name }) => name === "corrupt"),
+];
+
+/** Names of all faults of trials. */
+export const TRIAL_FAULTS: readonly string[] = [...USUAL, ...DESTRUCTIVE].map(({ name }) => name);
+
+/** @throws HearsayError `ERR_OPTION` for a name that no fault has */
+export function trialFaults(names: readonly string[] | undefined): readonly Fault[] {
+  if (names === undefined) return USUAL;
+  return names.map((name) => {
+    const fault = [...USUAL, ...DESTRUCTIVE].find((one) => one.name === name);
+    if (fault !== undefined) return fault;
+    throw optionError("faults", `names out of ${TRIAL_FAULTS.join(", ")}`, name);
+  });
+}

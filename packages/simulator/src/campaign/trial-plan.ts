@@ -1,0 +1,60 @@
+/**
+ * Plans the faults of one trial: a list that a person can read, made from a seed.
+ *
+ *     cluster n1..n3 seed=7
+ *     partition n1 | n2 n3
+ *     run 2000ms
+ *     disk n2 full
+ *     run 500ms
+ *     calm
+ *
+ * @module
+ */
+import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
+import type { Pace } from "./planning.ts";
+import { PlannedNodes } from "./planned-nodes.ts";
+import { trialFaults } from "./trial-faults.ts";
+
+export interface TrialPlanOptions {
+  /** Least and most nodes. @default [2, 5] */
+  readonly nodes?: readonly [least: number, most: number];
+  /**
+   * Names of the faults that may happen; `TRIAL_FAULTS` has all. Add `damagedFiles`, `powerFailure` and `corrupt` if your
+   * program must survive them. @default all that do not destroy data
+   */
+  readonly faults?: readonly string[];
+}
+
+/** Whole nodes are slow, and a campaign has hundreds of trials. */
+const MAX_NODES = 64;
+/** Waits from less than a probe to longer than a suspicion. */
+const PACE: Pace = {
+  minFaults: 3,
+  maxFaults: 14,
+  waitsMs: [10, 100, 500, 1000, 2000, 5000, 15_000],
+};
+
+/** The faults of a seed, as the text that `runTrial` takes. @throws HearsayError `ERR_OPTION` */
+export function planTrial(seed: number, options: TrialPlanOptions = {}): string {
+  const [least, most] = options.nodes ?? [2, 5];
+  checkNodeRange([least, most], 1, MAX_NODES);
+  const faults = trialFaults(options.faults);
+  const rng = new Sfc32(seed);
+  const planned = new PlannedNodes(least + rng.below(most - least + 1), rng);
+  const lines = [`cluster ${planned.range} seed=${seed}`];
+  const drawn = swarmOf(faults, rng);
+  const swarm = drawn.length === 0 ? faults : drawn;
+  if (swarm.length > 0) {
+    appendFaults(lines, PACE, rng, () => {
+      const fault = pickOne(swarm, rng);
+      const isPossible = planned.all.length > 1 || !NEEDS_TWO.has(fault.name);
+      return isPossible ? fault.commands(planned, rng) : [];
+    });
+  }
+  lines.push("calm");
+  return `${lines.join("\n")}\n`;
+}
+
+/** Faults between two nodes. */
+const NEEDS_TWO: ReadonlySet<string> = new Set(["partition", "cut", "clog", "delay", "narrow"]);

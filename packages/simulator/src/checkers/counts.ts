@@ -1,0 +1,100 @@
+/**
+ * Checks shared counters. A node never returns to an older sum of another node. After the faults,
+ * all live nodes have the latest sum of each node that any of them had. So nothing counts twice,
+ * and nothing is lost.
+ *
+ *     a counts 3, then 4      a, second: 7          every node has 7 for "a, second", and none returns to "a, first"
+ *
+ * @module
+ */
+import type { PNCounter } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
+import { replicaOfSum } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { MapEvent, MapStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+
+type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
+type StoreOf = (node: string) => MapStore<PNCounter> | undefined;
+
+/** For each node that counts, the number of its latest sum. */
+type Had = Map<string, number>;
+
+export class Counts {
+  readonly name = "counts";
+  /** Changes that were looked at. */
+  looks = 0;
+  readonly #storeOf: StoreOf;
+  readonly #had = new Map<string, Had>();
+  /** The sums of each node, as the node itself reported them, by name and number. */
+  readonly #counted = new Map<string, number>();
+
+  constructor(storeOf: StoreOf) {
+    this.#storeOf = storeOf;
+  }
+
+  /** Called when a node starts. Its earlier run no longer counts. */
+  started(node: string): void {
+    this.#had.set(node, new Map());
+  }
+
+  /** What is wrong with an event of a node. */
+  event(node: string, event: NodeEvent): string | undefined {
+    if (event.type !== "mapChanged") return undefined;
+    const store = this.#storeOf(node);
+    const had = this.#had.get(node);
+    if (store === undefined || had === undefined) return undefined;
+    this.looks++;
+    const isLocal = (event as Changed).isLocal;
+    for (const { replica, number, value = 0 } of store.map.save().rows) {
+      if (replica === store.folding?.totalName) continue;
+      const [name, writer] = [`${replica}:${number}`, replicaOfSum(replica)];
+      if (isLocal && writer === store.map.replica) this.#counted.set(name, value);
+      const before = had.get(replica) ?? 0;
+      if (number < before) return `has gone back from count ${before} of ${writer} to ${number}`;
+      const counted = this.#counted.get(name);
+      if (counted !== value)
+        return `has ${value} for ${writer}:${number}, which has counted ${counted}`;
+      had.set(replica, number);
+    }
+    return undefined;
+  }
+
+  /** Sums that a live node has and that are not the latest one that any of them had. */
+  differences(live: readonly string[]): string[] {
+    const latest = new Map<string, number>();
+    for (const node of live) {
+      for (const [replica, number] of this.#had.get(node) ?? []) {
+        latest.set(replica, Math.max(number, latest.get(replica) ?? 0));
+      }
+    }
+    return live.flatMap((node) => {
+      const store = this.#storeOf(node);
+      if (store === undefined) return [];
+      const counter = store.map;
+      if (store.folding?.totalName !== undefined) return this.#wrongTotal(node, counter, latest);
+      const wrong = [...latest].find(([replica, number]) => {
+        return counter.of(replica) !== this.#counted.get(`${replica}:${number}`);
+      });
+      if (wrong === undefined) return [];
+      const [replica, number] = wrong;
+      const right = this.#counted.get(`${replica}:${number}`);
+      return [
+        `${node} has ${counter.of(replica)} of ${replicaOfSum(replica)}, which has counted ${right}`,
+      ];
+    });
+  }
+
+  /** Sums that are folded can only be checked together. */
+  #wrongTotal(node: string, counter: PNCounter, latest: Had): string[] {
+    let right = 0;
+    for (const [replica, number] of latest) right += this.#counted.get(`${replica}:${number}`) ?? 0;
+    return counter.value() === right
+      ? []
+      : [`${node} counts ${counter.value()}, expected ${right}`];
+  }
+
+  /** The contents of the stores, for a report. */
+  contents([first]: readonly string[]): string {
+    const counter = first === undefined ? undefined : this.#storeOf(first)?.map;
+    return `counters at ${counter?.value() ?? 0}`;
+  }
+}

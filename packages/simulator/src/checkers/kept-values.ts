@@ -1,0 +1,158 @@
+/**
+ * Checks maps that keep concurrent values. After the faults, all live nodes have every value that
+ * one of them had, except for those that a later writer had seen. A deletion removes only what its
+ * node had seen, and that never comes back.
+ *
+ *     a  sets x        a1
+ *     b  deletes x     b1, has seen a1          correct:  x = a2, because no later writer had seen it
+ *     a  sets x        a2, has seen a1
+ *
+ * What a writer had seen is taken from its own node at the time of the write, not from the rows of
+ * the map.
+ * @module
+ */
+import type { Dot } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  MapEvent,
+  MapStore,
+  ObservedRemoveMap,
+} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+
+type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
+type StoreOf = (node: string) => MapStore<ObservedRemoveMap> | undefined;
+
+interface Write {
+  readonly key: string;
+  readonly isDeletion: boolean;
+  /** What the writer had of that key. */
+  readonly over: readonly string[];
+}
+
+/** For one run of a node: the writes of each key that it has, and all that it ever had. */
+interface Run {
+  readonly has: Map<string, ReadonlySet<string>>;
+  readonly had: Set<string>;
+}
+
+export class KeptValues {
+  readonly name = "keptValues";
+  /** Changes that were looked at. */
+  looks = 0;
+  readonly #storeOf: StoreOf;
+  readonly #runs = new Map<string, Run>();
+  readonly #writes = new Map<string, Write>();
+  /** Writes that a later writer had seen. */
+  readonly #seenOver = new Set<string>();
+
+  constructor(storeOf: StoreOf) {
+    this.#storeOf = storeOf;
+  }
+
+  /** Called when a node starts. Its earlier run no longer counts. */
+  started(node: string): void {
+    this.#runs.set(node, { has: new Map(), had: new Set() });
+  }
+
+  /** What is wrong with an event of a node. */
+  event(node: string, event: NodeEvent): string | undefined {
+    if (event.type !== "mapChanged") return undefined;
+    const { changes, isLocal } = event as Changed;
+    const store = this.#storeOf(node);
+    const run = this.#runs.get(node);
+    if (store === undefined || run === undefined) return undefined;
+    for (const { key } of changes) {
+      this.looks++;
+      const before = run.has.get(key) ?? new Set<string>();
+      const now = new Set(store.map.siblings(key).map(nameOf));
+      if (isLocal) this.#learn(store, key, before);
+      const wrong = this.#wrong(key, before, now, run);
+      if (wrong !== undefined) return wrong;
+      run.has.set(key, now);
+      for (const write of now) run.had.add(write);
+    }
+    return undefined;
+  }
+
+  /** Values that live nodes lack, or should no longer have. */
+  differences(live: readonly string[]): string[] {
+    const there = live.filter((node) => this.#storeOf(node) !== undefined);
+    const expected = this.#expected(there);
+    return there.flatMap((node) => {
+      const has = valuesOf(this.#storeOf(node));
+      const lacks = [...expected].find(([write]) => !has.has(write));
+      if (lacks !== undefined) return [`${node} has lost ${lacks[0]} of key ${lacks[1]}`];
+      const more = [...has].find(([write]) => !expected.has(write));
+      return more === undefined ? [] : [`${node} still has ${more[0]} of key ${more[1]}`];
+    });
+  }
+
+  /** The contents of the stores, for a report. */
+  contents([first]: readonly string[]): string {
+    return `maps of ${(first === undefined ? undefined : this.#storeOf(first))?.size ?? 0} keys`;
+  }
+
+  /** A write of the node itself is the only value then, because its writer had seen all others. */
+  #learn(store: MapStore<ObservedRemoveMap>, key: string, before: ReadonlySet<string>): void {
+    const [row] = store.map.siblings(key);
+    if (row === undefined) return;
+    const isDeletion = row.value?.value === undefined;
+    this.#writes.set(nameOf(row), { key, isDeletion, over: [...before] });
+    for (const write of before) this.#seenOver.add(write);
+  }
+
+  #wrong(
+    key: string,
+    before: ReadonlySet<string>,
+    now: ReadonlySet<string>,
+    { had }: Run,
+  ): string | undefined {
+    for (const write of before) {
+      if (now.has(write) || this.#seenOver.has(write)) continue;
+      // A deletion is forgotten when all nodes have seen it.
+      if (this.#writes.get(write)?.isDeletion === true) continue;
+      return `has lost ${write} of key ${key}, which nobody had seen who wrote later`;
+    }
+    for (const write of now) {
+      if (!before.has(write) && had.has(write)) return `has ${write} of key ${key} again`;
+    }
+    return undefined;
+  }
+
+  /** All writes that live nodes ever had, without those that a later writer had seen. */
+  #expected(live: readonly string[]): ReadonlyMap<string, string> {
+    const had = new Set(live.flatMap((node) => [...(this.#runs.get(node)?.had ?? [])]));
+    const over = new Set<string>();
+    const open = [...had];
+    for (let write = open.pop(); write !== undefined; write = open.pop()) {
+      for (const older of this.#writes.get(write)?.over ?? []) {
+        if (over.has(older)) continue;
+        over.add(older);
+        open.push(older);
+      }
+    }
+    const expected = new Map<string, string>();
+    for (const write of had) {
+      const known = this.#writes.get(write);
+      if (known !== undefined && !known.isDeletion && !over.has(write)) {
+        expected.set(write, known.key);
+      }
+    }
+    return expected;
+  }
+}
+
+function nameOf({ replica, number }: Dot): string {
+  return `${replica}:${number}`;
+}
+
+/** The writes of all keys that have a value, with their keys. */
+function valuesOf(store: MapStore<ObservedRemoveMap> | undefined): ReadonlyMap<string, string> {
+  const values = new Map<string, string>();
+  for (const key of store?.keys() ?? []) {
+    for (const row of store?.map.siblings(key) ?? []) {
+      if (row.value?.value !== undefined) values.set(nameOf(row), key);
+    }
+  }
+  return values;
+}

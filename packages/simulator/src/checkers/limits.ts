@@ -1,0 +1,47 @@
+/**
+ * Checks that everything that can grow stays within its limit, at every step.
+ * @see docs/limits.md
+ * @module
+ */
+import { resolveCompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { Checker } from "./checker.ts";
+
+const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveCompositionConfig();
+/**
+ * Streams that a node opens at the same time: joins, state exchanges, healing, and pings over TCP.
+ * Generous, because this only looks for a leak.
+ */
+const MAX_DIALED = 512;
+const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MAX_DIALED;
+
+/** Queues, streams, links and the tables of membership are within their limits. */
+export class Limits implements Checker {
+  readonly name = "limits";
+  looks = 0;
+  #cluster: Cluster | undefined;
+
+  began(cluster: Cluster): void {
+    this.#cluster = cluster;
+  }
+
+  step(node: string): string | undefined {
+    const cluster = this.#cluster as Cluster;
+    const { world } = cluster;
+    if (!world.isAlive(node)) return undefined;
+    this.looks++;
+    const machine = world.machine(node);
+    let tooMuch: string | undefined;
+    machine.eachQueue((tenant, messages, bytes) => {
+      if (messages > QUEUE.maxMessages) tooMuch = `${tenant} has ${messages} messages in its queue`;
+      if (bytes > QUEUE.maxBytes) tooMuch = `${tenant} has ${bytes} bytes in its queue`;
+    });
+    cluster.membership(node).eachStore((what, size, most) => {
+      if (size > most) tooMuch = `keeps ${size} ${what}, more than ${most}`;
+    });
+    const { openLinks, openStreams } = machine;
+    if (openLinks > MAX_LINKS) return `has ${openLinks} links, more than ${MAX_LINKS}`;
+    if (openStreams > MAX_STREAMS) return `has ${openStreams} streams, more than ${MAX_STREAMS}`;
+    return tooMuch;
+  }
+}

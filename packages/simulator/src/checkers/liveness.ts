@@ -1,0 +1,39 @@
+/**
+ * Checks that all live nodes agree within a known bound after the faults, without a manual join.
+ *
+ *     detect = (2 n − 1) × probeInterval         the longest time between two probes of a member by one node (SWIM, 4.3)
+ *     settle = 2 × longest suspicion             one that runs already, and one that it causes
+ *     heal   = ceil(log2 n) × meeting + pushPullInterval × scale(n)
+ *              meeting = ceil((g + 1) / reconnectNodes) × reconnectInterval + probeInterval + 10 × gossipInterval
+ *
+ * In the worst case each node is alone when the faults stop, has g dead members on its list, and
+ * does not yet know which other nodes have died. Probe intervals are as long as local health can
+ * make them. Real runs take far less; campaigns print it.
+ * @see docs/protocols/healing.md
+ * @module
+ */
+import {
+  pushPullScale,
+  resolveMembershipConfig,
+  suspicionTimeout,
+} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipOptions } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+
+/** Ms within which `n` live nodes agree, if `gone` others will never answer. */
+export function agreementBoundMs(n: number, gone: number, options: MembershipOptions): number {
+  const config = resolveMembershipConfig(options);
+  const { probeIntervalMs, suspicionMult, suspicionMaxTimeoutMult, reconnectNodes } = config;
+  const known = n + gone;
+  const slowestMs = probeIntervalMs * config.awarenessMaxMultiplier;
+  const detectMs = (2 * known - 1) * probeIntervalMs + slowestMs;
+  const settleMs = 2 * suspicionMaxTimeoutMult * suspicionTimeout(suspicionMult, known, slowestMs);
+  const rounds = Math.ceil((gone + 1) / reconnectNodes);
+  const meetingMs = rounds * config.reconnectIntervalMs + slowestMs + 10 * config.gossipIntervalMs;
+  const healMs = bits(n) * meetingMs + config.pushPullIntervalMs * pushPullScale(known);
+  return detectMs + settleMs + healMs;
+}
+
+/** ceil(log2 n). */
+function bits(n: number): number {
+  return n <= 1 ? 0 : 32 - Math.clz32(n - 1);
+}

@@ -1,0 +1,73 @@
+/**
+ * Checks broadcasts. No node gets a publication twice, or one that no node has published. After the
+ * faults, all nodes that were there all the time have the same publications.
+ * @module
+ */
+import type {
+  Delivered,
+  PublicationId,
+} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { WorldEvent } from "../world/world-options.ts";
+import type { Checker } from "./checker.ts";
+
+interface Publication {
+  readonly payload: string;
+  /** Nodes that have it, with the run in which they got it. */
+  readonly runs: Set<string>;
+  /** The runs of all nodes when the first one got it. */
+  readonly witnesses: readonly string[];
+}
+
+export class Promises implements Checker {
+  readonly name = "promises";
+  looks = 0;
+  /** Number of starts of each node. */
+  readonly #starts = new Map<string, number>();
+  readonly #publications = new Map<string, Publication>();
+
+  started(node: string): void {
+    this.#starts.set(node, (this.#starts.get(node) ?? 0) + 1);
+  }
+
+  event({ node, event }: WorldEvent): string | undefined {
+    if (event.type !== "delivered") return undefined;
+    this.looks++;
+    const { origin, payload } = event as Delivered;
+    const what = describe(event as Delivered);
+    const run = this.#runOf(node);
+    const text = payload.join();
+    const got = this.#publications.get(what);
+    if (got === undefined) {
+      if (origin !== node) return `got ${what}, which ${origin} has not published`;
+      const witnesses = [...this.#starts.keys()].map((name) => this.#runOf(name));
+      this.#publications.set(what, { payload: text, runs: new Set([run]), witnesses });
+      return undefined;
+    }
+    if (got.payload !== text) return `got ${what} with other bytes than ${origin} has published`;
+    if (got.runs.has(run)) return `got ${what} twice`;
+    got.runs.add(run);
+    return undefined;
+  }
+
+  /**
+   * Publications that a live node has, and that another one lacks although it was there all the
+   * time.
+   */
+  missing(isThere: (node: string) => boolean): string[] {
+    const there = [...this.#starts.keys()].filter(isThere);
+    const runs = new Set(there.map((name) => this.#runOf(name)));
+    return [...this.#publications].flatMap(([what, { runs: having, witnesses }]) => {
+      if (![...having].some((run) => runs.has(run))) return [];
+      const owed = witnesses.filter((run) => runs.has(run) && !having.has(run));
+      return owed.map((run) => `${run} has not got ${what}`);
+    });
+  }
+
+  #runOf(node: string): string {
+    return `${node} run ${this.#starts.get(node) ?? 1}`;
+  }
+}
+
+function describe({ origin, epoch, number }: PublicationId): string {
+  return `publication ${number} of ${origin} (epoch ${epoch})`;
+}

@@ -1,0 +1,114 @@
+/**
+ * Checks the state of members. A node has the present value of each key of an owner, or knows that
+ * its copy is older. No node has a version that the owner never wrote. After the faults, all nodes
+ * have the same state.
+ * @module
+ */
+import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  StateDigest,
+  StateChanged,
+  StateRow,
+} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import type { WorldEvent } from "../world/world-options.ts";
+import type { Checker } from "./checker.ts";
+
+/** What the checker reads from a node's machine. */
+export interface StateReader {
+  standing(owner: string): StateDigest | undefined;
+  of(owner: string, now: Instant): StateRow[];
+  owners(): string[];
+}
+
+interface Written extends StateDigest {
+  readonly rows: readonly StateRow[];
+}
+
+interface NodeState {
+  /** The node's name in the cluster. */
+  readonly member: string;
+  readonly machine: StateReader;
+}
+
+export class Scuttlebutt implements Checker {
+  readonly name = "scuttlebutt";
+  looks = 0;
+  /** The machine of each node's latest run. */
+  readonly #states = new Map<string, NodeState>();
+  /** What each owner has written, after its latest step that changed it. */
+  readonly #written = new Map<string, Written>();
+  /** Names that two nodes have: what one of them writes, the other lacks. */
+  readonly #contested = new Set<string>();
+
+  /** A run of a node begins, with this machine. */
+  made(node: string, member: string, machine: StateReader): void {
+    this.#states.set(node, { member, machine });
+    for (const [other, state] of this.#states) {
+      if (other !== node && state.member === member) this.#contested.add(member);
+    }
+  }
+
+  event({ node, event, at }: WorldEvent): string | undefined {
+    if (event.type !== "stateChanged") return undefined;
+    const { owner } = event as StateChanged;
+    const state = this.#states.get(node);
+    if (state === undefined) return undefined;
+    if (state.member === owner) {
+      this.#note(state, at);
+      return undefined;
+    }
+    return this.#violation(state, owner, at);
+  }
+
+  /** Differences between live nodes after they had enough time. */
+  missing(isThere: (node: string) => boolean, at: Instant): string[] {
+    const there = [...this.#states].filter(([node]) => isThere(node));
+    const members = new Set(there.map(([, { member }]) => member));
+    const missing: string[] = [];
+    for (const [node, { machine }] of there) {
+      for (const owner of machine.owners()) {
+        if (members.has(owner)) continue;
+        missing.push(`${node} reads the state of ${owner}, who is gone`);
+      }
+      for (const [, { member: owner, machine: own }] of there) {
+        const [ours, theirs] = [textOf(own.of(owner, at)), textOf(machine.of(owner, at))];
+        if (ours === theirs || this.#contested.has(owner)) continue;
+        missing.push(`${node} has ${theirs || "nothing"} of ${owner}: ${ours}`);
+      }
+    }
+    return missing;
+  }
+
+  #note({ member, machine }: NodeState, at: Instant): void {
+    const standing = machine.standing(member);
+    if (standing !== undefined) {
+      this.#written.set(member, { ...standing, rows: machine.of(member, at) });
+    }
+  }
+
+  #violation({ machine }: NodeState, owner: string, at: Instant): string | undefined {
+    const written = this.#written.get(owner);
+    const known = machine.standing(owner);
+    if (written === undefined || known === undefined || this.#contested.has(owner))
+      return undefined;
+    if (known.generation !== written.generation) return undefined;
+    this.looks++;
+    const held = new Map(machine.of(owner, at).map((row) => [row.key, row]));
+    for (const { key, version, value } of written.rows) {
+      if (version > known.version) break;
+      const own = held.get(key);
+      if (own?.version !== version) {
+        const what = own === undefined ? "not at all" : `as of ${own.version}`;
+        return `has ${key} of ${owner} ${what}, was told all up to ${known.version}, and it was written at ${version}`;
+      }
+      if (own.value.join() !== value.join()) {
+        return `has ${key} of ${owner}, written at ${version}, with other bytes than it was written with`;
+      }
+    }
+    return undefined;
+  }
+}
+
+function textOf(rows: readonly StateRow[]): string {
+  return rows.map(({ key, version, value }) => `${key}@${version}=${value.length}`).join(" ");
+}

@@ -1,0 +1,173 @@
+/**
+ * Checks that the events of a node about members fit together.
+ *
+ *     unknown ── join ──▶ alive ── suspect ──▶ suspect ── fail ──▶ gone ── join ──▶ alive
+ *                           │ ◀── alive ───────── │                 ▲       (a higher incarnation)
+ *                           └──── fail, leave ────┴─────────────────┘
+ *
+ * @module
+ */
+import type {
+  MembershipEvent,
+  MemberState,
+  MemberView,
+} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { WorldEvent } from "../world/world-options.ts";
+import type { Checker } from "./checker.ts";
+
+/** The last event of an observer's present run about a member. */
+interface LastEvent {
+  readonly state: MemberState;
+  readonly incarnation: number;
+}
+
+/**
+ * A member is compared at once after an event about it. The whole table is compared at most this
+ * often. That costs one step for each member.
+ */
+const WHOLE_TABLE_MS = 200;
+
+type MemberEventType = Exclude<MembershipEvent["type"], "conflict">;
+
+/** States from which each event may lead, and the new state. */
+const TRANSITIONS: Readonly<
+  Record<
+    MemberEventType,
+    { readonly from: readonly (MemberState | undefined)[]; readonly to: MemberState }
+  >
+> = {
+  join: { from: [undefined, "dead", "left"], to: "alive" },
+  suspect: { from: ["alive"], to: "suspect" },
+  alive: { from: ["suspect"], to: "alive" },
+  update: { from: ["alive"], to: "alive" },
+  leave: { from: ["alive", "suspect", "dead"], to: "left" },
+  fail: { from: ["alive", "suspect"], to: "dead" },
+};
+
+/**
+ * Each event follows from the earlier events of the observer, comes once, and never lowers an
+ * incarnation.
+ */
+export class Stories implements Checker {
+  readonly name = "stories";
+  looks = 0;
+  #cluster: Cluster | undefined;
+  /** By observer, then by member. */
+  readonly #lastEvents = new Map<string, Map<string, LastEvent>>();
+
+  began(cluster: Cluster): void {
+    this.#cluster = cluster;
+  }
+
+  started(node: string): void {
+    this.#lastEvents.set(node, new Map());
+  }
+
+  event({ node, event }: WorldEvent): string | undefined {
+    const { type, member } = event as MembershipEvent;
+    const transition = TRANSITIONS[type as MemberEventType] as
+      | (typeof TRANSITIONS)[MemberEventType]
+      | undefined;
+    if (transition === undefined) return undefined;
+    this.looks++;
+    const reported = this.#lastEventsOf(node);
+    const { name, incarnation } = member;
+    const before = reported.get(name);
+    reported.set(name, { state: transition.to, incarnation });
+    const what = `says ${type} of ${name}, incarnation ${incarnation}`;
+    const isItself = name === (this.#cluster as Cluster).memberNameOf(node);
+    if (isItself) return this.#ofItself(type, what);
+    if (member.state !== transition.to) return `${what}, whose state is ${member.state}`;
+    if (!transition.from.includes(before?.state)) {
+      return `${what}, which was ${before?.state ?? "unknown"}`;
+    }
+    if (before === undefined) return undefined;
+    if (incarnation < before.incarnation) return `${what}: has said ${before.incarnation} before`;
+    if (type === "join" && incarnation === before.incarnation) {
+      return `${what}, which was ${before.state} under the same incarnation`;
+    }
+    return undefined;
+  }
+
+  #ofItself(type: string, what: string): string | undefined {
+    if (type === "suspect" || type === "fail") return `${what}: of itself`;
+    return undefined;
+  }
+
+  #lastEventsOf(node: string): Map<string, LastEvent> {
+    let reported = this.#lastEvents.get(node);
+    if (reported === undefined) this.#lastEvents.set(node, (reported = new Map()));
+    return reported;
+  }
+}
+
+/**
+ * The events of a node, applied to an empty table, give the node's own table. There are two
+ * exceptions without events: members that are long gone, and incarnations that rose while
+ * everything else stayed.
+ */
+export class Replay implements Checker {
+  readonly name = "replay";
+  looks = 0;
+  #cluster: Cluster | undefined;
+  /** By observer: each member as its events describe it. */
+  readonly #tables = new Map<string, Map<string, string>>();
+  /** Observers with events since the last comparison, and the members in them. */
+  readonly #changed = new Map<string, string[]>();
+  /** Time of the last comparison of each observer's whole table. */
+  readonly #comparedAt = new Map<string, number>();
+
+  began(cluster: Cluster): void {
+    this.#cluster = cluster;
+  }
+
+  started(node: string): void {
+    this.#tables.set(node, new Map());
+  }
+
+  event({ node, event }: WorldEvent): string | undefined {
+    const { type, member } = event as MembershipEvent;
+    if (member === undefined || !(type in TRANSITIONS)) return undefined;
+    const { name } = member;
+    if (name === (this.#cluster as Cluster).memberNameOf(node)) return undefined;
+    let table = this.#tables.get(node);
+    if (table === undefined) this.#tables.set(node, (table = new Map()));
+    table.set(name, describe(member));
+    const changed = this.#changed.get(node);
+    if (changed === undefined) this.#changed.set(node, [name]);
+    else changed.push(name);
+    return undefined;
+  }
+
+  step(node: string): string | undefined {
+    const changed = this.#changed.get(node);
+    if (changed === undefined) return undefined;
+    this.#changed.delete(node);
+    const cluster = this.#cluster as Cluster;
+    const { now } = cluster.world;
+    if (!cluster.world.isAlive(node)) return undefined;
+    this.looks++;
+    const membership = cluster.membership(node);
+    const isDue = now - (this.#comparedAt.get(node) ?? -Infinity) >= WHOLE_TABLE_MS;
+    if (isDue) this.#comparedAt.set(node, now);
+    const own = cluster.memberNameOf(node);
+    const members = isDue ? membership.members() : changed.map((name) => membership.member(name));
+    const table = this.#tables.get(node) as Map<string, string>;
+    for (const member of members) {
+      if (member === undefined || member.name === own) continue;
+      const reported = table.get(member.name);
+      const is = describe(member);
+      if (reported !== is) {
+        return `holds ${member.name} for ${is}, but has told ${reported ?? "nothing of it"}`;
+      }
+    }
+    return undefined;
+  }
+}
+
+function describe({ state, address, tags }: MemberView): string {
+  if (tags.size === 0) return `${state} at ${address}`;
+  const sorted = [...tags].map(([key, value]) => ` ${key}=${value}`).toSorted();
+  return `${state} at ${address}${sorted.join("")}`;
+}

@@ -1,0 +1,71 @@
+/**
+ * Checks aggregates. One epoch after the faults, every live node knows the mean, the count and the
+ * extremes of all live nodes.
+ *
+ *     calm ── an epoch with loss and deaths ── an epoch without ──▶ result: within the error
+ *
+ * @module
+ */
+import type {
+  Aggregated,
+  AggregateResult,
+} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
+
+/** Allowed error of a mean, relative to the range of values. A correct epoch stays below it. */
+const MEAN_ERROR = 0.01;
+/** Allowed relative error of a count. A count converges more slowly than a mean. */
+const COUNT_ERROR = 0.05;
+
+/** Where the checker finds values and results of aggregates. */
+export interface TotalsSubject {
+  /** The value that a node contributes. */
+  valueOf(node: string): number;
+  /** The latest result of a node. */
+  resultOf(node: string): AggregateResult | undefined;
+}
+
+export class Totals {
+  readonly name = "totals";
+  /** Results that were looked at. */
+  looks = 0;
+  readonly #subject: TotalsSubject;
+
+  constructor(subject: TotalsSubject) {
+    this.#subject = subject;
+  }
+
+  /**
+   * What is wrong with an event of a node, also during faults: a result is always within the range
+   * of real values.
+   */
+  event(event: NodeEvent): string | undefined {
+    if (event.type !== "aggregated") return undefined;
+    this.looks++;
+    const { min, max, mean, variance, count = 1 } = (event as Aggregated).result;
+    const isSound = min <= max && Number.isFinite(mean) && variance >= 0 && count > 0;
+    return isSound ? undefined : `tells mean ${mean}, min ${min}, max ${max}, count ${count}`;
+  }
+
+  /** Live nodes with a wrong result. */
+  wrong(live: readonly string[]): string[] {
+    const values = live.map((node) => this.#subject.valueOf(node));
+    const [min, max] = [Math.min(...values), Math.max(...values)];
+    const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+    return live.flatMap((node) => {
+      this.looks++;
+      const result = this.#subject.resultOf(node);
+      if (result === undefined) return [`${node} knows no result`];
+      const { count = 0 } = result;
+      const off = [
+        Math.abs(result.mean - mean) > MEAN_ERROR * (max - min) &&
+          `mean ${result.mean}, not ${mean}`,
+        Math.abs(count - live.length) > COUNT_ERROR * live.length &&
+          `count ${count}, not ${live.length}`,
+        result.min !== min && `min ${result.min}, not ${min}`,
+        result.max !== max && `max ${result.max}, not ${max}`,
+      ].filter((text) => text !== false);
+      return off.length === 0 ? [] : [`${node} in epoch ${result.epoch}: ${off.join(", ")}`];
+    });
+  }
+}

@@ -1,0 +1,382 @@
+/**
+ * A world whose nodes are members of one cluster, with questions about the whole cluster.
+ * @module
+ */
+import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
+import type { CompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
+import { HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Address,
+  Command,
+  Incarnation,
+  Instant,
+  Tenant,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  LATEST_PROTOCOL,
+  Membership,
+  resolveMembershipConfig,
+} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type {
+  MembershipCommand,
+  MembershipConfig,
+  MembershipOptions,
+  MembershipOutcome,
+  MemberView,
+  Tags,
+} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { StateCommand } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import { MemberViews } from "./member-views.ts";
+import type { Disagreement } from "./member-views.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+import type { Secrets } from "../secrets/secrets.ts";
+import { World } from "../world/world.ts";
+import type { WorldOptions } from "../world/world-options.ts";
+
+/** Options of `Cluster`. */
+export interface ClusterWorldOptions extends WorldOptions {
+  /** The same for every node. @default the preset "lan" */
+  readonly membership?: MembershipOptions;
+  /** Tenants of every node beside membership. @default none */
+  readonly tenants?: (
+    context: NodeContext,
+    membership: Membership,
+    node: string,
+  ) => readonly Tenant[];
+  /**
+   * Limits for packets, queues and streams; called once for each node. @default the defaults for
+   * all
+   */
+  readonly composition?: (node: string) => Partial<CompositionConfig>;
+  /**
+   * Called at every start of a node, before its first event, with what an earlier run has stored.
+   */
+  readonly onStart?: (node: string, kept: unknown) => void;
+  /** What the application of a node has stored when the node crashes. @default nothing */
+  readonly keep?: (node: string) => unknown;
+  /** What remains of that if the write was interrupted. @default nothing */
+  readonly tear?: (kept: unknown) => unknown;
+  /** Names of the seeds of every node. @default none */
+  readonly seeds?: readonly string[];
+  /** Keys and labels that can change; replaces `envelopes`. @default nothing */
+  readonly secrets?: Secrets;
+}
+
+/** What an application finds on its disk. */
+interface StoredData {
+  readonly others: readonly Address[];
+  readonly kept: unknown;
+}
+
+type Joined = Extract<MembershipOutcome, { readonly type: "joined" }>;
+
+/** Ms between two checks whether all agree. A tenth of the gossip interval of `local`. */
+const AGREEMENT_STEP_MS = 10;
+/** Ms after which a node that has not joined tries again, as applications do. A few round trips. */
+const JOIN_AGAIN_MS = 250;
+/** Number of addresses that an application stores. Enough that one of them lives. */
+const REMEMBERED_ADDRESSES = 8;
+
+export class Cluster {
+  readonly world: World;
+  readonly #options: MembershipOptions;
+  /** The seeds, resolved when the first node is added. */
+  #config: MembershipConfig | undefined;
+  readonly #seeds: readonly string[];
+  readonly #tenants: ClusterWorldOptions["tenants"];
+  readonly #onStart: ClusterWorldOptions["onStart"];
+  readonly #keep: ClusterWorldOptions["keep"];
+  readonly #tear: ClusterWorldOptions["tear"];
+  readonly #composition: ClusterWorldOptions["composition"];
+  /** The membership of each node's latest run. */
+  readonly #memberships = new Map<string, Membership>();
+  readonly #left = new Set<string>();
+  /** The nodes through which others join until they have reached one. */
+  readonly #forming = new Map<string, string>();
+  /** The names of the nodes in the cluster. */
+  readonly #memberNames = new Map<string, string>();
+  readonly #startedAt = new Map<string, Instant>();
+  readonly #secrets: Secrets | undefined;
+  /** Versions of memberlist's protocol: of the installed program, and of the running one. */
+  readonly #installed = new Map<string, number>();
+  readonly #running = new Map<string, number>();
+  #oldStarts = 0;
+  readonly #views: MemberViews;
+  #commands = 0;
+  #publications = 0;
+  #stateChanges = 0;
+
+  constructor(options: ClusterWorldOptions) {
+    const { secrets } = options;
+    this.#secrets = secrets;
+    this.world = new World({
+      ...options,
+      ...(secrets !== undefined && { envelopes: (name: string) => secrets.envelopesOf(name) }),
+      onEvent: (event) => {
+        if (event.event.type === "seedsWanted") this.#nameSeeds(event.node);
+        if (event.event.type === "joined") this.#formed(event.node, event.event as Joined);
+        options.onEvent?.(event);
+      },
+    });
+    this.#views = new MemberViews(this.world, (name) => this.membership(name));
+    this.#options = options.membership ?? {};
+    this.#seeds = options.seeds ?? [];
+    this.#tenants = options.tenants;
+    this.#onStart = options.onStart;
+    this.#keep = options.keep;
+    this.#tear = options.tear;
+    this.#composition = options.composition;
+  }
+
+  /**
+   * Adds a node that has not joined. Its application stores the addresses of members that it saw
+   * alive. If the node is restarted with memory, it joins through them.
+   * @param as its name in the cluster @default `name`
+   */
+  add(
+    name: string,
+    tags: Tags = new Map<string, string>(),
+    address?: Address,
+    as: string = name,
+  ): void {
+    this.#memberNames.set(name, as);
+    this.world.add(name, {
+      name: as,
+      remember: (): StoredData => ({ others: this.#othersOf(name), kept: this.#keep?.(name) }),
+      tear: (memory): StoredData => {
+        const { others, kept } = memory as StoredData;
+        return { others: torn(others), kept: this.#tear?.(kept) };
+      },
+      tenants: (context) => {
+        const { peers, epochSeconds, now } = context;
+        // A restored machine continues the same run, which may have left already.
+        const isNew = this.#startedAt.get(name) !== now;
+        const stored = context.memory as StoredData | undefined;
+        if (isNew) this.#begin(name, stored?.kept);
+        const membership = new Membership({
+          name: as,
+          address: context.address,
+          peers,
+          tags,
+          config: (this.#config ??= resolveMembershipConfig(this.#options)),
+          hasSeeds: this.#seeds.length > 0,
+          // A clock can be set back before 1970, but incarnations begin at 1.
+          firstIncarnation: Math.max(1, epochSeconds) as Incarnation,
+          protocol: this.#running.get(name),
+          now,
+        });
+        this.#memberships.set(name, membership);
+        if (isNew) this.#rejoin(name, stored?.others ?? []);
+        this.#startedAt.set(name, now);
+        return [membership, ...(this.#tenants?.(context, membership, name) ?? [])];
+      },
+      ...(address !== undefined && { address }),
+      ...(this.#composition !== undefined && { config: this.#composition(name) }),
+    });
+  }
+
+  /** Options of membership, the same for every node. */
+  get options(): MembershipOptions {
+    return this.#options;
+  }
+
+  /**
+   * Keys and labels of the nodes. @throws HearsayError `ERR_STATE` if the cluster was made with
+   * `envelopes`
+   */
+  get secrets(): Secrets {
+    if (this.#secrets !== undefined) return this.#secrets;
+    throw new HearsayError("ERR_STATE", "the keys and labels of this cluster cannot be changed");
+  }
+
+  /** Whether nodes have keys or labels, which can differ. */
+  get hasSecrets(): boolean {
+    return this.#secrets?.isOn === true;
+  }
+
+  /** Counters of all faults: between nodes, of nodes, and of their keys and programs. */
+  get faultCounts(): Readonly<Record<string, number>> {
+    const { datagrams: _, datagramBytes: __, ...network } = this.world.counts;
+    const namesakes = [...this.#memberNames].filter(([node, name]) => node !== name).length;
+    const ofNodes = { ...this.world.nodeCounts, oldStarts: this.#oldStarts, namesakes };
+    return { ...network, ...ofNodes, ...this.#secrets?.counts };
+  }
+
+  /**
+   * Installs another program on a node. From its next start on, it has memberlist's protocol up to
+   * this version.
+   */
+  setProgram(name: string, protocol: number): void {
+    this.world.addressOf(name);
+    this.#installed.set(name, protocol);
+  }
+
+  /** Adds the nodes. All join the first one, and try again if a stream is lost. */
+  form(names: readonly string[]): void {
+    for (const name of names) this.add(name);
+    const [first, ...others] = names;
+    for (const name of others) {
+      this.#forming.set(name, first as string);
+      this.join(name, [first as string]);
+    }
+  }
+
+  #formed(name: string, { contacted }: Joined): void {
+    const via = this.#forming.get(name);
+    if (via === undefined) return;
+    if (contacted.length > 0) this.#forming.delete(name);
+    else {
+      this.world.after(JOIN_AGAIN_MS, () => {
+        if (this.world.isAlive(name)) this.join(name, [via]);
+      });
+    }
+  }
+
+  /** Makes a node join others. */
+  join(name: string, via: readonly string[]): void {
+    const addresses = via.map((other) => this.world.addressOf(other));
+    this.#command(name, (id) => ({ type: "join", id, addresses }));
+  }
+
+  /** Publishes a value that no other publication has, on the topic of the cluster. */
+  publish(name: string): void {
+    const payload = encodeUtf8(`${name} ${++this.#publications}`);
+    this.world.command(name, "plumtree", { type: "publish", topic: "t", payload } as Command);
+  }
+
+  /** Makes a node set one of four keys of its state, or delete it. Some values fit no packet. */
+  tell(name: string): void {
+    const count = ++this.#stateChanges;
+    const key = `k${count % 4}`;
+    const value = encodeUtf8(`${name} ${count}`.padEnd(count % 7 === 0 ? 3000 : 0));
+    const command: StateCommand =
+      count % 5 === 0 ? { type: "delete", key } : { type: "set", key, value, ttlMs: 0 };
+    this.world.command(name, "state", command);
+  }
+
+  /** Makes a node leave. It no longer counts as a live member, although its process runs. */
+  leave(name: string): void {
+    this.#command(name, (id) => ({ type: "leave", id }));
+    this.#left.add(name);
+  }
+
+  /** Replaces the tags of a node. */
+  setTags(name: string, tags: Tags): void {
+    this.#command(name, (id) => ({ type: "setTags", id, tags }));
+  }
+
+  /** The membership machine of a node. */
+  membership(name: string): Membership {
+    const membership = this.#memberships.get(name);
+    invariant(membership !== undefined, `no member is named ${name}`);
+    return membership;
+  }
+
+  /** The name of a node in the cluster. */
+  memberNameOf(node: string): string {
+    return this.#memberNames.get(node) ?? node;
+  }
+
+  /** All members that a node knows, by name. */
+  members(name: string): readonly MemberView[] {
+    return this.membership(name).members();
+  }
+
+  /** Nodes that run, are not paused, and have not left. */
+  get live(): readonly string[] {
+    const { world } = this;
+    return world.names.filter((name) => {
+      return world.isAlive(name) && !world.isPaused(name) && !this.#left.has(name);
+    });
+  }
+
+  /** Paused nodes: other nodes may see them alive or dead. */
+  get unclear(): readonly string[] {
+    return this.world.names.filter((name) => this.world.isPaused(name));
+  }
+
+  /**
+   * Differences between the views of live nodes: members, incarnations, states, addresses and tags.
+   * Dead, left and forgotten members count as gone.
+   */
+  disagreements(): Disagreement[] {
+    return this.#views.disagreements(this.live, this.#memberNamesOf(this.world.names));
+  }
+
+  /** Whether every live node sees every live node alive and alike, and all others gone. */
+  get agreed(): boolean {
+    const { live } = this;
+    const unclear = this.#memberNamesOf(this.unclear);
+    return this.#views.isWhole(live, this.#memberNamesOf(live), unclear);
+  }
+
+  /** Whether all of these nodes see each other alive and alike. */
+  agreedAmong(names: readonly string[]): boolean {
+    return this.#views.isAmong(names);
+  }
+
+  /**
+   * Lets time pass until the cluster, or these nodes, agree. Checks every 10 ms; returns false if
+   * they do not within `maxMs`.
+   */
+  runUntilAgreed(maxMs: number, among?: readonly string[]): boolean {
+    const { world } = this;
+    const end = world.now + maxMs;
+    while (!(among === undefined ? this.agreed : this.agreedAmong(among))) {
+      if (world.now >= end) return false;
+      world.run(Math.min(AGREEMENT_STEP_MS, end - world.now));
+    }
+    return true;
+  }
+
+  /** A run of a node begins. */
+  #begin(name: string, kept: unknown): void {
+    const protocol = this.#installed.get(name) ?? LATEST_PROTOCOL;
+    if (protocol < LATEST_PROTOCOL) this.#oldStarts++;
+    this.#running.set(name, protocol);
+    this.#secrets?.started(name, protocol);
+    this.#left.delete(name);
+    this.#onStart?.(name, kept);
+  }
+
+  #othersOf(name: string): Address[] {
+    const others = this.members(name).filter((member) => {
+      return member.state === "alive" && member.address !== this.world.addressOf(name);
+    });
+    return others.slice(0, REMEMBERED_ADDRESSES).map((member) => member.address);
+  }
+
+  /** Joins through stored addresses, as an application does. */
+  #rejoin(name: string, addresses: readonly Address[]): void {
+    if (addresses.length === 0) return;
+    this.world.after(0, () => {
+      if (this.world.isAlive(name)) this.#command(name, (id) => ({ type: "join", id, addresses }));
+    });
+  }
+
+  #memberNamesOf(names: readonly string[]): string[] {
+    return names.map((name) => this.memberNameOf(name));
+  }
+
+  /** Resolves the seeds again, as a host does. */
+  #nameSeeds(node: string): void {
+    this.world.after(0, () => {
+      if (!this.world.isAlive(node)) return;
+      const addresses = this.#seeds.map((seed) => this.world.addressOf(seed));
+      this.world.command(node, "membership", { type: "askSeeds", addresses } as MembershipCommand);
+    });
+  }
+
+  #command(name: string, command: (id: number) => MembershipCommand): void {
+    this.world.command(name, "membership", command(++this.#commands));
+  }
+}
+
+/**
+ * A list of addresses whose write was interrupted: half of it, and the last one without a port.
+ */
+function torn(addresses: readonly Address[] = []): readonly Address[] {
+  const half = addresses.slice(0, (addresses.length + 1) >> 1);
+  const last = half.pop();
+  return last === undefined ? half : [...half, last.replace(/:\d+$/, ":7") as Address];
+}

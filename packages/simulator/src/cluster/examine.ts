@@ -1,0 +1,43 @@
+/**
+ * Diagnoses a simulated cluster as a real one: nodes try to reach each other, then the reports are
+ * compared.
+ * @module
+ */
+import { diagnose, reportOf } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import type { Finding } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
+import type { PathTried } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Cluster } from "./cluster.ts";
+
+/** Longer than a test of a path takes with any preset. */
+const TRIALS_MS = 15_000;
+/** First id of these commands, far from those of the cluster itself. */
+const FIRST_TRIAL = 1_000_000_000;
+
+/**
+ * Finds what is wrong, as far as these nodes can tell. This takes some seconds of virtual time.
+ */
+export function diagnoseCluster(cluster: Cluster, asked: readonly string[]): readonly Finding[] {
+  const { world } = cluster;
+  const since = world.events.length;
+  const running = asked.filter((node) => world.isAlive(node) && !world.isPaused(node));
+  const begun = running.map((node) => ({ node, members: cluster.members(node) }));
+  let id = FIRST_TRIAL;
+  for (const { node, members } of begun) {
+    const own = cluster.memberNameOf(node);
+    for (const { name, state } of members) {
+      if (name === own || state === "left") continue;
+      world.command(node, "membership", { type: "tryPath", id: id++, name } as Command);
+    }
+  }
+  world.run(TRIALS_MS);
+  const tried = world.events.slice(since).filter(({ event }) => event.type === "pathTried");
+  const reports = begun.map(({ node, members }) => {
+    const trials = tried
+      .filter((line) => line.node === node)
+      .map(({ event }) => event as PathTried);
+    const now = world.clockOf(node);
+    return reportOf(cluster.membership(node), world.troubles(node), trials, members, now);
+  });
+  return diagnose({ reports, silent: [] });
+}

@@ -1,0 +1,54 @@
+/**
+ * What an arbiter must do, as cases to run: for ours, and for yours.
+ *
+ * The suite needs no test runner: each case is a name and a function that rejects if the arbiter breaks the rule. It cannot crash
+ * your store, so it does not show that writes are durable.
+ *
+ * @example
+ * const subject = {
+ *   make: async () => {
+ *     const store = await emptyStore();
+ *     return { connect: () => myArbiter(store), close: () => store.drop() };
+ *   },
+ * };
+ * for (const { name, run } of arbiterConformance(subject)) test(name, run);
+ * @module
+ */
+import type { Arbiter } from "../../../hearsay/src/core/kernel/index.ts";
+import { ARBITER_RULES } from "./arbiter-rules.ts";
+
+/** An empty store, for one case. */
+export interface ArbiterStage {
+  /** One more arbiter on this store, as another process would have it. */
+  connect(): Arbiter;
+  /** Called after the case, also after one that has failed. */
+  close?(): Promise<void> | void;
+}
+
+/** Makes the arbiters under test. */
+export interface ArbiterSubject {
+  /** A store without records. */
+  make(): ArbiterStage | Promise<ArbiterStage>;
+}
+
+/** One test of the suite. */
+export interface ArbiterCase {
+  readonly name: string;
+  /** Rejects with what went wrong. */
+  run(): Promise<void>;
+}
+
+/** All rules of `Arbiter`. */
+export function arbiterConformance(subject: ArbiterSubject): readonly ArbiterCase[] {
+  return ARBITER_RULES.map(([name, check]) => ({
+    name,
+    run: async () => {
+      const stage = await subject.make();
+      try {
+        await check(() => stage.connect());
+      } finally {
+        await stage.close?.();
+      }
+    },
+  }));
+}

@@ -1,0 +1,193 @@
+/**
+ * Wraps the tenant under test: passes inputs and effects on, and records violations of the contract.
+ *
+ *     node ── input ──▶ spy ── input ──▶ tenant
+ *      ▲                │ ▲                │
+ *      └─── effects ────┘ └─── effects ────┘
+ *
+ * Effects return nothing: so the spy can collect those of an input, and pass them on when the tenant has returned.
+ * @module
+ */
+import {
+  RecordedEffects,
+  restoreState,
+  saveState,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  ExchangeId,
+  ExchangeInput,
+  Instant,
+  Peers,
+  Rng,
+  Saved,
+  SessionEffects,
+  SessionInput,
+  Tenant,
+  TenantInput,
+  TenantWire,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import { writePlain } from "../../../hearsay/src/core/recording/index.ts";
+import { freeze } from "./plain-values.ts";
+import { EffectsCheck, perform } from "./tenant-effects.ts";
+import { StreamTurns } from "./tenant-streams.ts";
+import type { TenantTrial } from "./tenant-trial.ts";
+
+/**
+ * A timeout that comes so much later is late: the node was paused. A quarter of the pause in the
+ * story.
+ */
+const LATE_MS = 1000;
+/** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */
+const MAX_TIMEOUTS_AT_ONCE = 1000;
+/** What received bytes are overwritten with. */
+const POISON = 0xa5;
+
+export class TenantSpy implements Tenant {
+  readonly name: string;
+  readonly #tenant: Tenant;
+  readonly #node: string;
+  readonly #trial: TenantTrial;
+  private readonly check: EffectsCheck;
+  /** Streams that the trial has broken. */
+  private readonly broken = new Set<ExchangeId>();
+  private readonly turns = new StreamTurns();
+  #timeoutsAtOnce = 0;
+
+  constructor(tenant: Tenant, node: string, peers: Peers, trial: TenantTrial) {
+    this.name = tenant.name;
+    this.#tenant = tenant;
+    this.#node = node;
+    this.#trial = trial;
+    this.check = new EffectsCheck(tenant.wire, peers, trial);
+  }
+
+  get wire(): TenantWire {
+    return this.#tenant.wire;
+  }
+
+  get deadline(): Instant {
+    return this.#tenant.deadline;
+  }
+
+  /** The tenant's state, as text. */
+  get state(): string {
+    return writePlain(this.#tenant.save?.());
+  }
+
+  handle(input: TenantInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    if ("exchange" in input) this.#onStream(input, now, rng, effects);
+    else this.#pass(input, now, rng, effects);
+    const { earlyTimeouts } = this.#trial.options;
+    if (now < this.deadline && this.#trial.happens(earlyTimeouts)) this.#timeoutEarly(now);
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    const asked = new RecordedEffects();
+    this.#tenant.handleSession?.(input, now, rng, asked);
+    for (const effect of asked.take()) {
+      this.check.check(effect, false);
+      this.#trial.log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
+      perform(effect, effects);
+    }
+  }
+
+  /** The tenant is saved by its own methods, which are under test. It may be an object literal. */
+  save(): Saved {
+    return [needed(this.#tenant, "save").call(this.#tenant), saveState(this)];
+  }
+
+  restore(saved: Saved): void {
+    const [tenant, own] = saved as [Saved, Saved];
+    needed(this.#tenant, "restore").call(this.#tenant, tenant);
+    restoreState(this, own);
+  }
+
+  /** An input about a stream; or in its place the news that the stream has failed. */
+  #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    const { exchange, type } = input;
+    if (this.broken.has(exchange)) return;
+    const mayFail = type !== "accepted" && type !== "failed";
+    if (mayFail && this.#trial.happens(this.#trial.options.failures)) {
+      this.broken.add(exchange);
+      effects.abort(exchange);
+      return this.#pass({ type: "failed", exchange, reason: "reset" }, now, rng, effects);
+    }
+    if (type === "failed" && input.reason === "timedOut" && this.turns.isDue(exchange)) {
+      const what = `stream ${exchange} was neither finished nor aborted, and has timed out`;
+      this.#trial.breach("exchanges", what);
+    }
+    this.turns.input(input);
+    this.#pass(input, now, rng, effects);
+  }
+
+  #pass(input: TenantInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    const { log } = this.#trial;
+    const due = this.deadline;
+    const asked = new RecordedEffects();
+    this.#lend(input, (lent) => {
+      this.#tenant.handle(lent, now, rng, asked);
+      const isTimeout = input.type === "timeout";
+      if (isTimeout) this.#checkDeadline(due, now);
+      else this.#timeoutsAtOnce = 0;
+      for (const effect of asked.take()) {
+        this.check.check(effect, isTimeout && now - due >= LATE_MS);
+        if ("message" in effect) {
+          this.#trial.answer(effect.message, input.type === "message" ? input.message : undefined);
+        }
+        this.turns.effect(effect);
+        log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
+        perform(effect, effects);
+      }
+    });
+  }
+
+  /** Received bytes are the tenant's only while it handles them. */
+  #lend(input: TenantInput, use: (lent: TenantInput) => void): void {
+    const { freezes, poisons } = this.#trial.options;
+    if (input.type === "message" && freezes === true) freeze(input.message);
+    if (input.type !== "chunk") return use(input);
+    const bytes = input.bytes.slice();
+    use({ type: "chunk", exchange: input.exchange, bytes });
+    if (poisons === true) bytes.fill(POISON);
+  }
+
+  #timeoutEarly(now: Instant): void {
+    const breach = (what: string): void => {
+      this.#trial.breach("earlyTimeout", `a timeout before the deadline ${what}`);
+    };
+    const before = this.#snapshot();
+    const asked = new RecordedEffects();
+    const rng: Rng = {
+      below: () => (breach("draws random numbers"), 0),
+      unit: () => (breach("draws random numbers"), 0),
+      fork: () => (breach("draws random numbers"), rng),
+    };
+    this.#tenant.handle({ type: "timeout" }, now, rng, asked);
+    const [first] = asked.take();
+    if (first !== undefined) breach(`causes ${writePlain(first)}`);
+    const after = this.#snapshot();
+    if (after !== before) breach(`changes the tenant from\n  ${before}\nto\n  ${after}`);
+  }
+
+  #snapshot(): string {
+    return `${this.deadline} ${this.state}`;
+  }
+
+  #checkDeadline(due: Instant, now: Instant): void {
+    const isStuck = now >= due && !(this.deadline > now);
+    this.#timeoutsAtOnce = isStuck ? this.#timeoutsAtOnce + 1 : 0;
+    if (this.#timeoutsAtOnce < MAX_TIMEOUTS_AT_ONCE) return;
+    const what = `after ${MAX_TIMEOUTS_AT_ONCE} timeouts at ${now} ms the deadline is ${this.deadline}`;
+    this.#trial.breach("deadline", what);
+    throw new Error(what);
+  }
+}
+
+function needed<Method extends "save" | "restore">(
+  tenant: Tenant,
+  method: Method,
+): NonNullable<Tenant[Method]> {
+  const found = tenant[method];
+  if (found === undefined) throw new Error(`${tenant.name} has no method ${method}`);
+  return found;
+}

@@ -1,0 +1,184 @@
+/**
+ * The story that every tenant under test lives through: a small cluster in virtual time, with all
+ * that can go wrong.
+ *
+ *     0 s   a, b, c, d, e run the protocol; f is a member that does not
+ *     3 s   e crashes, and is back at 6 s, at another address
+ *     8 s   a, b and c, d, e, f cannot reach each other, until 10 s
+ *     11 s  c stands still, cut off from all, until 15 s
+ *     18 s  the end
+ *
+ * Everything comes from a seed, so that each story can be repeated.
+ * @module
+ */
+import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Address,
+  Command,
+  NodeEvent,
+  Tenant,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import { readPlain, writePlain } from "../../../hearsay/src/core/recording/index.ts";
+import type { TenantContext } from "../../../hearsay/src/api/index.ts";
+import { Cluster } from "../index.ts";
+import type { WireMode } from "../index.ts";
+import { TenantTrial } from "./tenant-trial.ts";
+import type { TenantTrialOptions } from "./tenant-trial.ts";
+import { TenantSpy } from "./tenant-spy.ts";
+
+/** The protocol under test, and what the suite needs to know of it. */
+export interface TenantSubject<C extends Command = Command> {
+  /** A fresh tenant, as for the option `tenants` of `createNode`; called at each start of a node. */
+  make(context: TenantContext): Tenant;
+  /** Something that an application may ask of it, chosen by a number below 2^32. @default nothing is asked */
+  command?(choice: number): C;
+  /** Other tenants that it needs in its node, such as an overlay. @default none */
+  companions?(context: TenantContext): readonly Tenant[];
+  /** Whether an event of its says that a peer has failed. @default none does */
+  blames?(event: NodeEvent): boolean;
+  /** How long its state may become, written as text. @default 262144 */
+  readonly maxStateBytes?: number;
+  /** Whether it has `save` and `restore`, which recordings need. @default true */
+  readonly isSavable?: boolean;
+}
+
+export interface TenantStoryOptions extends Pick<
+  TenantTrialOptions,
+  "earlyTimeouts" | "failures" | "reads" | "freezes" | "poisons"
+> {
+  /** How datagrams travel. @default "bytes" */
+  readonly wire?: WireMode;
+  /** Writes all nodes out and reads them back, one time in so many steps. @default never */
+  readonly renewals?: number;
+  /** Called every 100 ms. */
+  readonly disturb?: (story: TenantStory) => void;
+}
+
+const RUNNERS = ["a", "b", "c", "d", "e"];
+const BYSTANDER = "f";
+const NEW_HOME = "10.0.9.9:7946" as Address;
+/** Any seed will do. A fixed one makes a failure repeatable. */
+const SEED = 7;
+/** A packet of 1,400 bytes, less room for its envelope. */
+const DATAGRAM_BYTES = 1300;
+const TICK_MS = 100;
+const END_MS = 18_000;
+
+export class TenantStory {
+  readonly trial: TenantTrial;
+  readonly cluster: Cluster;
+  readonly #options: TenantStoryOptions;
+  readonly #subject: TenantSubject;
+  readonly #spies = new Map<string, TenantSpy>();
+  readonly #rng = new Sfc32(SEED);
+
+  constructor(subject: TenantSubject, options: TenantStoryOptions) {
+    const rng = new Sfc32(SEED + 1);
+    const blames = (event: NodeEvent): boolean => subject.blames?.(event) ?? false;
+    const trial = new TenantTrial({
+      rng,
+      datagramBytes: DATAGRAM_BYTES,
+      blames,
+      bystander: BYSTANDER,
+      ...options,
+    });
+    this.trial = trial;
+    this.#options = options;
+    this.#subject = subject;
+    this.cluster = new Cluster({
+      seed: SEED,
+      membership: { preset: "local", gossipToTheDeadMs: 1000 },
+      network: { latencyMs: [1, 20], loss: 0.03 },
+      wire: options.wire ?? "bytes",
+      peers: "each",
+      tenants: ({ name, address, peers, epoch, now }, { sampler }) => {
+        if (name === BYSTANDER) return [];
+        const datagramBytes = DATAGRAM_BYTES;
+        const context = { name, address, peers, sampler, epoch, now, datagramBytes };
+        const companions = subject.companions?.(context) ?? [];
+        const spy = new TenantSpy(subject.make(context), name, peers, trial);
+        this.#spies.set(name, spy);
+        return [...companions, spy];
+      },
+    });
+  }
+
+  /** Runs it to its end. Throws what a tenant throws. */
+  play(): this {
+    const { cluster } = this;
+    const { world } = cluster;
+    cluster.form([...RUNNERS, BYSTANDER]);
+    const events = new Map<number, () => void>([
+      [3000, () => world.crash("e")],
+      [
+        6000,
+        () => {
+          world.restart("e", NEW_HOME);
+          cluster.join("e", ["a"]);
+        },
+      ],
+      [
+        8000,
+        () =>
+          world.partition([
+            ["a", "b"],
+            ["c", "d", "e", "f"],
+          ]),
+      ],
+      [10_000, () => world.repair()],
+      [
+        11_000,
+        () => {
+          world.partition([["c"], ["a", "b", "d", "e", "f"]]);
+          world.pause("c");
+        },
+      ],
+      [
+        15_000,
+        () => {
+          world.repair();
+          world.resume("c");
+        },
+      ],
+    ]);
+    for (let at = 0; at < END_MS; at += TICK_MS) {
+      events.get(at)?.();
+      this.#tick();
+      this.#run();
+    }
+    return this;
+  }
+
+  /** One of those under test. */
+  get tenant(): Tenant {
+    return this.#spies.values().next().value as Tenant;
+  }
+
+  /** The state of the tenant of a node, as text. */
+  stateOf(node: string): string {
+    return this.#spies.get(node)?.state ?? "";
+  }
+
+  /** One command of the application, to one running node. */
+  #tick(): void {
+    const { world } = this.cluster;
+    const node = RUNNERS[this.#rng.below(RUNNERS.length)] as string;
+    const command = this.#subject.command?.(this.#rng.below(0x1_0000_0000));
+    if (command !== undefined && world.isAlive(node) && !world.isPaused(node)) {
+      world.command(node, this.tenant.name, command);
+    }
+    this.#options.disturb?.(this);
+  }
+
+  #run(): void {
+    const { world } = this.cluster;
+    const { renewals } = this.#options;
+    if (renewals === undefined) return world.run(TICK_MS);
+    world.runUntil(() => {
+      // As if it had been in a file.
+      if (this.trial.happens(renewals))
+        world.renew((saved) => readPlain(writePlain(saved)) as typeof saved);
+      return false;
+    }, TICK_MS);
+  }
+}

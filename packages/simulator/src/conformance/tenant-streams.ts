@@ -1,0 +1,44 @@
+/**
+ * Which side may write next on each stream of a tenant.
+ *
+ * A stream on which nothing moves is given up after a while. That is the network's fault, unless
+ * the tenant had to write, finish or abort, and did not.
+ * @module
+ */
+import type {
+  ExchangeId,
+  ExchangeInput,
+  TenantEffect,
+} from "../../../hearsay/src/core/kernel/index.ts";
+
+export class StreamTurns {
+  /** Streams that wait for the tenant. */
+  private readonly due = new Set<ExchangeId>();
+  /** Streams whose own side has ended, but not the other one. */
+  private readonly finished = new Set<ExchangeId>();
+
+  /** Whether the stream waits for the tenant. */
+  isDue(exchange: ExchangeId): boolean {
+    return this.due.has(exchange);
+  }
+
+  /** Called before the tenant handles the input. */
+  input({ type, exchange }: ExchangeInput): void {
+    const isOver = type === "failed" || (type === "ended" && this.finished.has(exchange));
+    if (isOver) this.#forget(exchange);
+    else if (type === "ended" || type === "opened" || type === "writable") {
+      if (!this.finished.has(exchange)) this.due.add(exchange);
+    }
+  }
+
+  effect(effect: TenantEffect): void {
+    if (effect.type === "abort") this.#forget(effect.exchange);
+    if (effect.type === "write" || effect.type === "finish") this.due.delete(effect.exchange);
+    if (effect.type === "finish") this.finished.add(effect.exchange);
+  }
+
+  #forget(exchange: ExchangeId): void {
+    this.due.delete(exchange);
+    this.finished.delete(exchange);
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * The faults that one run of the tenant suite injects, and the violations that it finds. The spies of all nodes share it.
+ * @module
+ */
+import type {
+  Message,
+  MessageType,
+  NodeEvent,
+  Rng,
+} from "../../../hearsay/src/core/kernel/index.ts";
+
+/** What spies see in any story. */
+export type Rule =
+  | "messages"
+  | "datagramSize"
+  | "audience"
+  | "peers"
+  | "deadline"
+  | "earlyTimeout"
+  | "lateTimeout"
+  | "answers"
+  | "exchanges";
+
+export interface TenantTrialOptions {
+  /** Draws the events of a trial. */
+  readonly rng: Rng;
+  /** The largest message that fits into a datagram. */
+  readonly datagramBytes: number;
+  /** Whether an event says that a peer has failed. */
+  readonly blames: (event: NodeEvent) => boolean;
+  /** The member that does not run the protocol. */
+  readonly bystander: string;
+  /** Delivers early timeouts, one in so many inputs. @default none */
+  readonly earlyTimeouts?: number;
+  /** Lets streams fail, one in so many inputs about them. @default none */
+  readonly failures?: number;
+  /** Whether each message is written and read again, and kept as a sample. @default false */
+  readonly reads?: boolean;
+  /** Whether messages are frozen, so that a change to one throws. @default false */
+  readonly freezes?: boolean;
+  /** Whether received chunks are overwritten when the tenant has returned. @default false */
+  readonly poisons?: boolean;
+}
+
+/** A message that was sent, as bytes. */
+export interface Sample {
+  readonly type: MessageType;
+  readonly bytes: Uint8Array;
+}
+
+/** Enough to meet the rare fields of a message, and few enough to try all. */
+const SAMPLES_PER_TYPE = 40;
+/** Far more than news needs to reach all nodes. A lost packet would often end a longer chain. */
+const MAX_ANSWERS = 50;
+const SHOWN_LETTERS = 400;
+
+export class TenantTrial {
+  readonly options: TenantTrialOptions;
+  /** Each effect with its input, in order. */
+  readonly log: string[] = [];
+  readonly samples: Sample[] = [];
+  readonly #breaches = new Map<Rule, string>();
+  readonly #sampled = new Map<string, number>();
+  /** How many messages in a row each was caused by; known where messages travel as objects. */
+  readonly #causes = new WeakMap<Message, number>();
+
+  constructor(options: TenantTrialOptions) {
+    this.options = options;
+  }
+
+  /** Yes, one time in `odds`. */
+  happens(odds: number | undefined): boolean {
+    return odds !== undefined && this.options.rng.below(odds) === 0;
+  }
+
+  /** Notes the first breach of each rule. */
+  breach(rule: Rule, what: string): void {
+    if (!this.#breaches.has(rule)) this.#breaches.set(rule, what);
+  }
+
+  /** Throws the first breach of one of these rules. */
+  expectNone(...rules: readonly Rule[]): void {
+    for (const rule of rules) {
+      const what = this.#breaches.get(rule);
+      if (what !== undefined) throw new Error(what);
+    }
+  }
+
+  /** Throws where another story went another way. */
+  expectSame(other: TenantTrial): void {
+    const length = Math.max(this.log.length, other.log.length);
+    for (let step = 0; step < length; step++) {
+      const [mine, its] = [this.log[step], other.log[step]];
+      if (mine === its) continue;
+      throw new Error(`step ${step} was\n  ${shown(mine)}\nand the second time\n  ${shown(its)}`);
+    }
+  }
+
+  /** Notes that a message was sent while another one was handled, or none. */
+  answer(message: Message, cause: Message | undefined): void {
+    const causes = cause === undefined ? 0 : (this.#causes.get(cause) ?? 0) + 1;
+    this.#causes.set(message, causes);
+    if (causes < MAX_ANSWERS) return;
+    const what = `${causes} messages in a row, each an answer to the one before, and "${message.type}" is the next`;
+    this.breach("answers", what);
+  }
+
+  sample(type: MessageType, bytes: Uint8Array): void {
+    const count = this.#sampled.get(type.type) ?? 0;
+    this.#sampled.set(type.type, count + 1);
+    if (count < SAMPLES_PER_TYPE) this.samples.push({ type, bytes });
+  }
+}
+
+function shown(line = "the end"): string {
+  return line.length > SHOWN_LETTERS ? `${line.slice(0, SHOWN_LETTERS)} …` : line;
+}

@@ -1,0 +1,246 @@
+/**
+ * What a protocol must do to live in a node, as cases to run: for ours, and for yours.
+ *
+ * Each case runs the protocol in a small cluster in virtual time, in which nodes crash, come back, stand still and
+ * lose sight of each other; nearly every case then adds one more difficulty. The suite knows no test runner: each case
+ * is a name and a function that throws when the protocol breaks the rule. All is drawn from a seed, so that a verdict
+ * never changes.
+ *
+ * @example
+ * const subject = { make: ({ name, peers, sampler }) => new MyProtocol(name, peers, sampler) };
+ * for (const { name, run } of tenantConformance(subject)) test(name, run);
+ * @see docs/protocols/your-own.md
+ * @module
+ */
+import { borrowedLetter } from "../../../hearsay/src/core/composition/index.ts";
+import { PROGRAM_CHANNELS, protocolOf, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Command, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { damaged, expectDecodeError, renamed } from "./mutations.ts";
+import { TenantStory } from "./tenant-story.ts";
+import type { TenantStoryOptions, TenantSubject } from "./tenant-story.ts";
+import type { Rule, Sample } from "./tenant-trial.ts";
+
+export type { TenantSubject } from "./tenant-story.ts";
+
+export interface TenantCase {
+  readonly name: string;
+  /** Throws what went wrong. */
+  run(): void;
+}
+
+/** Far above the state for six nodes, and below what the flood leaves without a limit. */
+const MAX_STATE_BYTES = 1 << 18;
+
+/** All rules of `Tenant`. */
+export function tenantConformance<C extends Command>(
+  subject: TenantSubject<C>,
+): readonly TenantCase[] {
+  const checks = new TenantChecks(subject);
+  const rules: readonly [name: string, mistake: string, run: () => void][] = [
+    [
+      "its channel letter is free, and all its messages have it",
+      "the letter belongs to a protocol of hearsay",
+      () => checks.checkChannelId(),
+    ],
+    [
+      "a message is read as it was sent",
+      "a field is missing in the list of fields",
+      () => checks.expectNone("messages"),
+    ],
+    [
+      "a message for a datagram fits into one",
+      "a list grows with the cluster; send it in parts, or on a stream",
+      () => checks.expectNone("datagramSize"),
+    ],
+    [
+      "only members that run the protocol are contacted",
+      "`sampler` is used without `Speakers`",
+      () => checks.expectNone("audience"),
+    ],
+    [
+      "a peer that no longer exists is not used",
+      "a peer is still in a list after `peerDown`",
+      () => checks.expectNone("peers"),
+    ],
+    [
+      "the same inputs cause the same effects",
+      "`Date.now()`, `Math.random()`, or a variable that all nodes share",
+      () => checks.expectSame({}),
+    ],
+    [
+      "a timeout before the deadline changes nothing",
+      "`handle` does not compare `now` with `deadline`",
+      () => checks.play({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
+    ],
+    [
+      "a timeout moves the deadline on",
+      "`deadline` stays in the past, so the node never rests",
+      () => checks.expectNone("deadline"),
+    ],
+    [
+      "answers to answers come to an end",
+      "an answer is answered again; let only a timeout or a command start something new",
+      () => checks.play({ wire: "objects" }).trial.expectNone("answers"),
+    ],
+    [
+      "a late timeout blames no peer",
+      "a peer is called failed although this node itself was paused",
+      () => checks.expectNone("lateTimeout"),
+    ],
+    [
+      "messages are not changed, and received bytes are not kept",
+      "a `chunk` is kept without a copy",
+      () => checks.expectSame({ wire: "objects", freezes: true, poisons: true }),
+    ],
+    [
+      "each stream has a number of its own, and ends",
+      "`finish` or `abort` is missing",
+      () => checks.expectNone("exchanges"),
+    ],
+    [
+      "a stream may fail at any point",
+      "`failed` leaves a half-read request behind",
+      () => {
+        for (const failures of [2, 5, 20]) checks.play({ failures });
+      },
+    ],
+    [
+      "messages from strangers do no harm",
+      "`peer` is `NO_PEER` and is used",
+      () => checks.checkStrangers(),
+    ],
+    [
+      "damaged messages are refused, or do no harm",
+      "a value from the network is trusted",
+      () => checks.checkDamage(),
+    ],
+  ];
+  const ofState: typeof rules = [
+    [
+      "what was saved and restored goes on as before",
+      "`save` leaves a field out",
+      () => checks.expectSame({ renewals: 300 }),
+    ],
+    [
+      "its state has a limit",
+      "each name from the network gets an entry",
+      () => checks.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
+    ],
+  ];
+  const all = subject.isSavable === false ? rules : [...rules, ...ofState];
+  return all.map(([name, mistake, run]) => ({ name, run: () => explain(mistake, run) }));
+}
+
+/** Runs a case. If it fails, the error also says what is usually wrong. */
+function explain(mistake: string, run: () => void): void {
+  try {
+    run();
+  } catch (error) {
+    const message = error instanceof Error ? error.message : String(error);
+    throw new Error(`${message}\nUsual mistake: ${mistake}.`, { cause: error });
+  }
+}
+
+/**
+ * Datagrams that come to one node every 100 ms. Enough to find a leak, and the suite stays fast.
+ */
+const DAMAGED = 10;
+const FLOOD = 100;
+const DAMAGES_OF_EACH = 50;
+
+class TenantChecks {
+  readonly #subject: TenantSubject;
+  #plain: TenantStory | undefined;
+
+  constructor(subject: TenantSubject) {
+    this.#subject = subject;
+  }
+
+  play(options: TenantStoryOptions): TenantStory {
+    return new TenantStory(this.#subject, options).play();
+  }
+
+  /** In the story without a further difficulty. */
+  expectNone(rule: Rule): void {
+    this.#plainStory.trial.expectNone(rule);
+  }
+
+  /** That a difficulty changes nothing. */
+  expectSame(options: TenantStoryOptions): void {
+    this.#plainStory.trial.expectSame(this.play(options).trial);
+  }
+
+  checkChannelId(): void {
+    const { tenant } = this.#plainStory;
+    const borrowed = borrowedLetter(tenant);
+    if (borrowed !== undefined) throw borrowed;
+    const { channel, messages } = tenant.wire;
+    if (channel === undefined) throw new Error("wire.channel is undefined: expected a letter");
+    if (protocolOf(channel) === undefined && !PROGRAM_CHANNELS.includes(channel)) {
+      const free = PROGRAM_CHANNELS.join(", ");
+      throw new Error(`a later version of hearsay may take the letter "${channel}": use ${free}`);
+    }
+    const start = `8 ${channel.charCodeAt(0)} `;
+    for (const { type, prefix } of messages) {
+      if (prefix.length === 3 && prefix.join(" ").startsWith(start)) continue;
+      throw new Error(`${type}: expected a prefix ${start}and a kind, got ${prefix.join(" ")}`);
+    }
+  }
+
+  checkStrangers(): void {
+    this.#inject(1, (bytes) => bytes);
+  }
+
+  checkDamage(): void {
+    const rng = new Sfc32(4);
+    for (const { type, bytes } of this.#plainStory.trial.samples) {
+      for (let i = 0; i < DAMAGES_OF_EACH; i++) {
+        expectDecodeError(type, damaged(bytes, type.prefix.length, rng));
+      }
+    }
+    this.#inject(DAMAGED, damaged);
+  }
+
+  checkFlood(maxBytes: number): void {
+    this.#inject(FLOOD, renamed, (story) => {
+      if (story.cluster.world.now % 1000 !== 0) return;
+      const bytes = story.stateOf(VICTIM).length;
+      if (bytes <= maxBytes) return;
+      const what = `${bytes} bytes of state after a flood of messages, expected at most ${maxBytes}`;
+      throw new Error(what);
+    });
+  }
+
+  /**
+   * Runs a story in which one node gets changed copies of real messages, from members and from
+   * strangers.
+   */
+  #inject(
+    count: number,
+    change: (bytes: Uint8Array, prefix: number, rng: Rng) => Uint8Array,
+    check: (story: TenantStory) => void = () => {},
+  ): void {
+    const { samples } = this.#plainStory.trial;
+    const rng = new Sfc32(5);
+    this.play({
+      disturb: (story) => {
+        const { world } = story.cluster;
+        for (let i = 0; i < count && samples.length > 0; i++) {
+          const { type, bytes } = samples[rng.below(samples.length)] as Sample;
+          const from = rng.below(2) === 0 ? STRANGER : world.addressOf("b");
+          world.inject(from, VICTIM, change(bytes, type.prefix.length, rng));
+        }
+        check(story);
+      },
+    });
+  }
+
+  get #plainStory(): TenantStory {
+    this.#plain ??= this.play({ reads: true });
+    return this.#plain;
+  }
+}
+
+const VICTIM = "a";
+/** No member lives there. */
+const STRANGER = "10.9.9.9:7946" as Address;

@@ -1,0 +1,36 @@
+/**
+ * Two transports with a stream between them, for the rules of streams.
+ * @module
+ */
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
+import type { StreamTransport } from "../../../hearsay/src/api/index.ts";
+import { StreamRecorder } from "./transport-fixture.ts";
+import type { TransportFixture, BoundTransport } from "./transport-fixture.ts";
+
+export type StreamFixture = TransportFixture<StreamTransport>;
+export type StreamEndpoint = BoundTransport<StreamTransport>;
+
+/** More than the buffers of a connection take: Linux' send buffer has at most 4 MiB by default. */
+export const LARGE_BYTES: number = 8 << 20;
+
+/** Two endpoints with a stream from `a` to `b`, opened and accepted. */
+export async function connected(
+  fixture: StreamFixture,
+  onAccept: (far: StreamRecorder) => void = () => {},
+): Promise<{ a: StreamEndpoint; b: StreamEndpoint; near: StreamRecorder; far: StreamRecorder }> {
+  const a = await fixture.endpoint();
+  const b = await fixture.endpoint();
+  b.recorder.onAccept = onAccept;
+  const near = dial(a, b.address);
+  await fixture.until(
+    "opened and accepted",
+    () => near.calls > 0 && b.recorder.accepted.length > 0,
+  );
+  return { a, b, near, far: b.recorder.accepted[0] as StreamRecorder };
+}
+
+export function dial(from: StreamEndpoint, to: Address): StreamRecorder {
+  const recorder = new StreamRecorder();
+  recorder.stream = from.transport.open(to, recorder);
+  return recorder;
+}

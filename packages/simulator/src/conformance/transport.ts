@@ -1,0 +1,46 @@
+/**
+ * What a transport must do, as cases to run: for ours, and for yours.
+ *
+ * The suite knows no test runner: each case is a name and a function that throws when the transport breaks
+ * the rule. The names are the rules of `transport.ts`.
+ *
+ * @example
+ * const subject = {
+ *   make: (at) => new MyTransport(at ?? "127.0.0.1:0"),
+ *   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+ * };
+ * for (const { name, run } of transportConformance(subject)) test(name, run);
+ * @module
+ */
+import { datagramCases } from "./transport-datagrams.ts";
+import { pairCases } from "./transport-pair.ts";
+import type { TransportCase, TransportSubject } from "./transport-fixture.ts";
+import { streamCases } from "./transport-streams.ts";
+import type {
+  DatagramTransport,
+  StreamTransport,
+  Transport,
+} from "../../../hearsay/src/api/index.ts";
+
+export type { TransportCase, TransportSubject } from "./transport-fixture.ts";
+
+/** The rules of the half that carries datagrams. */
+export function datagramConformance(
+  subject: TransportSubject<DatagramTransport>,
+): readonly TransportCase[] {
+  return datagramCases(subject);
+}
+
+/** The rules of the half that carries streams. */
+export function streamConformance(
+  subject: TransportSubject<StreamTransport>,
+): readonly TransportCase[] {
+  return streamCases(subject);
+}
+
+/** All rules: those of both halves, and what they are together. */
+export function transportConformance(
+  subject: TransportSubject<Transport>,
+): readonly TransportCase[] {
+  return [...datagramCases(subject), ...streamCases(subject), ...pairCases(subject)];
+}

@@ -1,0 +1,209 @@
+/**
+ * The network of a crowd: latency, loss, and links.
+ *
+ *     dialer  ── dial ──▶  acceptor: linkUp       refused, if that node is dead
+ *             ◀─ answer ─                         linkUp at the dialer
+ *             ═══ messages, in order ═══
+ *     the dialer closes when no tenant holds the link; both sides get `linkDown`
+ *
+ * A link has an end at each node. Two dials that cross make one link, as they do in composition.
+ * @module
+ */
+import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Message,
+  PeerId,
+  Rng,
+  StreamFailure,
+  TenantInput,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import { Dial, LinkClosed, LinkedArrival } from "./crowd-arrivals.ts";
+import type { Arrival, ArrivalTarget } from "./crowd-arrivals.ts";
+import { CrowdLinks } from "./crowd-links.ts";
+import type { LinkEnd } from "./crowd-links.ts";
+import type { CrowdPeers } from "./crowd-peers.ts";
+
+/** Options of the network of a `Crowd`. */
+export interface CrowdNetworkOptions {
+  /** Ms that a message takes: the same for all, or uniform in a range. @default 1 */
+  readonly latencyMs?: number | readonly [least: number, most: number];
+  /** Probability that a message sent outside of links is lost, in `0..1`. @default 0 */
+  readonly loss?: number;
+  /**
+   * When the peers of a dead node notice: each at once by its link, or each when it next sends on
+   * the link.
+   * @default "atOnce"
+   */
+  readonly brokenLinks?: "atOnce" | "whenUsed";
+  /** Additional ms until they notice: the timeouts of real hosts. @default 0 */
+  readonly brokenAfterMs?: number;
+  /** Called for every message when it is sent. */
+  readonly onMessage?: (from: PeerId, to: PeerId, message: Message) => void;
+}
+
+/** Counters of messages since the crowd began. */
+export interface CrowdCounts {
+  readonly sent: number;
+  readonly delivered: number;
+  readonly lost: number;
+  /** Messages to dead nodes, or on closed links. */
+  readonly missed: number;
+}
+
+/** What the network needs of its crowd. */
+export interface NetworkSurroundings {
+  readonly peers: CrowdPeers;
+  now(): number;
+  isAlive(node: PeerId): boolean;
+  deliver(node: PeerId, tenant: number, input: TenantInput): void;
+  deliverAll(node: PeerId, input: TenantInput): void;
+  schedule(at: number, arrival: Arrival): void;
+}
+
+export class CrowdNetwork implements ArrivalTarget {
+  readonly links: CrowdLinks = new CrowdLinks();
+  readonly peers: CrowdPeers;
+  readonly #around: NetworkSurroundings;
+  readonly #latencyRng: Rng;
+  readonly #lossRng: Rng;
+  readonly #minMs: number;
+  readonly #spanMs: number;
+  readonly #loss: number;
+  readonly #noticesAtOnce: boolean;
+  readonly #brokenAfterMs: number;
+  readonly #onMessage: CrowdNetworkOptions["onMessage"];
+  #sent = 0;
+  #delivered = 0;
+  #lost = 0;
+  #missed = 0;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(rng: Rng, options: CrowdNetworkOptions, around: NetworkSurroundings) {
+    const { latencyMs = 1, loss = 0, brokenLinks = "atOnce", brokenAfterMs = 0 } = options;
+    const [least, most] = typeof latencyMs === "number" ? [latencyMs, latencyMs] : latencyMs;
+    if (!(least >= 0 && most >= least && most < Infinity)) {
+      throw optionError("latencyMs", "ms >= 0, or a range of two with the lesser first", latencyMs);
+    }
+    if (!(loss >= 0 && loss <= 1)) throw optionError("loss", "a probability in 0..1", loss);
+    if (!(brokenAfterMs >= 0 && brokenAfterMs < Infinity)) {
+      throw optionError("brokenAfterMs", "ms >= 0", brokenAfterMs);
+    }
+    this.#around = around;
+    this.peers = around.peers;
+    this.#latencyRng = rng.fork();
+    this.#lossRng = rng.fork();
+    this.#minMs = least;
+    this.#spanMs = most - least;
+    this.#loss = loss;
+    this.#noticesAtOnce = brokenLinks === "atOnce";
+    this.#brokenAfterMs = brokenAfterMs;
+    this.#onMessage = options.onMessage;
+  }
+
+  get counts(): CrowdCounts {
+    return {
+      sent: this.#sent,
+      delivered: this.#delivered,
+      lost: this.#lost,
+      missed: this.#missed,
+    };
+  }
+
+  isAlive(node: PeerId): boolean {
+    return this.#around.isAlive(node);
+  }
+
+  /** Whether nothing happens to a datagram in a round, except for its arrival. */
+  get isPlain(): boolean {
+    return this.#loss === 0 && this.#onMessage === undefined;
+  }
+
+  /** Counts a request and its answer that took place without messages. */
+  countExchange(): void {
+    this.#sent += 2;
+    this.#delivered += 2;
+  }
+
+  /** Sends a datagram, which can be lost. */
+  datagram(from: PeerId, to: PeerId, message: Message, arrival: Arrival): void {
+    this.#sent++;
+    this.#onMessage?.(from, to, message);
+    const latency = this.#latency();
+    if (this.#loss > 0 && this.#lossRng.unit() < this.#loss) this.#lost++;
+    else this.#around.schedule(this.#around.now() + latency, arrival);
+  }
+
+  /** Sends a message on a link. Messages on a link keep their order. */
+  linked(from: PeerId, end: LinkEnd, tenant: number, message: Message): void {
+    this.#sent++;
+    this.#onMessage?.(from, end.peer, message);
+    this.reply(new LinkedArrival(from, end, tenant, message), end);
+  }
+
+  /** Makes the dialer's end and sends the dial. */
+  dial(from: PeerId, to: PeerId): LinkEnd {
+    const end = this.links.add(from, to, true);
+    this.reply(new Dial(from, end), end);
+    return end;
+  }
+
+  /** Removes this end and informs the other side, after all messages that were sent on it. */
+  close(from: PeerId, end: LinkEnd): void {
+    const { peer, other } = end;
+    this.links.delete(from, end);
+    // If the dial has not arrived yet, the other node will find this end gone.
+    if (other !== undefined) this.reply(new LinkClosed(peer, other, "closed", end), end);
+  }
+
+  /**
+   * Removes the ends of a node that dies. Its peers notice at once, or when they send the next
+   * message.
+   */
+  kill(node: PeerId): void {
+    for (const end of this.links.removeAll(node)) {
+      if (end.other !== undefined) this.peerDied(end.peer, end.other, end);
+    }
+  }
+
+  // For arrivals.
+
+  message(to: PeerId, tenant: number, input: TenantInput): void {
+    this.#delivered++;
+    this.#around.deliver(to, tenant, input);
+  }
+
+  missed(): void {
+    this.#missed++;
+  }
+
+  linkUp(node: PeerId, peer: PeerId): void {
+    this.#around.deliverAll(node, { type: "linkUp", peer });
+  }
+
+  linkDown(node: PeerId, end: LinkEnd, reason: StreamFailure | "closed"): void {
+    this.links.delete(node, end);
+    this.#around.deliverAll(node, { type: "linkDown", peer: end.peer, reason });
+  }
+
+  broken(node: PeerId, end: LinkEnd, left: LinkEnd): void {
+    const at = this.#around.now() + this.#brokenAfterMs + this.#latency();
+    this.#around.schedule(at, new LinkClosed(node, end, "reset", left));
+  }
+
+  peerDied(node: PeerId, end: LinkEnd, left: LinkEnd): void {
+    if (this.#noticesAtOnce) this.broken(node, end, left);
+  }
+
+  reply(arrival: Arrival, end?: LinkEnd): void {
+    let at = this.#around.now() + this.#latency();
+    if (end !== undefined) {
+      at = Math.max(at, end.arrivesAt);
+      end.arrivesAt = at;
+    }
+    this.#around.schedule(at, arrival);
+  }
+
+  #latency(): number {
+    return this.#minMs + (this.#spanMs === 0 ? 0 : this.#latencyRng.unit() * this.#spanMs);
+  }
+}

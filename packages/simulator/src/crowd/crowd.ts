@@ -1,0 +1,381 @@
+/**
+ * A crowd: as many nodes as fit into memory, each only with its tenants.
+ *
+ *     World   machines, packets, streams, sockets' buffers      everything of production, some thousand nodes
+ *     Crowd   only tenants; messages are passed on as objects   the same tenants, a million nodes
+ *
+ *     by events   run(ms)        deadlines and messages at their times, with random latencies
+ *     by rounds   round(ms)      every node whose deadline is due, in a new random order; what it sends is
+ *                                delivered and answered before the next node's turn: the cycles of papers
+ *
+ * Both call the same `handle`. A crowd has messages, links, signals and commands. Tenants that need
+ * piggybacked news or exchanges run in a `World`. All nodes share one random source, so a node
+ * costs only its tenants and a few integers. The same seed and the same calls give the same
+ * messages, in every engine.
+ * @module
+ */
+import {
+  invariant,
+  later,
+  NEVER,
+  NO_PEER,
+  optionError,
+  shuffle,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Command,
+  Instant,
+  NodeEvent,
+  PeerId,
+  PeerSampler,
+  Peers,
+  Rng,
+  Tenant,
+  TenantInput,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import { EventQueue } from "../time/event-queue.ts";
+import { PassageReporter } from "../time/passage.ts";
+import { rngOfSeed } from "../time/seed.ts";
+import type { Arrival } from "./crowd-arrivals.ts";
+import { CrowdEffects } from "./crowd-effects.ts";
+import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";
+import { CrowdNetwork } from "./crowd-network.ts";
+import type { CrowdCounts, CrowdNetworkOptions, NetworkSurroundings } from "./crowd-network.ts";
+import { CrowdOracle, LiveNodes } from "./crowd-oracle.ts";
+import { CrowdPeers, MAX_CROWD } from "./crowd-peers.ts";
+import { CrowdTenants } from "./crowd-tenants.ts";
+
+/** What the maker of a node's tenants receives. */
+export interface CrowdContext {
+  readonly self: PeerId;
+  readonly name: string;
+  readonly peers: Peers;
+  /** Samples all live nodes except for this one. */
+  readonly oracle: PeerSampler;
+  readonly now: Instant;
+  readonly rng: Rng;
+}
+
+/** Options of `Crowd`. */
+export interface CrowdOptions extends CrowdNetworkOptions {
+  /** Whole number in `0..2**32-1`. */
+  readonly seed: number;
+  /** Nodes at the beginning, in `1..MAX_CROWD`. */
+  readonly size: number;
+  /** Makes the tenants of one node, the same kinds in the same order for all; called again at a restart. */
+  readonly tenants?: (context: CrowdContext) => readonly Tenant[];
+  /** In place of `tenants`: makes the machines that stand for all nodes. */
+  readonly machines?: (context: CrowdMachineContext) => readonly CrowdMachine[];
+  /** Called for every event of every node. A crowd stores none. */
+  readonly onEvent?: (node: PeerId, event: NodeEvent) => void;
+}
+
+const TIMEOUT: TenantInput = { type: "timeout" };
+/**
+ * Inputs that one turn may cause. With more, tenants answer each other without end. Four for each
+ * node of the largest crowd.
+ */
+const MAX_CAUSED_INPUTS = 1 << 26;
+/**
+ * Turns of a round whose memory is loaded together: about as many requests as a processor has open
+ * at a time.
+ */
+const PREFETCH_NODES = 16;
+
+export class Crowd {
+  readonly peers: CrowdPeers = new CrowdPeers();
+  readonly #options: CrowdOptions;
+  readonly #live = new LiveNodes();
+  readonly #tenants: CrowdTenants;
+  readonly #network: CrowdNetwork;
+  readonly #effects: CrowdEffects;
+  readonly #tenantsRng: Rng;
+  readonly #orderRng: Rng;
+  /**
+   * Events in the queue: for a timer, the number of its node; for everything else, an object that
+   * acts.
+   */
+  readonly #queue = new EventQueue<number | Arrival>();
+  /** In rounds, messages wait here and take no time. */
+  #round: Arrival[] | undefined;
+  /** Number of waiting messages. The list is reused, because a turn is too short to create one. */
+  #waiting = 0;
+  /** The nodes that are due in a round. */
+  #due = new Uint32Array(0);
+  /** Inputs for tenants of the present node, after the present tenant has returned. */
+  readonly #pending: { readonly tenant: number; readonly input: TenantInput }[] = [];
+  readonly #passage = new PassageReporter();
+  #handling = false;
+  #now = 0 as Instant;
+  #events = 0;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(options: CrowdOptions) {
+    const { seed, size } = options;
+    const root = rngOfSeed(seed);
+    if (!Number.isInteger(size) || size < 1 || size > MAX_CROWD) {
+      throw optionError("size", `a whole number in 1..${MAX_CROWD}`, size);
+    }
+
+    const { tenants, machines } = options;
+    if ((tenants === undefined) === (machines === undefined)) {
+      throw optionError("tenants", "either these or machines", tenants);
+    }
+    this.#options = options;
+    const oracle = new CrowdOracle(this.#live, NO_PEER);
+    this.#tenants = new CrowdTenants(machines?.({ peers: this.peers, oracle }), oracle);
+    this.#tenantsRng = root.fork();
+    this.#orderRng = root.fork();
+    this.#network = new CrowdNetwork(root.fork(), options, this.#surroundings());
+    this.#effects = new CrowdEffects(this.peers, this.#network, {
+      enqueue: (tenant, input) => this.#pending.push({ tenant, input }),
+      notify: (node, event) => options.onEvent?.(node, event),
+    });
+    for (let i = 0; i < size; i++) this.add();
+  }
+
+  /** The virtual time. */
+  get now(): Instant {
+    return this.#now;
+  }
+
+  /** Counters of the network. */
+  get counts(): CrowdCounts {
+    return this.#network.counts;
+  }
+
+  /** Counters of drops by tenants, by reason. */
+  get drops(): Readonly<Record<string, number>> {
+    return this.#effects.drops;
+  }
+
+  /** Numbers of received messages, due deadlines, and links that came up and went down. */
+  get events(): number {
+    return this.#events;
+  }
+
+  /** The live nodes, in no particular order. */
+  get live(): readonly PeerId[] {
+    return this.#live.all;
+  }
+
+  /** Whether a node runs. */
+  isAlive(node: PeerId): boolean {
+    return this.#live.has(node);
+  }
+
+  /** The tenant at this index of a node's list. For a dead node, its last state. */
+  tenant(node: PeerId, index: number): Tenant {
+    const tenant = this.#tenants.at(node, index);
+    invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
+    return tenant;
+  }
+
+  /** Adds a node and starts it. */
+  add(): PeerId {
+    const node = this.peers.add();
+    this.#start(node);
+    return node;
+  }
+
+  /** Ends a node. Messages under way to it are lost. */
+  kill(node: PeerId): void {
+    if (!this.isAlive(node)) throw optionError("node", "a node that lives", node);
+    this.#live.delete(node);
+    this.#tenants.clearDeadlines(node);
+    this.#network.kill(node);
+  }
+
+  /** Starts a killed node again, without its earlier state. */
+  restart(node: PeerId): void {
+    if (this.isAlive(node)) throw optionError("node", "a node that is dead", node);
+    this.#start(node);
+  }
+
+  /** Sends a command to the node's tenant with this name. */
+  command(node: PeerId, tenant: string, command: Command): void {
+    const index = this.#tenants.find(node, tenant);
+    if (!this.isAlive(node) || index < 0) {
+      throw optionError("tenant", `the name of a tenant of a live node`, `${tenant} of ${node}`);
+    }
+    this.#deliver(node, index, { type: "command", command });
+  }
+
+  /** Lets `ms` pass. */
+  run(ms: number): void {
+    this.runUntil(() => false, ms);
+  }
+
+  /**
+   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   */
+  runUntil(predicate: () => boolean, maxMs: number): boolean {
+    if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
+    const end = later(this.#now, maxMs);
+    if (predicate()) return true;
+    while (this.#queue.size > 0 && this.#queue.nextAt <= end) {
+      this.#step();
+      this.#passage.event(this.#now, this.#now);
+      if (predicate()) return true;
+    }
+    if (end > this.#now) this.#now = end;
+    return false;
+  }
+
+  /**
+   * One synchronous round, `ms` after the last one. Each live node that is due has one turn, and
+   * all its effects happen before the next turn. The order is new and random each time, because
+   * with a fixed one a node's place would decide how often it is contacted.
+   */
+  round(ms: number): void {
+    if (this.#round === undefined) this.#beginRounds();
+    this.#now = later(this.#now, ms);
+    this.#deliverWaiting();
+    const due = this.#dueNodes();
+    shuffle(due, this.#orderRng);
+    for (let i = 0; i < due.length; i++) {
+      if (i % PREFETCH_NODES === 0) {
+        this.#tenants.fetch(due, i, Math.min(i + PREFETCH_NODES, due.length));
+        this.#passage.turns(i, due.length);
+      }
+      const node = due[i] as PeerId;
+      if (!this.isAlive(node)) continue;
+      this.#onTimeout(node);
+      this.#deliverWaiting();
+    }
+    this.#passage.turns(due.length, due.length);
+  }
+
+  #beginRounds(): void {
+    this.#round = [];
+    if (!this.#network.isPlain) return;
+    this.#tenants.exchangeDirectly((peer) => {
+      if (!this.isAlive(peer)) return false;
+      this.#network.countExchange();
+      this.#events += 2;
+      return true;
+    });
+  }
+
+  #dueNodes(): Uint32Array {
+    const live = this.#live;
+    if (this.#due.length < live.size) this.#due = new Uint32Array(live.size);
+    const due = this.#due;
+    let count = 0;
+    for (let i = 0; i < live.size; i++) {
+      const node = live.at(i);
+      if (this.#tenants.earliest(node) <= this.#now) due[count++] = node;
+    }
+    return due.subarray(0, count);
+  }
+
+  /** Delivers all messages that wait within a round, in their order. */
+  #deliverWaiting(): void {
+    const waiting = this.#round as Arrival[];
+    for (let i = 0; i < this.#waiting; i++) {
+      invariant(i < MAX_CAUSED_INPUTS, "tenants answer each other without end");
+      this.#events++;
+      (waiting[i] as Arrival).arrive(this.#network);
+    }
+    this.#waiting = 0;
+  }
+
+  #step(): void {
+    this.#now = this.#queue.nextAt as Instant;
+    const next = this.#queue.pop() as number | Arrival;
+    if (typeof next !== "number") {
+      this.#events++;
+      return next.arrive(this.#network);
+    }
+    if (this.#tenants.timerAt(next) !== this.#now) return;
+    this.#tenants.setTimer(next, NEVER);
+    this.#onTimeout(next as PeerId);
+    this.#rearm(next as PeerId);
+  }
+
+  #start(node: PeerId): void {
+    const { peers } = this;
+    this.#live.add(node);
+    const tenants = this.#options.tenants?.({
+      self: node,
+      name: peers.nameOf(node),
+      peers,
+      oracle: new CrowdOracle(this.#live, node),
+      now: this.#now,
+      rng: this.#tenantsRng,
+    });
+    this.#tenants.put(node, tenants ?? []);
+    this.#deliverAll(node, { type: "start", channels: peers.channelsOf() });
+  }
+
+  #onTimeout(node: PeerId): void {
+    const tenants = this.#tenants;
+    for (let i = 0; i < tenants.width; i++) {
+      if (tenants.deadline(node, i) > this.#now) continue;
+      this.#events++;
+      this.#handle(node, i, TIMEOUT);
+    }
+  }
+
+  #deliver(node: PeerId, tenant: number, input: TenantInput): void {
+    this.#handle(node, tenant, input);
+    this.#rearm(node);
+  }
+
+  #deliverAll(node: PeerId, input: TenantInput): void {
+    const { width } = this.#tenants;
+    for (let i = 0; i < width; i++) this.#handle(node, i, input);
+    this.#rearm(node);
+  }
+
+  /** One tenant handles an input, then the other tenants of its node handle what it caused. */
+  #handle(node: PeerId, tenant: number, input: TenantInput): void {
+    invariant(!this.#handling, "a crowd was called from inside an effect");
+    const tenants = this.#tenants;
+    const effects = this.#effects;
+    this.#handling = true;
+    effects.node = node;
+    effects.tenants = tenants.width;
+    effects.tenant = tenant;
+    const first = tenants.at(node, tenant) as Tenant;
+    first.handle(input, this.#now, this.#tenantsRng, effects);
+    tenants.due(node, tenant, first.deadline);
+    const pending = this.#pending;
+    for (let i = 0; i < pending.length; i++) {
+      invariant(i < MAX_CAUSED_INPUTS, "tenants signal each other without end");
+      const next = pending[i] as { tenant: number; input: TenantInput };
+      effects.tenant = next.tenant;
+      const other = tenants.at(node, next.tenant) as Tenant;
+      other.handle(next.input, this.#now, this.#tenantsRng, effects);
+      tenants.due(node, next.tenant, other.deadline);
+    }
+    if (pending.length > 0) pending.length = 0;
+    this.#handling = false;
+  }
+
+  /** Sets the node's timer. Rounds need none, because they check every node. */
+  #rearm(node: PeerId): void {
+    if (this.#round !== undefined) return;
+    const tenants = this.#tenants;
+    const deadline = tenants.earliest(node);
+    if (deadline < tenants.timerAt(node)) {
+      const at = deadline > this.#now ? deadline : this.#now;
+      tenants.setTimer(node, at);
+      this.#queue.push(at, node);
+    }
+  }
+
+  #surroundings(): NetworkSurroundings {
+    return {
+      peers: this.peers,
+      now: () => this.#now,
+      isAlive: (node) => this.isAlive(node),
+      deliver: (node, tenant, input) => this.#deliver(node, tenant, input),
+      deliverAll: (node, input) => this.#deliverAll(node, input),
+      schedule: (at, arrival) => {
+        if (this.#round === undefined) this.#queue.push(at, arrival);
+        else this.#round[this.#waiting++] = arrival;
+      },
+    };
+  }
+}

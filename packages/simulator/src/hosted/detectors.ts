@@ -1,0 +1,46 @@
+/**
+ * The second failure detector of each node in a simulated cluster: the same machine as on sockets.
+ * @module
+ */
+import {
+  HEARTBEAT_CHANNEL,
+  HeartbeatDetection,
+} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type {
+  DetectorName,
+  Judgement,
+} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+
+export const DETECTORS: ReadonlySet<string> = new Set<DetectorName>(["heartbeat", "phi", "gems"]);
+
+export class Detectors {
+  readonly detector: DetectorName;
+  /** The detector of each node's latest run. */
+  readonly #machines = new Map<string, HeartbeatDetection>();
+
+  constructor(detector: DetectorName) {
+    this.detector = detector;
+  }
+
+  tenant(node: string, context: NodeContext, membership: Membership): Tenant {
+    const { name, peers, epochSeconds: epoch } = context;
+    const sampler = new Speakers(HEARTBEAT_CHANNEL, peers, membership.sampler);
+    const config = { detector: this.detector };
+    const machine = new HeartbeatDetection({ name, epoch, peers, sampler, config });
+    this.#machines.set(node, machine);
+    return machine;
+  }
+
+  /**
+   * What the latest run of a node thinks of the others. Ignore the silences: they are by the clock
+   * of that node.
+   */
+  judgementsOf(node: string): readonly Judgement[] {
+    const machine = this.#machines.get(node);
+    return machine?.judgements(machine.deadline) ?? [];
+  }
+}

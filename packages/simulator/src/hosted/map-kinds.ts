@@ -1,0 +1,19 @@
+/**
+ * The kind of the shared value in a scenario: `maps=on`, `maps=observed-remove`, `maps=set`,
+ * `maps=counter`.
+ * @module
+ */
+import type { KindLabel } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+
+/** The kind for a word of a scenario. */
+export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLabel>([
+  ["on", "last-writer-wins"],
+  ["observed-remove", "observed-remove"],
+  ["set", "set"],
+  ["counter", "counter"],
+]);
+
+/** The word for a kind. */
+export function mapsWord(kind: KindLabel): string {
+  return `maps=${kind === "last-writer-wins" ? "on" : kind}`;
+}

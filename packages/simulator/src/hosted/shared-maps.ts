@@ -1,0 +1,201 @@
+/**
+ * A shared map of the nodes in a scenario. It has the same host as on sockets.
+ *
+ *     start ──▶ HostedMaps ──▶ NodeMapHost ──▶ world
+ *     kill  ──▶ a snapshot, as it would be in a file
+ *
+ * @module
+ */
+import type { AntiEntropy } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
+import type { PNCounter } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { NodeEvent, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import {
+  HostedMaps,
+  kindOf,
+  mapMachine,
+  mutationOf,
+  NodeMapHost,
+  readMapSnapshot,
+  storeNameOf,
+  writeMapSnapshot,
+} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type {
+  KindLabel,
+  LastWriterMap,
+  MapKind,
+  MapMutation,
+  MapNode,
+  MapSnapshots,
+  MapStore,
+  MapStoreConfig,
+  ObservedRemoveMap,
+} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { PartChecker } from "../checkers/checker.ts";
+import { Convergence } from "../checkers/convergence.ts";
+import { Counts } from "../checkers/counts.ts";
+import { KeptValues } from "../checkers/kept-values.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+import type { World } from "../world/world.ts";
+
+/** Checks the guarantees of a map. */
+export interface MapChecker extends PartChecker {
+  started(node: string): void;
+  /** What is wrong with an event of a node. */
+  event(node: string, event: NodeEvent): string | undefined;
+  /** What is wrong with the maps of live nodes after the faults. */
+  differences(live: readonly string[]): string[];
+  /** The content of a live node's map, in short. */
+  contents(live: readonly string[]): string;
+}
+
+/** The one map that all nodes have open. */
+const MAP = "map";
+
+/** Time between two readings of a node's wall clock. This and the next two are the defaults of a node. */
+const CLOCK_MS = 5000;
+const PACKET_BYTES = 1200;
+const CONFIG: MapStoreConfig = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
+
+export class SharedMaps {
+  readonly #kind: MapKind;
+  /** The name of the store in the cluster. */
+  readonly #store: string;
+  /** The map of each node's latest run. */
+  readonly #machines = new Map<string, AntiEntropy>();
+  readonly #runs = new Map<string, number>();
+  readonly #hosts = new Map<string, NodeMapHost>();
+  #world: World | undefined;
+  #ids = 0;
+
+  constructor(kind: KindLabel) {
+    this.#kind = kindOf(kind);
+    this.#store = storeNameOf(this.#kind, MAP);
+  }
+
+  /** Sets the world of the nodes, before the first one starts. */
+  began(world: World): void {
+    this.#world = world;
+  }
+
+  tenant(node: string, context: NodeContext, { sampler }: Membership): Tenant {
+    const { name, peers, epochSeconds } = context;
+    const epoch = Math.max(0, epochSeconds);
+    const machine = mapMachine({ name, peers, sampler, epoch }, {}, PACKET_BYTES);
+    this.#machines.set(node, machine);
+    return machine;
+  }
+
+  /** A run of a node begins. `kept` is the snapshot of an earlier run. */
+  started(node: string, kept: Uint8Array | undefined): void {
+    const run = (this.#runs.get(node) ?? 0) + 1;
+    this.#runs.set(node, run);
+    const host = new NodeMapHost<MapSnapshots>(this.#nodeOf(node, run), {
+      read: (store, done) => done(kept === undefined ? "none" : readMapSnapshot(store, kept).saved),
+    });
+    this.#hosts.set(node, host);
+    const maps = new HostedMaps(host, {
+      config: CONFIG,
+      replica: () => `${node}.${run}`,
+      everyMs: CLOCK_MS,
+      // A search begins more comparisons, which would change the transcripts of known seeds.
+      searches: false,
+    });
+    maps.open(MAP, this.#kind);
+    host.after(0, () => maps.start());
+  }
+
+  /** The snapshot that a process leaves when it ends now. */
+  kept(node: string): Uint8Array | undefined {
+    const store = this.storeOf(node);
+    return store && concatenated([...writeMapSnapshot(store, 0)]);
+  }
+
+  /** For a set, `key` is the element. For a counter, `value` is the number to add. */
+  set(node: string, key: string, value: string): void {
+    if (this.#kind.label === "counter") {
+      const amount = Number(value);
+      if (Number.isSafeInteger(amount))
+        return this.#mutate(node, { type: "add", amount, awaited: undefined });
+      throw new HearsayError("ERR_STATE", `a counter counts by whole numbers, not by ${value}`);
+    }
+    this.#mutate(node, { type: "set", key, value: encodeUtf8(value), awaited: undefined });
+  }
+
+  delete(node: string, key: string): void {
+    if (this.#kind.label === "counter") {
+      throw new HearsayError("ERR_STATE", "there is nothing to delete in a counter");
+    }
+    this.#mutate(node, { type: "delete", key, awaited: undefined });
+  }
+
+  /** The map of a node's latest run. */
+  storeOf(node: string): MapStore | undefined {
+    return this.#machines.get(node)?.store(this.#store) as MapStore | undefined;
+  }
+
+  /** The checker for this kind of map. */
+  checker(): MapChecker {
+    const storeOf = (node: string): unknown => this.storeOf(node);
+    switch (this.#kind.label) {
+      case "last-writer-wins":
+        return new Convergence(storeOf as (node: string) => MapStore<LastWriterMap> | undefined);
+      case "observed-remove":
+      case "set":
+        return new KeptValues(storeOf as (node: string) => MapStore<ObservedRemoveMap> | undefined);
+      case "counter":
+        return new Counts(storeOf as (node: string) => MapStore<PNCounter> | undefined);
+    }
+  }
+
+  #mutate(node: string, mutation: MapMutation): void {
+    const host = this.#hosts.get(node);
+    if (host === undefined) throw new Error(`BUG: ${node} has not started`);
+    host.command(mutationOf(host, this.#store, mutation));
+  }
+
+  /** One run of a node's process. Its commands take effect at once, and its timers end with it. */
+  #nodeOf(node: string, run: number): MapNode {
+    const world = this.#world;
+    if (world === undefined) throw new Error("BUG: no world yet");
+    const send: MapNode["send"] = (command) => world.command(node, "antiEntropy", command);
+    const after: MapNode["after"] = (ms, callback) => {
+      let isDue = true;
+      world.after(ms, () => {
+        if (isDue && this.#runs.get(node) === run && world.isAlive(node)) callback();
+      });
+      /* v8 ignore next -- @preserve: maps of scenarios neither search nor end, so they cancel no timer */
+      return () => void (isDue = false);
+    };
+    return {
+      now: () => world.clockOf(node),
+      wallMs: () => world.wallMsOf(node),
+      after,
+      nextTurn: after.bind(undefined, 0),
+      machine: () => this.#machines.get(node),
+      send,
+      ask: (command, done) => {
+        send(command(++this.#ids));
+        done();
+      },
+      isAlone: never,
+      isJoining: never,
+    };
+  }
+}
+
+function never(): boolean {
+  return false;
+}
+
+function concatenated(pieces: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    bytes.set(piece, at);
+    at += piece.length;
+  }
+  return bytes;
+}

@@ -1,0 +1,43 @@
+/**
+ * The machine for `node.state` in a simulated cluster: the same as on sockets.
+ * @module
+ */
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import {
+  STATE_CHANNEL,
+  ThreeWayExchange,
+} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import type { StateConfig } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import type { Scuttlebutt } from "../checkers/scuttlebutt.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+
+/** Faster than on sockets, so that deletions are forgotten within a scenario. */
+const CONFIG: Partial<StateConfig> = { intervalMs: 500, eagerMs: 100, graceMs: 20_000 };
+
+/** The same machine, watched by a checker. */
+export function watchedState(
+  node: string,
+  context: NodeContext,
+  membership: Membership,
+  checker: Scuttlebutt,
+): Tenant {
+  const machine = stateTenant(context, membership);
+  checker.made(node, context.name, machine);
+  return machine;
+}
+
+export function stateTenant(
+  { name, peers, epochSeconds }: NodeContext,
+  { sampler }: Membership,
+): ThreeWayExchange {
+  const epoch = Math.max(0, epochSeconds);
+  return new ThreeWayExchange({
+    name,
+    epoch,
+    peers,
+    sampler: new Speakers(STATE_CHANNEL, peers, sampler),
+    config: CONFIG,
+  });
+}

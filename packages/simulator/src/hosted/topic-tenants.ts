@@ -1,0 +1,48 @@
+/**
+ * The machines for topics in a simulated cluster: the same as on sockets.
+ * @module
+ */
+import { Plumtree, Repaired } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type {
+  PlumtreeConfig,
+  PlumtreeOptions,
+} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import {
+  HYPARVIEW,
+  HyParView,
+  RANDOM_LINKS,
+  RandomLinks,
+} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+
+export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;
+
+export const TOPIC_OVERLAYS: ReadonlySet<string> = new Set<TopicOverlay>([RANDOM_LINKS, HYPARVIEW]);
+
+/** For links with a latency of some milliseconds. */
+const PLUMTREE: Partial<PlumtreeConfig> = {
+  trees: "each",
+  announceEveryMs: 50,
+  graftAfterMs: 1000,
+  replaceParent: true,
+};
+
+/** The overlay, active from the start, and the tree on it. */
+export function topicTenants(
+  overlay: TopicOverlay,
+  { name, address, peers, epochSeconds }: NodeContext,
+  { sampler }: Membership,
+): readonly Tenant[] {
+  const links =
+    overlay === HYPARVIEW
+      ? new HyParView({ self: { name, address }, peers, sampler, config: { swapMs: 20_000 } })
+      : new RandomLinks({ peers, sampler, awake: true });
+  const neighbours = links instanceof HyParView ? links.active : links.neighbours;
+  const epoch = Math.max(0, epochSeconds);
+  const kept: PlumtreeOptions["kept"] = (id) => repaired.log.get(id);
+  const tree = new Plumtree({ name, epoch, overlay, config: PLUMTREE, peers, kept });
+  const repaired = new Repaired(tree, { sampler: neighbours, overlay });
+  return [links as Tenant, repaired as Tenant];
+}

@@ -1,0 +1,55 @@
+/**
+ * The address of each host, and the address at which others see it.
+ *
+ *     address          of the host whose process listens there, or was the last to listen there
+ *     seen as          a second address, if NAT rewrites the first
+ *
+ * Another host can take the address of a dead one, but not that of a live one.
+ * @module
+ */
+import { HearsayError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
+
+/** A host with an address. */
+export interface AddressOwner {
+  readonly address: Address;
+  readonly seenAs: Address;
+  readonly alive: boolean;
+}
+
+export class AddressBook<T extends AddressOwner> {
+  readonly #owners = new Map<Address, T>();
+
+  at(address: Address): T | undefined {
+    return this.#owners.get(address);
+  }
+
+  /**
+   * Whether an address is free, or was that of a dead host.
+   * @throws HearsayError `ERR_ADDRESS_IN_USE`
+   */
+  check(address: Address): "free" | "takenOver" {
+    const owner = this.#owners.get(address);
+    if (owner === undefined) return "free";
+    if (!owner.alive && owner.address === address) return "takenOver";
+    throw new HearsayError("ERR_ADDRESS_IN_USE", `a node lives at ${address} already`, {
+      option: "address",
+      received: address,
+    });
+  }
+
+  enter(address: Address, owner: T): void {
+    this.#owners.set(address, owner);
+  }
+
+  /** Removes an address, if the host still has it. */
+  leave(address: Address, owner: T): void {
+    if (this.#owners.get(address) === owner) this.#owners.delete(address);
+  }
+}
+
+/** 10.0.0.1:7946 and so on. */
+export function addressOfIndex(index: number): Address {
+  const n = index + 1;
+  return parseAddress(`10.${(n >>> 16) & 255}.${(n >>> 8) & 255}.${n & 255}:7946`);
+}

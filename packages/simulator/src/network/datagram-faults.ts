@@ -1,0 +1,117 @@
+/**
+ * Duplicates, replays and damages datagrams.
+ *
+ *     sent ──▶ corrupt? ──▶ duplicate? ──▶ under way
+ *                 │
+ *                 └▶ memory of old ones ── replay? ──▶ under way once more
+ *
+ * Each decision about a datagram depends only on its number.
+ * @module
+ */
+import type { Packet } from "../../../hearsay/src/core/composition/index.ts";
+import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { IndexedRandom } from "../time/indexed-random.ts";
+import type { NetworkCounters } from "./network-counts.ts";
+
+/** A datagram that can be sent again. */
+export interface OldDatagram {
+  readonly index: number;
+  readonly from: Address;
+  readonly to: Address;
+  readonly size: number;
+  readonly content: Uint8Array | Packet;
+}
+
+export type DatagramFault = "duplicate" | "replay" | "corrupt";
+
+/** Number of stored datagrams. A new one replaces a random one. Some seconds of a small cluster. */
+const REPLAY_DATAGRAMS = 256;
+/**
+ * When the memory is full, one datagram of so many is stored, so that some old ones remain. It
+ * mixes old and new ones.
+ */
+const REMEMBERED_OF = 4;
+/** Most bytes that are changed in a damaged datagram. Most of it stays readable. */
+const MAX_FLIPS = 4;
+
+/** The random decisions about one datagram. */
+const HOW_MANY = 1;
+const WHICH = 2;
+const PLACE = 3;
+const FLIPS = 3 + MAX_FLIPS;
+const REMEMBER = 3 + 2 * MAX_FLIPS;
+
+export class DatagramFaults {
+  readonly #counts: NetworkCounters;
+  readonly #random: Readonly<Record<DatagramFault, IndexedRandom>>;
+  readonly #shares: Record<DatagramFault, number> = { duplicate: 0, replay: 0, corrupt: 0 };
+  readonly #old: OldDatagram[] = [];
+  #isOn = false;
+
+  constructor(rng: Rng, counts: NetworkCounters) {
+    this.#counts = counts;
+    this.#random = {
+      duplicate: new IndexedRandom(rng),
+      replay: new IndexedRandom(rng),
+      corrupt: new IndexedRandom(rng),
+    };
+  }
+
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  set(kind: DatagramFault, share: number): void {
+    if (!(share >= 0 && share <= 1)) throw optionError(kind, "a probability in 0..1", share);
+    this.#shares[kind] = share;
+    this.#isOn = Object.values(this.#shares).some((other) => other > 0);
+    if (this.#shares.replay === 0) this.#old.length = 0;
+  }
+
+  /** Whether the datagram with this number is damaged. */
+  corrupts(number: number): boolean {
+    return this.#random.corrupt.unit(number) < this.#shares.corrupt;
+  }
+
+  /** Changes some of its bytes. */
+  flip(bytes: Uint8Array, number: number): void {
+    if (bytes.length === 0) return;
+    this.#counts.corrupted++;
+    const random = this.#random.corrupt;
+    for (let i = random.below(MAX_FLIPS, number, HOW_MANY); i >= 0; i--) {
+      const at = random.below(bytes.length, number, PLACE + i);
+      bytes[at] = (bytes[at] as number) ^ (1 + random.below(255, number, FLIPS + i));
+    }
+  }
+
+  /** Whether it arrives twice. */
+  duplicates(number: number): boolean {
+    return this.#random.duplicate.unit(number) < this.#shares.duplicate;
+  }
+
+  /** An old datagram to be sent again beside the one with this number. */
+  replays(number: number): OldDatagram | undefined {
+    const random = this.#random.replay;
+    if (this.#old.length === 0 || random.unit(number) >= this.#shares.replay) return undefined;
+    return this.#old[random.below(this.#old.length, number, WHICH)];
+  }
+
+  /** Stores the datagram with this number for a replay, perhaps. */
+  remember(number: number, datagram: () => OldDatagram): void {
+    if (this.#shares.replay === 0) return;
+    if (this.#old.length < REPLAY_DATAGRAMS) {
+      this.#old.push(datagram());
+      return;
+    }
+    const place = this.#random.replay.below(REMEMBERED_OF * REPLAY_DATAGRAMS, number, REMEMBER);
+    if (place < REPLAY_DATAGRAMS) this.#old[place] = datagram();
+  }
+
+  /** Counts a datagram that was sent a second time. */
+  struck(kind: "duplicate" | "replay"): void {
+    if (kind === "duplicate") this.#counts.duplicated++;
+    else this.#counts.replayed++;
+  }
+}

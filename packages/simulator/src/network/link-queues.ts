@@ -1,0 +1,65 @@
+/**
+ * Links of limited bandwidth: data that comes too fast waits in a queue.
+ *
+ *     now          free at
+ *      ├─ waiting ───┤◀─ own time on the link ─▶
+ *
+ * Each direction between two hosts has its own queue. A full queue drops datagrams; streams slow
+ * down by their windows.
+ * @module
+ */
+import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import { ANY_HOST, wayKey, WayMap } from "./ways.ts";
+import type { Way } from "./ways.ts";
+
+/** Bytes of headers below a payload: IPv4 and UDP. */
+const HEADER_BYTES = 28;
+/** Bytes that can wait for a link. More are dropped. A small buffer of a router. */
+const LINK_QUEUE_BYTES = 65_536;
+
+export class LinkQueues {
+  readonly #bytesPerMs = new WayMap<number>();
+  /** For each link, when it will have sent everything in its queue. */
+  readonly #freeAt = new Map<number, number>();
+
+  get isEmpty(): boolean {
+    return this.#bytesPerMs.size === 0;
+  }
+
+  /**
+   * Sets the bandwidth of these ways; `undefined` removes the limit.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  limit(ways: readonly Way[], bitsPerSecond: number | undefined): void {
+    if (bitsPerSecond !== undefined && !(bitsPerSecond > 0 && bitsPerSecond < Infinity)) {
+      throw optionError("bandwidth", "bits a second, more than 0", bitsPerSecond);
+    }
+    for (const way of ways) {
+      if (way[0] === way[1] || bitsPerSecond === undefined) this.#bytesPerMs.deleteWithin(way);
+      if (bitsPerSecond !== undefined) this.#bytesPerMs.set(way, bitsPerSecond / 8000);
+    }
+    if (this.isEmpty) this.#freeAt.clear();
+  }
+
+  /**
+   * Ms until `bytes` that are sent now are through, with the wait; `undefined` if the queue has no
+   * room for them.
+   */
+  pass(
+    from: number,
+    to: number,
+    bytes: number,
+    now: number,
+    isBounded: boolean,
+  ): number | undefined {
+    const bytesPerMs = from === to ? undefined : this.#bytesPerMs.get(from, to);
+    if (bytesPerMs === undefined || to === ANY_HOST) return 0;
+    const key = wayKey(from, to);
+    const free = Math.max(now, this.#freeAt.get(key) ?? 0);
+    const size = bytes + HEADER_BYTES;
+    if (isBounded && (free - now) * bytesPerMs + size > LINK_QUEUE_BYTES) return undefined;
+    const through = free + size / bytesPerMs;
+    this.#freeAt.set(key, through);
+    return through - now;
+  }
+}

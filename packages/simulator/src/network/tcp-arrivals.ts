@@ -1,0 +1,78 @@
+/**
+ * Events of streams: segments under way, and timeouts of the operating systems.
+ * @module
+ */
+import { ChunkOfPart } from "../../../hearsay/src/core/kernel/index.ts";
+import type { StreamId, StreamPart } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Segment, Socket } from "./socket.ts";
+import type { Due } from "../time/timeline.ts";
+
+/** The network in which they happen. */
+export interface SegmentReceiver {
+  arrive(socket: Socket, segment: Segment): void;
+  giveUp(socket: Socket, since: number): void;
+}
+
+/** A chunk of a part that was never encoded. */
+export class StreamPartChunk extends ChunkOfPart {
+  readonly stream: StreamId;
+
+  constructor(stream: StreamId, part: StreamPart) {
+    super(part);
+    this.stream = stream;
+  }
+}
+
+/** Bytes of payload. */
+export function segmentSize(segment: Segment): number {
+  if (typeof segment === "string") return 0;
+  return segment instanceof Uint8Array ? segment.length : segment.size;
+}
+
+/** A segment under way. */
+export class SegmentArrival implements Due {
+  readonly #tcp: SegmentReceiver;
+  readonly #socket: Socket;
+  readonly #segment: Segment;
+
+  constructor(tcp: SegmentReceiver, socket: Socket, segment: Segment) {
+    this.#tcp = tcp;
+    this.#socket = socket;
+    this.#segment = segment;
+  }
+
+  due(): void {
+    this.#tcp.arrive(this.#socket, this.#segment);
+  }
+}
+
+/** All written data has gone to the system. */
+export class Drained implements Due {
+  readonly #socket: Socket;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+  }
+
+  due(): void {
+    const { host, id } = this.#socket;
+    if (!this.#socket.finishing) host.receiveStream(this.#socket, { type: "writable", stream: id });
+  }
+}
+
+/** The system stops its attempts to send. */
+export class GiveUp implements Due {
+  readonly #tcp: SegmentReceiver;
+  readonly #socket: Socket;
+  readonly #since: number;
+
+  constructor(tcp: SegmentReceiver, socket: Socket, since: number) {
+    this.#tcp = tcp;
+    this.#socket = socket;
+    this.#since = since;
+  }
+
+  due(): void {
+    this.#tcp.giveUp(this.#socket, this.#since);
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * What a program has on its host beside the event loop: a disk, and sockets that it binds itself.
+ *
+ *     createNode ─▶ process ─ kill ─▶ no process ─ createNode ─▶ process …
+ *                     the address, the clocks and the disk stay
+ *
+ * @module
+ */
+import { addressBytes, formatAddress, parseIp } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Transport } from "../../../hearsay/src/api/index.ts";
+import { addressOfIndex } from "../network/address-book.ts";
+import type { EventLoop } from "../world/event-loop.ts";
+import type { Fleet } from "../world/fleet.ts";
+import type { VirtualHost } from "../world/virtual-host.ts";
+import { VirtualDisk } from "./virtual-disk.ts";
+import { VirtualTransport } from "./virtual-transport.ts";
+
+/** The first dynamic port (RFC 6335, section 6). */
+const FIRST_FREE_PORT = 49_152;
+/** Least age of a process when it creates its node. About the start of Node.js. */
+const STARTUP_MS = 100;
+/**
+ * Some processes have run for up to a day (200 ms × 2¹⁹), so that a protocol which counts time from
+ * 0 fails here as on sockets.
+ */
+const MAX_DOUBLINGS = 20;
+
+export class HostedProgram {
+  readonly host: VirtualHost;
+  readonly disk: VirtualDisk;
+  readonly #fleet: Fleet;
+  #nextPort = FIRST_FREE_PORT;
+
+  /** Adds its host to the fleet. */
+  constructor(name: string, fleet: Fleet) {
+    this.host = fleet.add(name);
+    this.disk = new VirtualDisk(fleet.timeline, this.host.rng.fork());
+    this.#fleet = fleet;
+  }
+
+  /** Starts a process, and ends the one before. */
+  boot(): EventLoop {
+    const { rng } = this.host;
+    this.kill();
+    const startsAt = (STARTUP_MS + rng.below(STARTUP_MS)) * (1 << rng.below(MAX_DOUBLINGS));
+    return this.host.boot({ startsAt });
+  }
+
+  kill(): void {
+    this.host.kill();
+    this.disk.release(this.host.loop);
+  }
+
+  /** The sockets of a process. */
+  transport(loop: EventLoop, ip: string, port: number, tcpOnly: boolean): Transport {
+    const { udp, tcp } = this.#fleet;
+    const assign = (): Address => {
+      const address = this.#addressFor(ip, port);
+      this.#fleet.assign(this.host, address);
+      return address;
+    };
+    return new VirtualTransport({ host: this.host, loop, udp, tcp, tcpOnly, assign });
+  }
+
+  /** `0.0.0.0` means the host's own address, and port 0 a free one. */
+  #addressFor(text: string, port: number): Address {
+    const own = addressBytes(addressOfIndex(this.host.index));
+    const asked = parseIp(text);
+    const ip = asked === undefined || asked.every((byte) => byte === 0) ? own : asked;
+    if (port !== 0) return formatAddress(ip, port) as Address;
+    // Several hosts may share an address, such as 127.0.0.1.
+    let free: Address;
+    do free = formatAddress(ip, this.#nextPort++) as Address;
+    while (this.#fleet.at(free) !== undefined);
+    return free;
+  }
+}

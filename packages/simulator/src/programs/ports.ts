@@ -1,0 +1,65 @@
+/**
+ * The platform of a node on a simulated host.
+ * @module
+ */
+import {
+  formatAddress,
+  HearsayError,
+  parseIp,
+  splitHostPort,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Ports, Resolver } from "../../../hearsay/src/api/index.ts";
+import { CountedNonces, virtualAead } from "../secrets/virtual-aead.ts";
+import type { EventLoop } from "../world/event-loop.ts";
+import type { Fleet } from "../world/fleet.ts";
+import type { HostedProgram } from "./hosted-program.ts";
+
+/** @param run a number that no other process has, because nonces must not repeat under one key */
+export function virtualPorts(
+  program: HostedProgram,
+  loop: EventLoop,
+  rng: Rng,
+  run: number,
+  fleet: Fleet,
+): Ports {
+  return {
+    clock: loop,
+    rng,
+    resolver: resolverOf(fleet),
+    advertisable: (bound) => bound,
+    transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly),
+    snapshots: (directory) => program.disk.directory(directory, loop),
+    aead: virtualAead,
+    nonces: new CountedNonces(run),
+    keyOfSecret,
+  };
+}
+
+/** Different for different secrets, and no more than that. */
+function keyOfSecret(secret: string): Uint8Array {
+  const key = new Uint8Array(32);
+  for (let i = 0, sum = 0; i < Math.max(secret.length, key.length); i++) {
+    sum = (sum * 31 + secret.charCodeAt(i % secret.length)) % 65_521;
+    key[i % key.length] = (key[i % key.length] as number) + sum;
+  }
+  return key;
+}
+
+/** Hosts have the names of their nodes. */
+function resolverOf(fleet: Fleet): Resolver {
+  return {
+    async resolve(seed: string, defaultPort: number): Promise<readonly Address[]> {
+      const { host = seed, port } = splitHostPort(seed) ?? {};
+      const ip = parseIp(host);
+      if (ip !== undefined) return [formatAddress(ip, port ?? defaultPort) as Address];
+      const address = fleet.find(host)?.address;
+      if (address !== undefined) {
+        if (port === undefined) return [address];
+        return [`${address.slice(0, address.lastIndexOf(":"))}:${port}` as Address];
+      }
+      const message = `seed ${JSON.stringify(seed)}: no node of the virtual cluster is named ${JSON.stringify(host)}`;
+      throw new HearsayError("ERR_RESOLVE", message, { option: "seeds", received: seed });
+    },
+  };
+}

@@ -1,0 +1,114 @@
+/**
+ * Lets virtual time pass while programs wait.
+ *
+ *     program ─ await ─▶ no microtask is left ─▶ one step of virtual time ─▶ its promises settle ─▶ program …
+ *
+ * Time stands still while a program can continue, and when no program waits.
+ * @module
+ */
+import { HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Timeline } from "../time/timeline.ts";
+import { HostTurns } from "./host-turns.ts";
+
+/**
+ * With more callbacks at one instant, a loop waits for 0 ms. Each event that was already scheduled
+ * may cause some more, because the end of a partition delivers all that hundreds of nodes have
+ * sent. Far above correct runs, and reached in seconds.
+ */
+const MAX_AT_ONCE = 100_000;
+const CAUSED_BY_EACH = 10;
+
+/** A waiting program. */
+interface Run {
+  readonly startedAt: Instant;
+  readonly endsAt: Instant;
+  readonly reject: (error: unknown) => void;
+}
+
+export class Runs {
+  readonly #timeline: Timeline;
+  readonly #runs = new Set<Run>();
+  #turns: HostTurns | undefined;
+  #hasRun = false;
+  /** Callbacks at the present moment. */
+  #atOnce = 0;
+  #maxAtOnce = MAX_AT_ONCE;
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline;
+  }
+
+  /** Called before a callback of a program runs. Its promises settle before time continues. */
+  ran(): void {
+    this.#hasRun = true;
+  }
+
+  /**
+   * Runs a program until its promise settles.
+   * @throws HearsayError `ERR_STALLED` if it is still open after `withinMs`, or if no event is left
+   * that could settle it
+   */
+  run<T>(program: () => T | Promise<T>, withinMs: number): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      const { now } = this.#timeline;
+      const run: Run = { startedAt: now, endsAt: later(now, withinMs), reject };
+      this.#runs.add(run);
+      const outcome = (async () => program())();
+      outcome.then(resolve, reject).finally(() => this.#runs.delete(run));
+      if (this.#turns !== undefined) return;
+      this.#turns = new HostTurns(() => this.#turn());
+      this.#turns.request();
+    });
+  }
+
+  /** Ends all programs with an error. */
+  fail(error: unknown): void {
+    for (const run of this.#runs) this.#end(run, error);
+  }
+
+  /**
+   * All microtasks have run: each program has done everything that is possible at the present time.
+   */
+  #turn(): void {
+    try {
+      this.#hasRun = false;
+      while (!this.#hasRun && this.#runs.size > 0) this.#step();
+    } catch (error) {
+      // A callback of a program has thrown. This would end a real process, too.
+      this.fail(error);
+    }
+    if (this.#runs.size > 0) return this.#turns?.request();
+    this.#turns?.close();
+    this.#turns = undefined;
+  }
+
+  #step(): void {
+    const { now, nextAt } = this.#timeline;
+    for (const run of this.#runs) {
+      if (nextAt === Infinity) this.#end(run, stalled(run, now, ", and nothing is left to happen"));
+      else if (nextAt > run.endsAt) this.#end(run, stalled(run, run.endsAt));
+    }
+    if (this.#runs.size === 0) return;
+    this.#atOnce = nextAt > now ? 0 : this.#atOnce + 1;
+    if (nextAt > now) this.#maxAtOnce = MAX_AT_ONCE + CAUSED_BY_EACH * this.#timeline.pending;
+    if (this.#atOnce > this.#maxAtOnce) {
+      const message = `time stands still at ${now} ms: over ${MAX_AT_ONCE} callbacks were due at once; a loop waits for 0 ms`;
+      throw new HearsayError("ERR_STALLED", message);
+    }
+    this.#timeline.step();
+  }
+
+  #end(run: Run, error: unknown): void {
+    this.#runs.delete(run);
+    run.reject(error);
+  }
+}
+
+function stalled(run: Run, at: number, why = ""): HearsayError {
+  const waited = Math.round(at - run.startedAt);
+  const message =
+    `the program still waits after ${waited} ms of virtual time${why}. ` +
+    "Await only what happens in the virtual cluster, or allow more time with { within }";
+  return new HearsayError("ERR_STALLED", message);
+}

@@ -1,0 +1,79 @@
+/**
+ * The history of a virtual cluster: lines for people, and a checksum to compare runs.
+ *
+ *      1204ms  test  partition a | b c
+ *      2911ms  b     suspects a: no ack
+ *
+ * @module
+ */
+import { crc32 } from "../../../hearsay/src/core/codec/index.ts";
+import { addressHost } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Instant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { HearsayEvent, HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { sentence } from "../cluster/transcript.ts";
+
+/** Events about members. Others are for the application. */
+const LOGGED_EVENTS = ["join", "suspect", "alive", "update", "leave", "fail", "conflict"] as const;
+/** Lines that are kept. Older ones are removed. Under a megabyte. */
+const MAX_LINES = 10_000;
+const TIME_WIDTH = 7;
+const NAME_WIDTH = 6;
+/** FNV's 32-bit prime. */
+const PRIME = 0x0100_0193;
+
+interface Located {
+  readonly name: string;
+  readonly address: Address;
+}
+
+export class Story {
+  readonly #clock: { readonly now: Instant };
+  readonly #hosts: () => readonly Located[];
+  readonly #lines: string[] = [];
+  #hash = 0;
+
+  constructor(clock: { readonly now: Instant }, hosts: () => readonly Located[]) {
+    this.#clock = clock;
+    this.#hosts = hosts;
+  }
+
+  get text(): string {
+    return this.#lines.map((line) => `${line}\n`).join("");
+  }
+
+  /** A checksum of everything that nodes have received, and when. */
+  get fingerprint(): string {
+    return (this.#hash >>> 0).toString(16).padStart(8, "0");
+  }
+
+  log(who: string, what: string): void {
+    const time = `${Math.round(this.#clock.now)}ms`.padStart(TIME_WIDTH + 2);
+    this.#lines.push(`${time}  ${who.padEnd(NAME_WIDTH)}  ${what}`);
+    if (this.#lines.length > MAX_LINES) this.#lines.shift();
+  }
+
+  follow(node: HearsayNode): void {
+    const nameOf = (address: Address): string => {
+      // Only by host, because streams come from ports on which no process listens.
+      const host = addressHost(address);
+      return this.#hosts().find((one) => addressHost(one.address) === host)?.name ?? address;
+    };
+    const log = (event: HearsayEvent): void => {
+      const text = sentence({ at: this.#clock.now, node: node.name, event }, nameOf);
+      if (text !== undefined) this.log(node.name, text);
+    };
+    for (const type of LOGGED_EVENTS) node.on(type, log);
+  }
+
+  received(index: number, content: Uint8Array | string): void {
+    const sum = typeof content === "string" ? content.length : crc32(content);
+    this.#mix(sum);
+    this.#mix(index);
+    this.#mix(Math.floor(1000 * this.#clock.now));
+  }
+
+  #mix(word: number): void {
+    const mixed = Math.imul(this.#hash ^ word, PRIME);
+    this.#hash = mixed ^ (mixed >>> 15);
+  }
+}

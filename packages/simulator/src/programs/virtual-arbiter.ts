@@ -1,0 +1,75 @@
+/**
+ * An arbiter in virtual time, with faults, for programs that use the policy `{ arbiter }`.
+ *
+ *     const store = new VirtualArbiter(cluster);
+ *     await cluster.form(["a", "b"], {}, (node, platform) => {
+ *       node.single("report", report, { policy: { arbiter: store.client(node, platform) } });
+ *     });
+ *     store.isDown = true;
+ *
+ * @see docs/testing.md
+ * @module
+ */
+import type { Arbiter, ArbiterRecord } from "../../../hearsay/src/core/kernel/index.ts";
+import type { VirtualCluster } from "./virtual-cluster.ts";
+import type { VirtualPlatform } from "./virtual-platform.ts";
+
+export class VirtualArbiter {
+  /** Whether calls fail without an effect. */
+  isDown = false;
+  /** Whether swaps take effect, and then fail. */
+  losesAnswers = false;
+  /** Ms that a call takes on its way there, and again on its way back. A call that its node has given up still arrives. */
+  delayMs = 1;
+  /** Names of the nodes whose calls never arrive. */
+  readonly cutOff: Set<string> = new Set();
+  /** Calls that have arrived. */
+  calls = 0;
+  readonly #cluster: VirtualCluster;
+  readonly #records = new Map<string, ArbiterRecord>();
+  #versions = 0;
+
+  constructor(cluster: VirtualCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** The arbiter as one process sees it: a paused process gets its answers late, and a killed one never. */
+  client(node: { readonly name: string }, platform: VirtualPlatform): Arbiter {
+    const call = <T>(act: () => T, isSwap: boolean): Promise<T> => {
+      return new Promise((resolve, reject) => {
+        if (this.cutOff.has(node.name)) return;
+        this.#cluster.setTimeout(() => {
+          this.calls++;
+          const result = this.isDown ? undefined : { value: act() };
+          const isLost = result === undefined || (isSwap && this.losesAnswers);
+          const fail = (): void => reject(new Error("ECONNRESET: the virtual arbiter has failed"));
+          platform.setTimeout(isLost ? fail : () => resolve(result.value), this.delayMs);
+        }, this.delayMs);
+      });
+    };
+    return {
+      read: (name) => call(() => this.record(name), false),
+      swap: (name, version, value) => call(() => this.#swap(name, version, value), true),
+    };
+  }
+
+  /** What it has under a name now. */
+  record(name: string): ArbiterRecord | undefined {
+    return this.#records.get(name);
+  }
+
+  /** Ends the faults. */
+  mend(): void {
+    this.isDown = false;
+    this.losesAnswers = false;
+    this.delayMs = 1;
+    this.cutOff.clear();
+  }
+
+  #swap(name: string, expected: string | undefined, value: string): string | undefined {
+    if (this.#records.get(name)?.version !== expected) return undefined;
+    const version = String(++this.#versions);
+    this.#records.set(name, { version, value });
+    return version;
+  }
+}

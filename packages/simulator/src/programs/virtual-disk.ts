@@ -1,0 +1,188 @@
+/**
+ * The disk of a virtual machine. It outlives the processes that run there.
+ *
+ *     disk.isFull = true       each write fails, as with ENOSPC
+ *     disk.isDenied = true     each read and write fails, as with EACCES
+ *     disk.delayMs = 500       each access takes so long
+ *     disk.damage()            one bit of each file is flipped
+ *     disk.undo()              the last write of each file is lost, as in a power failure
+ *     disk.replace(files)      other files are there: those of yesterday, or those of another machine
+ *
+ * A write replaces a file as a whole. A process that is killed during a write leaves the old file.
+ * @module
+ */
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { SnapshotStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { Timeline } from "../time/timeline.ts";
+
+/** The process that reads and writes. */
+interface DiskUser {
+  readonly isEnded: boolean;
+  take(task: () => void): void;
+}
+
+export class VirtualDisk {
+  /** Whether writes fail because there is no room. */
+  isFull = false;
+  /** Whether reads and writes fail because of missing rights. */
+  isDenied = false;
+  /** Ms that each access takes. */
+  delayMs = 1;
+  readonly #files = new Map<string, Uint8Array>();
+  /** The content of each file before its last write; `undefined` if there was no file. */
+  readonly #former = new Map<string, Uint8Array | undefined>();
+  /** Accesses under way: what ends each, and its process. */
+  readonly #open = new Map<() => void, DiskUser>();
+  readonly #timeline: Timeline;
+  readonly #rng: Rng;
+
+  constructor(timeline: Timeline, rng: Rng) {
+    this.#timeline = timeline;
+    this.#rng = rng;
+  }
+
+  /** The paths of all files: the directory, then the name of the map. */
+  get files(): string[] {
+    return [...this.#files.keys()];
+  }
+
+  /** Flips one bit of a file. @param path @default every file */
+  damage(path?: string): void {
+    for (const file of path === undefined ? this.files : [path]) {
+      const bytes = this.#files.get(file)?.slice();
+      if (bytes === undefined || bytes.length === 0) continue;
+      const at = this.#rng.below(bytes.length);
+      bytes[at] = (bytes[at] as number) ^ (1 << this.#rng.below(8));
+      this.#files.set(file, bytes);
+    }
+  }
+
+  /**
+   * Restores the content that a file had before its last write. @param path @default every file
+   */
+  undo(path?: string): void {
+    for (const file of path === undefined ? this.files : [path]) {
+      if (!this.#former.has(file)) continue;
+      const bytes = this.#former.get(file);
+      if (bytes === undefined) this.#files.delete(file);
+      else this.#files.set(file, bytes);
+      this.#former.delete(file);
+    }
+  }
+
+  /** All files as they are, for `replace`. */
+  copy(): ReadonlyMap<string, Uint8Array> {
+    return new Map(this.#files);
+  }
+
+  /** Replaces all files by those of a copy, of this disk or of another one. @param files @default none, as on a new disk */
+  replace(files: ReadonlyMap<string, Uint8Array> = new Map()): void {
+    this.#files.clear();
+    this.#former.clear();
+    for (const [path, bytes] of files) this.#files.set(path, bytes);
+  }
+
+  /** Ends the faults. Damaged files stay damaged. */
+  mend(): void {
+    this.isFull = false;
+    this.isDenied = false;
+    this.delayMs = 1;
+  }
+
+  /**
+   * @internal A process has ended. Its accesses end without an effect, so that no promise stays
+   * open.
+   */
+  release(user: DiskUser): void {
+    for (const [end, owner] of this.#open) if (owner === user) end();
+  }
+
+  /** @internal A directory, as one process sees it. */
+  directory(name: string, user: DiskUser): SnapshotStore {
+    const prefix = `${name}/`;
+    return {
+      maps: () => {
+        return this.#access(user, [], () => {
+          const own = this.files.filter((path) => path.startsWith(prefix));
+          return own.map((path) => path.slice(prefix.length)).toSorted();
+        });
+      },
+      read: (map) => this.#access(user, undefined, () => this.#files.get(prefix + map)?.slice()),
+      readPrevious: (map) => {
+        return this.#access(user, undefined, () =>
+          this.#files.get(previousOf(prefix + map))?.slice(),
+        );
+      },
+      write: (map, pieces) => {
+        if (user.isEnded) return Promise.resolve();
+        const bytes = joined(pieces);
+        return this.#access(user, undefined, () => {
+          if (this.isFull) throw new Error("ENOSPC: no space left on the virtual disk");
+          const previous = this.#files.get(prefix + map);
+          if (previous !== undefined) this.#files.set(previousOf(prefix + map), previous);
+          this.#put(prefix + map, bytes);
+        });
+      },
+      delete: (map) => {
+        return this.#access(user, undefined, () => {
+          for (const path of [prefix + map, previousOf(prefix + map)]) {
+            this.#files.delete(path);
+            this.#former.delete(path);
+          }
+        });
+      },
+      setAside: (map) => {
+        const aside = `damaged/${prefix}${map}`;
+        return this.#access(user, aside, () => {
+          const bytes = this.#files.get(prefix + map);
+          if (bytes !== undefined) this.#put(aside, bytes);
+          this.#files.delete(prefix + map);
+          this.#former.delete(prefix + map);
+          return aside;
+        });
+      },
+    };
+  }
+
+  #put(path: string, bytes: Uint8Array): void {
+    this.#former.set(path, this.#files.get(path));
+    this.#files.set(path, bytes);
+  }
+
+  /** @param ended the result for a process that has ended */
+  #access<T>(user: DiskUser, ended: T, act: () => T): Promise<T> {
+    if (user.isEnded) return Promise.resolve(ended);
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        this.#open.delete(end);
+        resolve(ended);
+      };
+      this.#open.set(end, user);
+      const task = (): void => {
+        this.#open.delete(end);
+        try {
+          if (this.isDenied) throw new Error("EACCES: the virtual disk denies access");
+          resolve(act());
+        } catch (error) {
+          reject(error);
+        }
+      };
+      this.#timeline.after(this.delayMs, { due: () => user.take(task) });
+    });
+  }
+}
+
+function previousOf(path: string): string {
+  return `previous/${path}`;
+}
+
+function joined(pieces: Iterable<Uint8Array>): Uint8Array {
+  const all = Array.from(pieces, (piece) => piece.slice());
+  const bytes = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of all) {
+    bytes.set(piece, at);
+    at += piece.length;
+  }
+  return bytes;
+}

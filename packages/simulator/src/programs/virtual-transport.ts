@@ -1,0 +1,151 @@
+/**
+ * The sockets of one process: the transport contract on the simulator's UDP and TCP.
+ * @see api/host/transport.ts
+ * @module
+ */
+import type { StreamInput } from "../../../hearsay/src/core/composition/index.ts";
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, StreamId } from "../../../hearsay/src/core/kernel/index.ts";
+import { INERT_STREAM } from "../../../hearsay/src/api/index.ts";
+import type {
+  StreamListener,
+  Transport,
+  TransportListener,
+  TransportStream,
+} from "../../../hearsay/src/api/index.ts";
+import type { Socket } from "../network/socket.ts";
+import type { VirtualTcp } from "../network/tcp.ts";
+import { poison } from "../network/udp.ts";
+import type { Datagram, VirtualUdp } from "../network/udp.ts";
+import type { EventLoop } from "../world/event-loop.ts";
+import type { Guest, VirtualHost } from "../world/virtual-host.ts";
+
+/** The largest datagram of UDP over IPv4. */
+const MAX_DATAGRAM_BYTES = 65_507;
+
+export interface TransportSurroundings {
+  readonly host: VirtualHost;
+  readonly loop: EventLoop;
+  readonly udp: VirtualUdp;
+  readonly tcp: VirtualTcp;
+  /** Whether there is no UDP socket. */
+  readonly tcpOnly: boolean;
+  /** Gets the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
+  assign(): Address;
+}
+
+export class VirtualTransport implements Transport, Guest {
+  readonly tcpOnly: boolean;
+  readonly #around: TransportSurroundings;
+  readonly #streams = new Map<StreamId, StreamListener>();
+  #state: "fresh" | "bound" | "closed" = "fresh";
+  #listener: TransportListener | undefined;
+  #dialed = 0;
+
+  constructor(around: TransportSurroundings) {
+    this.#around = around;
+    this.tcpOnly = around.tcpOnly;
+  }
+
+  async bind(listener: TransportListener): Promise<Address> {
+    const state = this.#around.loop.isEnded ? "of a process that has ended" : this.#state;
+    if (state !== "fresh") {
+      throw new HearsayError("ERR_STATE", `this transport is ${state}: make a new one`);
+    }
+    const address = this.#around.assign();
+    this.#around.host.attach(this, address);
+    this.#state = "bound";
+    this.#listener = listener;
+    return address;
+  }
+
+  send(to: Address, bytes: Uint8Array): void {
+    const { host, loop, udp, tcpOnly } = this.#around;
+    if (this.#state !== "bound" || tcpOnly || loop.isEnded) return;
+    if (bytes.length <= MAX_DATAGRAM_BYTES) return udp.sendBytes(host, to, new Uint8Array(bytes));
+    const message = `a datagram to ${to} of ${bytes.length} bytes: ${MAX_DATAGRAM_BYTES} is the limit`;
+    const error = new HearsayError("ERR_SEND", message);
+    loop.afterIo(() => this.#listener?.trouble(error));
+  }
+
+  open(to: Address, listener: StreamListener): TransportStream {
+    if (this.#state !== "bound" || this.#around.loop.isEnded) return INERT_STREAM;
+    const id = ++this.#dialed as StreamId;
+    this.#streams.set(id, listener);
+    this.#around.tcp.open(this.#around.host, id, to);
+    return this.#streamOf(id);
+  }
+
+  async close(): Promise<void> {
+    const { host, loop, tcp } = this.#around;
+    // The sockets of a process that was killed are gone already: those at hand belong to the next one.
+    if (this.#state === "bound" && !loop.isEnded) {
+      for (const socket of host.sockets.values()) {
+        // A direction that this side has ended stays ended; the other one breaks.
+        if (socket.finishing) socket.isClosed = true;
+        else tcp.abort(host, socket.id);
+      }
+      host.sockets.clear();
+      host.detach(this);
+    }
+    this.#state = "closed";
+    this.#listener = undefined;
+    this.#streams.clear();
+  }
+
+  onDatagram({ from, content }: Datagram): void {
+    const bytes = content as Uint8Array;
+    this.#listener?.datagram(from, bytes);
+    // Bytes are only valid during the call. This shows if a handler keeps them.
+    poison(bytes);
+  }
+
+  onStream(socket: Socket, input: StreamInput): void {
+    if (this.#listener !== undefined && this.#around.tcp.consume(socket, input)) {
+      this.#deliver(input, this.#listener);
+    }
+  }
+
+  #deliver(input: StreamInput, acceptor: TransportListener): void {
+    const { stream } = input;
+    if (input.type === "accepted") {
+      this.#streams.set(stream, acceptor.accept(this.#streamOf(stream), input.from));
+      return;
+    }
+    const listener = this.#streams.get(stream);
+    switch (input.type) {
+      case "opened":
+        return listener?.opened();
+      case "writable":
+        return listener?.writable();
+      case "chunk": {
+        // The caller may change its bytes afterwards.
+        const lent = input.bytes.slice();
+        listener?.chunk(lent);
+        return poison(lent);
+      }
+      case "ended":
+        listener?.ended();
+        break;
+      case "failed":
+        this.#streams.delete(stream);
+        return listener?.failed(input.reason);
+    }
+    if (!this.#around.host.sockets.has(stream)) this.#streams.delete(stream);
+  }
+
+  #streamOf(id: StreamId): TransportStream {
+    const { host, tcp } = this.#around;
+    return {
+      write: (bytes) => tcp.write(host, id, bytes),
+      finish: () => {
+        tcp.finish(host, id);
+        if (!host.sockets.has(id)) this.#streams.delete(id);
+      },
+      abort: () => {
+        tcp.abort(host, id);
+        this.#streams.delete(id);
+      },
+    };
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * Options of push-sum.
+ * @module
+ */
+import { option, optionTable } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { OptionTable } from "../../../../hearsay/src/core/kernel/index.ts";
+
+/** Pace and length of push-sum, the same on every node. */
+export interface PushSumConfig {
+  /** Ms of a round, in which each node sends half of its sum. @default 200 */
+  readonly intervalMs: number;
+  /** Rounds of an epoch. Each round halves the variance. @default 50 */
+  readonly cycles: number;
+}
+
+export const PUSH_SUM_OPTIONS: OptionTable<PushSumConfig> = optionTable<PushSumConfig>(
+  {
+    // The interval of averaging.
+    intervalMs: option.integer(1, 600_000, 200),
+    // Each round halves the variance (Kempe et al. 2003, section 2), so 50 leave about 1e-15.
+    cycles: option.integer(3, 1000, 50),
+  },
+  { isShared: true },
+);
+
+/** The defaults of `PushSumConfig`. */
+export const PUSH_SUM_DEFAULTS: PushSumConfig = PUSH_SUM_OPTIONS.defaults;
+
+/**
+ * Checks the options and fills in the defaults.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function resolvePushSumConfig(partial?: Partial<PushSumConfig>): PushSumConfig {
+  return PUSH_SUM_OPTIONS.resolve(partial);
+}

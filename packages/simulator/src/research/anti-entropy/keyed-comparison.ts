@@ -1,0 +1,155 @@
+/**
+ * How two keyed stores are compared: one strategy to begin with, and an answer to any.
+ *
+ *     message   kind · …      01 ranges of positions    02 stretches of time    03 version vectors
+ *
+ * @module
+ */
+import {
+  DAY_MS,
+  DecodeError,
+  MINUTE_MS,
+  option,
+  optionTable,
+} from "../../../../hearsay/src/core/kernel/index.ts";
+import type { OptionTable } from "../../../../hearsay/src/core/kernel/index.ts";
+import { versionOf } from "./entry.ts";
+import type { Entry } from "./entry.ts";
+import type { KeyedStore } from "./keyed-store.ts";
+import {
+  RANGE_TAG,
+  RangeComparison,
+} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type {
+  Comparison,
+  Direction,
+  RangeStore,
+  RangeStrategy,
+  StoreTurn,
+  WordCounts,
+} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { TIME_TAG, TimeComparison } from "./time-comparison.ts";
+import type { TimeStrategy } from "./time-comparison.ts";
+import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";
+
+/** How differences are found: see docs/protocols/anti-entropy.md for which one you want. */
+export type Strategy = RangeStrategy | TimeStrategy | "vectors";
+
+/** All ways to compare two keyed stores. */
+export const STRATEGIES: readonly Strategy[] = [
+  "full",
+  "checksum",
+  "recent",
+  "merkle",
+  "peelBack",
+  "vectors",
+  "ranges",
+];
+
+/** How two keyed stores are compared. */
+export interface KeyedComparisonOptions {
+  /** How differences are found. @default "ranges" */
+  readonly strategy?: Strategy;
+  /** The direction of entries. @default "pushPull" */
+  readonly direction?: Direction;
+  /** Of `merkle`: children of a node. @default 16 */
+  readonly fanOut?: number;
+  /** Of `ranges`: parts into which a range is split. @default 16 */
+  readonly branching?: number;
+  /** Of `ranges`: entries of a range that are listed, not split. @default 32 */
+  readonly listed?: number;
+  /** Of `recent`: what counts as such; more than news takes to be everywhere. @default 60,000 */
+  readonly recentMs?: number;
+}
+
+/** 16 sums, or 32 versions, take 256 bytes. A rumor needs far less than a minute. */
+export const KEYED_COMPARISON_OPTIONS: OptionTable<Required<KeyedComparisonOptions>> = optionTable<
+  Required<KeyedComparisonOptions>
+>({
+  strategy: option.oneOf(STRATEGIES, "ranges"),
+  direction: option.oneOf(["push", "pull", "pushPull"], "pushPull"),
+  fanOut: option.oneOf<number>([2, 4, 8, 16, 32, 64, 128, 256], 16),
+  branching: option.integer(2, 256, 16),
+  listed: option.integer(1, 4096, 32),
+  recentMs: option.integer(1, DAY_MS, MINUTE_MS),
+});
+
+export class KeyedComparison<V> implements Comparison {
+  readonly #strategy: Strategy;
+  readonly #gives: boolean;
+  readonly #wants: boolean;
+  readonly #ranges: RangeComparison<Entry<V>>;
+  readonly #times: TimeComparison<V>;
+  readonly #vectors: VectorComparison<V>;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(store: KeyedStore<V>, options: KeyedComparisonOptions = {}) {
+    const { rows, resolve } = KEYED_COMPARISON_OPTIONS;
+    // One object may also hold the options of the store.
+    const own = Object.fromEntries(Object.entries(options).filter(([name]) => name in rows));
+    const { strategy, direction, fanOut, branching, listed, recentMs } = resolve(own);
+    const fanOutBits = 31 - Math.clz32(fanOut);
+    this.#strategy = strategy;
+    this.#gives = direction !== "pull";
+    this.#wants = direction !== "push";
+    const ranges = new RangeComparison(rangesOf(store), { fanOutBits, branching, listed });
+    this.#ranges = ranges;
+    this.#times = new TimeComparison(store, recentMs, ({ gives, wants }, turn) =>
+      ranges.begin("full", gives, wants, turn),
+    );
+    this.#vectors = new VectorComparison(store, ({ gives, wants }, turn) =>
+      ranges.begin("ranges", gives, wants, turn),
+    );
+  }
+
+  begin(turn: StoreTurn): Uint8Array {
+    const [gives, wants] = [this.#gives, this.#wants];
+    switch (this.#strategy) {
+      case "vectors":
+        return this.#vectors.begin(gives, wants, turn);
+      case "recent":
+      case "peelBack":
+        return this.#times.begin(this.#strategy, gives, wants, turn);
+      default:
+        return this.#ranges.begin(this.#strategy, gives, wants, turn);
+    }
+  }
+
+  /** @throws DecodeError */
+  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    return this.#family(words).answer(words.subarray(1), turn);
+  }
+
+  /**
+   * What a message holds, counted: for experiments and tools.
+   * @throws DecodeError
+   */
+  look(words: Uint8Array): WordCounts {
+    return this.#family(words).look(words.subarray(1));
+  }
+
+  #family([tag]: Uint8Array): RangeComparison<Entry<V>> | TimeComparison<V> | VectorComparison<V> {
+    switch (tag) {
+      case RANGE_TAG:
+        return this.#ranges;
+      case TIME_TAG:
+        return this.#times;
+      case VECTOR_TAG:
+        return this.#vectors;
+      default:
+        throw new DecodeError("unknownType", `words of kind ${tag}`);
+    }
+  }
+}
+
+/** A keyed store as comparisons by ranges see it. */
+function rangesOf<V>(store: KeyedStore<V>): RangeStore<Entry<V>> {
+  const { table, field } = store;
+  return {
+    tree: table.tree,
+    field,
+    at: (slot) => table.at(slot),
+    versionOf,
+    takeAll: (entries, turn) => store.takeAll(entries, turn),
+  };
+}

@@ -1,0 +1,108 @@
+/**
+ * Options of keyed stores.
+ * @module
+ */
+import { utf8Size } from "../../../../hearsay/src/core/codec/index.ts";
+import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
+import {
+  DAY_MS,
+  MINUTE_MS,
+  option,
+  optionError,
+  optionTable,
+} from "../../../../hearsay/src/core/kernel/index.ts";
+import type { OptionTable, Rng } from "../../../../hearsay/src/core/kernel/index.ts";
+import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
+
+/** Limits of a `KeyedStore`. */
+export interface KeyedStoreLimits {
+  /**
+   * Keys, with those of death certificates. More are refused with `ERR_QUEUE_FULL`; those of others
+   * are `tooManyEntries`. @default 4194304
+   */
+  readonly maxEntries: number;
+  /**
+   * Bytes of an encoded value. More are refused with `ERR_MESSAGE_TOO_LARGE`, or invalid if
+   * received (`tooLarge`). @default 65536
+   */
+  readonly maxValueBytes: number;
+  /**
+   * Nodes that have ever written. Writes of others are refused (`tooManyOrigins`). @default 65536
+   */
+  readonly maxOrigins: number;
+  /** Dormant death certificates. Beyond it, the oldest is removed. @default 65536 */
+  readonly maxDormant: number;
+  /** Levels of the Merkle tree. Beyond it, leaves hold more keys. @default 20 */
+  readonly maxDepth: number;
+}
+
+/** The defaults leave room for experiments with millions of keys, at four keys to a leaf. */
+export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
+  optionTable<KeyedStoreLimits>(
+    {
+      maxEntries: option.integer(1, 1 << 30, 4_194_304),
+      maxValueBytes: option.integer(1, 1 << 24, 65_536),
+      maxOrigins: option.integer(1, 1 << 24, 65_536),
+      maxDormant: option.integer(1, 1 << 24, 65_536),
+      maxDepth: option.integer(4, 24, 20),
+    },
+    { ignoresUnknown: true, group: "limits", isQualified: true },
+  );
+
+/** The defaults of `KeyedStoreLimits`. */
+export const KEYED_STORE_LIMITS: KeyedStoreLimits = KEYED_STORE_LIMIT_OPTIONS.defaults;
+
+export interface KeyedStoreOptions<V> {
+  /** This node's name, which its writes carry. */
+  readonly origin: string;
+  /** How values are written; of no more than `maxValueBytes`. @default bytes */
+  readonly value?: Field<V>;
+  /** Limits that differ from the defaults. */
+  readonly limits?: Partial<KeyedStoreLimits>;
+  /** How long a deletion is remembered everywhere: longer than it takes to reach all. @default one day */
+  readonly activeMs?: number;
+  /** How much longer retention sites remember it. @default 30 days */
+  readonly dormantMs?: number;
+  /** Retention sites of each deletion. All are lost with the probability that so many nodes are. @default 4 */
+  readonly retentionSites?: number;
+  /** Names of some other nodes, chosen at random, to be retention sites. @default none: nothing is kept asleep */
+  readonly drawSites?: (count: number, rng: Rng) => readonly string[];
+  /** Ms by which clocks may differ: writes from further ahead are refused. @default 60,000 */
+  readonly maxAheadMs?: number;
+}
+
+/** A century: stamps stay safe integers. */
+const LONGEST_MS = 100 * 365 * DAY_MS;
+
+export type KeyedStoreConfig = Required<
+  Omit<KeyedStoreOptions<unknown>, "origin" | "value" | "limits">
+> & {
+  readonly limits: KeyedStoreLimits;
+};
+
+/** Two lifetimes and retention sites are from Demers et al. 1987, section 2.1. */
+export const KEYED_STORE_OPTIONS: OptionTable<KeyedStoreConfig> = optionTable<KeyedStoreConfig>(
+  {
+    activeMs: option.integer(1, LONGEST_MS, DAY_MS),
+    dormantMs: option.integer(0, LONGEST_MS, 30 * DAY_MS),
+    retentionSites: option.integer(0, MAX_SITES, 4),
+    drawSites: option.unchecked<KeyedStoreConfig["drawSites"]>("a function", () => []),
+    maxAheadMs: option.integer(0, LONGEST_MS, MINUTE_MS),
+    limits: option.orNull(option.table(KEYED_STORE_LIMIT_OPTIONS)),
+  },
+  { ignoresUnknown: true },
+);
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveKeyedStoreOptions<V>(options: KeyedStoreOptions<V>): KeyedStoreConfig {
+  const { origin } = options;
+  if (typeof origin !== "string" || origin === "" || utf8Size(origin) > MAX_ORIGIN_BYTES) {
+    throw optionError("origin", `a name of 1..${MAX_ORIGIN_BYTES} bytes`, origin);
+  }
+  return KEYED_STORE_OPTIONS.resolve(options);
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function resolveKeyedStoreLimits(partial?: Partial<KeyedStoreLimits>): KeyedStoreLimits {
+  return KEYED_STORE_LIMIT_OPTIONS.resolve(partial ?? undefined);
+}

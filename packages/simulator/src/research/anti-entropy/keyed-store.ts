@@ -1,0 +1,310 @@
+/**
+ * A keyed store with last-writer-wins, in which deleted keys stay deleted: Demers' database.
+ *
+ *     set, delete ──▶ ┌─────────────────────┐ ◀── entries of others
+ *                     │ values certificates │ ── what is young enough to be compared
+ *                     └─────────┬───────────┘
+ *                 older than activeMs │           at a retention site of the certificate
+ *                               ▼                 ┌─────────┐ meets an older value: awakened, young again
+ *                           forgotten    or ────▶ │ dormant │ after dormantMs: forgotten
+ *                                                 └─────────┘
+ *
+ * Promise: of each key the entry with the greatest stamp. A deletion cancels older values wherever
+ * they turn up, for `activeMs` at every node and for `dormantMs` more as long as one retention site
+ * lives; then it is forgotten, and a copy that was hidden for so long comes back.
+ * @see Demers et al. 1987, sections 1.1 and 2
+ * @module
+ */
+import { bytes, utf8Size } from "../../../../hearsay/src/core/codec/index.ts";
+import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
+import {
+  Deadlines,
+  HearsayError,
+  optionError,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../../hearsay/src/core/kernel/index.ts";
+import type { Instant, NodeEvent, Rng, Saved } from "../../../../hearsay/src/core/kernel/index.ts";
+import { EntryTable } from "./entry-table.ts";
+import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
+import {
+  readField,
+  writeField,
+} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type {
+  Store,
+  StoreTurn,
+} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type { Entry } from "./entry.ts";
+import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
+import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.ts";
+
+/** A change of a keyed store. */
+export type KeyedMutation<V> =
+  | { readonly type: "set"; readonly key: string; readonly value: V }
+  | { readonly type: "delete"; readonly key: string };
+
+/** A key has another value, or none. */
+export interface EntryChanged<V> extends NodeEvent {
+  readonly type: "entryChanged";
+  readonly key: string;
+  readonly value: V | undefined;
+}
+
+/** Certificates that are looked at in one round. It keeps a round short. */
+const EXPIRED_PER_ROUND = 4096;
+
+export class KeyedStore<V = Uint8Array | undefined> implements Store {
+  readonly origin: string;
+  /** To read: comparisons look at it. */
+  readonly table: EntryTable<V>;
+  /** Entries on the wire. */
+  readonly field: Field<readonly Entry<V>[]>;
+  readonly #config: KeyedStoreConfig;
+  readonly #value: Field<V>;
+  private readonly dormant = new Map<string, Entry<V>>();
+  /** When each certificate, young or dormant, is to be looked at: on the wall clock. */
+  private readonly expiries = new Deadlines<string>();
+  /**
+   * The time up to which this node has everything that an origin made news. It decides which of the
+   * origin's younger entries are missing.
+   */
+  private readonly knownUntil = new Map<string, number>();
+  private last = 0;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(options: KeyedStoreOptions<V>) {
+    this.#config = resolveKeyedStoreOptions(options);
+    const { limits } = this.#config;
+    this.origin = options.origin;
+    this.#value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
+    this.field = wiring(entriesField(this.#value));
+    this.table = new EntryTable<V>(limits.maxDepth);
+  }
+
+  /** Keys with values. */
+  get size(): number {
+    return this.table.size - this.table.certificateCount;
+  }
+
+  /** Deletions that are remembered: by all, and by this node as a retention site. */
+  get certificates(): { readonly active: number; readonly dormant: number } {
+    return { active: this.table.certificateCount, dormant: this.dormant.size };
+  }
+
+  /** The value of a key; `undefined` if there is none. */
+  get(key: string): V | undefined {
+    return this.table.valueOf(key);
+  }
+
+  /** All keys with their values. */
+  *entries(): IterableIterator<[key: string, value: V]> {
+    for (const { key, value } of this.table.entries()) if (value !== undefined) yield [key, value];
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL` */
+  set(key: string, value: V, wallMs: number): Entry<V> {
+    this.#checkKey(key);
+    const { maxValueBytes } = this.#config.limits;
+    if (value === undefined)
+      throw optionError("value", "a value; delete is another mutation", value);
+    const size = this.#value.sizeOf(value);
+    if (size > maxValueBytes) {
+      throw new HearsayError(
+        "ERR_MESSAGE_TOO_LARGE",
+        `a value of ${size} bytes, at most ${maxValueBytes}`,
+      );
+    }
+    return this.#write({ key, value, certificate: undefined }, wallMs);
+  }
+
+  /** Leaves a certificate, also where nothing is known: what others have set until now is to go as well. */
+  delete(key: string, wallMs: number, rng: Rng): Entry<V> {
+    this.#checkKey(key);
+    const sites =
+      this.#config.retentionSites === 0
+        ? []
+        : this.#config.drawSites(this.#config.retentionSites, rng);
+    const certificate = { activation: 0, by: this.origin, sites };
+    return this.#write({ key, value: undefined, certificate }, wallMs);
+  }
+
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array {
+    const asked = mutation as KeyedMutation<V>;
+    const entry =
+      asked.type === "set"
+        ? this.set(asked.key, asked.value, turn.wallMs)
+        : this.delete(asked.key, turn.wallMs, turn.rng);
+    this.#notify(entry, turn);
+    return writeField(this.field, [entry]);
+  }
+
+  merge(delta: Uint8Array, turn: StoreTurn): boolean {
+    return this.takeAll(readField(this.field, delta), turn);
+  }
+
+  /** Merges newer entries; returns whether there were any. */
+  takeAll(entries: readonly Entry<V>[], turn: StoreTurn): boolean {
+    let gained = false;
+    for (const entry of entries) if (this.take(entry, turn)) gained = true;
+    return gained;
+  }
+
+  /** Merges an entry of another replica. Returns whether it was new. */
+  take(entry: Entry<V>, turn: StoreTurn): boolean {
+    const refusal = this.#refusal(entry, turn.wallMs);
+    if (refusal !== undefined) {
+      turn.drop(refusal);
+      return false;
+    }
+    const { key, certificate } = entry;
+    const known = this.table.get(key);
+    if (known !== undefined && !isNewer(entry, known)) return false;
+    const dormant = this.dormant.get(key);
+    if (dormant !== undefined && !isNewer(entry, dormant)) {
+      if (certificate === undefined) this.#awaken(dormant, turn);
+      return false;
+    }
+    this.last = Math.max(this.last, newsTimeOf(entry));
+    this.dormant.delete(key);
+    if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
+      // All nodes forget the certificate by now; the old entry is removed all the same, without
+      // news.
+      if (known === undefined) return false;
+      this.#put(entry);
+      this.#expire(key, turn.wallMs);
+    } else this.#put(entry);
+    this.#notify(entry, turn);
+    return true;
+  }
+
+  /** Puts certificates that are old enough to sleep, and forgets those that have slept enough. */
+  tend(turn: StoreTurn): void {
+    const wall = turn.wallMs as Instant;
+    for (let i = 0; i < EXPIRED_PER_ROUND; i++) {
+      const key = this.expiries.takeDue(wall);
+      if (key === undefined) return;
+      this.#expire(key, turn.wallMs);
+    }
+  }
+
+  /** Up to which time everything that an origin made news is here. */
+  get vector(): ReadonlyMap<string, number> {
+    return this.knownUntil;
+  }
+
+  /** All that an origin made news until then is here now. */
+  raise(origin: string, time: number): void {
+    if (time <= (this.knownUntil.get(origin) ?? 0)) return;
+    if (this.knownUntil.has(origin) || this.knownUntil.size < this.#config.limits.maxOrigins) {
+      this.knownUntil.set(origin, time);
+    }
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #checkKey(key: unknown): void {
+    if (typeof key !== "string" || utf8Size(key) > MAX_KEY_BYTES) {
+      throw optionError("key", `text of at most ${MAX_KEY_BYTES} bytes`, key);
+    }
+  }
+
+  #write(written: Pick<Entry<V>, "key" | "value" | "certificate">, wallMs: number): Entry<V> {
+    const { maxEntries } = this.#config.limits;
+    const { key, value } = written;
+    if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `limits.maxEntries: there are ${maxEntries} entries`,
+      );
+    }
+    const stamp = this.#tick(wallMs);
+    const certificate = written.certificate && { ...written.certificate, activation: stamp };
+    const entry: Entry<V> = { key, stamp, origin: this.origin, value, certificate };
+    this.dormant.delete(key);
+    this.#put(entry);
+    return entry;
+  }
+
+  /** Later than all that it has seen, and than the wall clock. */
+  #tick(wallMs: number): number {
+    this.last = Math.max(this.last + 1, Math.floor(wallMs) * TICKS_PER_MS);
+    this.knownUntil.set(this.origin, this.last);
+    return this.last;
+  }
+
+  #put(entry: Entry<V>): void {
+    this.table.put(entry);
+    const { key, certificate } = entry;
+    if (certificate === undefined) this.expiries.delete(key);
+    else this.expiries.set(key, this.#expiryOf(entry));
+  }
+
+  #expiryOf(entry: Entry<V>): Instant {
+    return (newsTimeOf(entry) / TICKS_PER_MS + this.#config.activeMs) as Instant;
+  }
+
+  /** A certificate's time has come: to sleep, or to be forgotten. */
+  #expire(key: string, wallMs: number): void {
+    if (this.dormant.delete(key)) return;
+    const entry = this.table.get(key);
+    if (entry?.certificate === undefined) return;
+    this.table.delete(this.table.slotOf(key) as number);
+    this.expiries.delete(key);
+    const isSite = entry.certificate.sites.includes(this.origin);
+    if (isSite && wallMs < this.#expiryOf(entry) + this.#config.dormantMs) this.#sleep(entry);
+  }
+
+  #sleep(entry: Entry<V>): void {
+    if (this.dormant.size >= this.#config.limits.maxDormant) {
+      // The one that has slept longest is nearest to its end.
+      const [longest] = this.dormant.keys();
+      this.dormant.delete(longest as string);
+      this.expiries.delete(longest as string);
+    }
+    this.dormant.set(entry.key, entry);
+    this.expiries.set(entry.key, (this.#expiryOf(entry) + this.#config.dormantMs) as Instant);
+  }
+
+  /**
+   * The certificate has met an old copy, so it is news again. Its stamp stays, or it would delete
+   * later writes.
+   */
+  #awaken(dormant: Entry<V>, turn: StoreTurn): void {
+    const { sites } = dormant.certificate as { readonly sites: readonly string[] };
+    const certificate = { activation: this.#tick(turn.wallMs), by: this.origin, sites };
+    const awakened = { ...dormant, certificate };
+    this.dormant.delete(dormant.key);
+    this.#put(awakened);
+    turn.spread(writeField(this.field, [awakened]));
+  }
+
+  #refusal(
+    { key, stamp, origin, value, certificate }: Entry<V>,
+    wallMs: number,
+  ): string | undefined {
+    if ((value === undefined) !== (certificate !== undefined) || origin === "") return "illFormed";
+    const time = certificate?.activation ?? stamp;
+    if (time < stamp || stamp === 0) return "illFormed";
+    if (time > (wallMs + this.#config.maxAheadMs) * TICKS_PER_MS) return "clockAhead";
+    const { maxEntries, maxOrigins } = this.#config.limits;
+    if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
+      return "tooManyEntries";
+    }
+    if (this.table.originCount >= maxOrigins && !this.table.hasOrigin(origin)) {
+      return "tooManyOrigins";
+    }
+    return undefined;
+  }
+
+  #notify({ key, value }: Entry<V>, turn: StoreTurn): void {
+    turn.notify<EntryChanged<V>>({ type: "entryChanged", key, value });
+  }
+}

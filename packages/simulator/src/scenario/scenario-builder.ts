@@ -1,0 +1,381 @@
+/**
+ * Scenarios written as code: the commands of scenario files as methods.
+ *
+ *     const { text, cluster } = scenario()
+ *       .cluster("a b c d e", { preset: "local", seed: 7 })
+ *       .partition("a b", "c d e")
+ *       .run("20s")
+ *       .repair()
+ *       .runUntilAgreed("30s")
+ *       .play();
+ *
+ * Names, places, times and shares can be written as in the files (`"n1..n8"`, `"a -> b"`, `"2s"`,
+ * `"5%"`). Times can also be numbers of ms, and shares numbers in `0..1`. `String(scenario)` is the
+ * file's text without results.
+ * @module
+ */
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { Latency } from "../network/distributions.ts";
+import type { Protocol } from "../network/place.ts";
+import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-arguments.ts";
+import type { Names, Share, Time } from "./scenario-arguments.ts";
+import type { ScenarioCommand } from "./scenario-command.ts";
+import { parseCommand } from "./scenario-parser.ts";
+import { bandwidthText, commandText, latencyWords, mtuText } from "./scenario-print.ts";
+import { runBlocks, ScenarioRunner } from "./scenario-runner.ts";
+import type { ScenarioOptions } from "./scenario-runner.ts";
+import { blocksOf, formatScenario, ScenarioError } from "./scenario-text.ts";
+import type { ScenarioLine } from "./scenario-text.ts";
+
+/** Options of `cluster`. Names that are not listed here are options of membership. */
+export interface ClusterSettings {
+  readonly seed?: number;
+  readonly latency?: Latency;
+  readonly loss?: Share;
+  readonly seeds?: Names;
+  readonly [option: string]: unknown;
+}
+
+/** The result of a scenario. */
+export interface ScenarioStory {
+  /** The scenario with its results below the commands, as in a file. */
+  readonly text: string;
+  /** Only the results. */
+  readonly said: readonly string[];
+  readonly cluster: Cluster;
+}
+
+/** Begins a scenario; its first command is `cluster`. */
+export function scenario(): Scenario {
+  return new Scenario();
+}
+
+/** Builds a scenario in code, with the commands of scenario files. */
+export class Scenario {
+  readonly #lines: ScenarioLine[] = [];
+  readonly #commands: ScenarioCommand[] = [];
+
+  /** All commands so far. */
+  get commands(): readonly ScenarioCommand[] {
+    return this.#commands;
+  }
+
+  /** Adds a comment to the text. */
+  note(remark: string): this {
+    const texts = remark.split("\n").map((line) => `# ${line}`);
+    for (const text of texts) this.#lines.push({ number: this.#lines.length + 1, text });
+    return this;
+  }
+
+  /** A command as a line of a file. @throws ScenarioError */
+  command(text: string): this {
+    const number = this.#lines.length + 1;
+    const command = parseCommand({ number, text });
+    this.#commands.push(command);
+    this.#lines.push({ number, text: commandText(command) });
+    return this;
+  }
+
+  /** Starts nodes that are members of one cluster. */
+  cluster(names: Names, settings: ClusterSettings = {}): this {
+    const { latency, loss, seeds, ...rest } = settings;
+    return this.#append("cluster", namesText(names), [
+      ...Object.entries(rest).map(([key, value]) => `${key}=${String(value)}`),
+      latency === undefined ? "" : `latency=${latencyWords(latency).join(":")}`,
+      loss === undefined ? "" : `loss=${shareWord(loss)}`,
+      seeds === undefined ? "" : `seeds=${namesText(seeds).split(/\s+/).join(",")}`,
+    ]);
+  }
+
+  /**
+   * Adds nodes that have not joined. One of them can have an address, or the name of another node.
+   */
+  add(
+    names: Names,
+    { at, as }: { readonly at?: Address | string; readonly as?: string } = {},
+  ): this {
+    return this.#append("add", namesText(names), as && `as ${as}`, at && `at ${at}`);
+  }
+
+  /** Makes nodes join others. */
+  join(names: Names, via: Names): this {
+    return this.#append("join", namesText(names), "via", namesText(via));
+  }
+
+  /** Makes nodes leave. */
+  leave(names: Names): this {
+    return this.#append("leave", namesText(names));
+  }
+
+  /** Changes tags of a node. */
+  tags(name: string, tags: Readonly<Record<string, string>>): this {
+    const settings = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
+    return this.#append("tags", name, settings);
+  }
+
+  /** Kills nodes. */
+  kill(names: Names): this {
+    return this.#append("kill", namesText(names));
+  }
+
+  /** Starts killed nodes again, with the memory of their application or without. */
+  restart(
+    names: Names,
+    {
+      at,
+      memory = false,
+    }: { readonly at?: Address | string; readonly memory?: boolean | "old" | "torn" } = {},
+  ): this {
+    const kept = memory === true ? "with memory" : memory && `with ${memory}-memory`;
+    return this.#append("restart", namesText(names), at && `at ${at}`, kept);
+  }
+
+  /**
+   * A step of a key rotation, or all keys that the nodes have from now on: `keys("a b", "install",
+   * "k2")`.
+   */
+  keys(names: Names, act: "install" | "use" | "remove" | "only", keys: Names): this {
+    return this.#append("keys", namesText(names), act, namesText(keys) || "none");
+  }
+
+  /** Sets the label; `""` is none. */
+  label(names: Names, label: string): this {
+    return this.#append("label", namesText(names), label || "none");
+  }
+
+  /** Sets the version of memberlist's protocol that the nodes have from their next start on. */
+  version(names: Names, protocol: number): this {
+    return this.#append("version", namesText(names), String(protocol));
+  }
+
+  /** Pauses nodes until `resume`, or for a time. */
+  pause(names: Names, time?: Time): this {
+    return this.#append("pause", namesText(names), forTime(time));
+  }
+
+  /** Ends a pause. */
+  resume(names: Names): this {
+    return this.#append("resume", namesText(names));
+  }
+
+  /** Makes each input take this long; 0 ends that. */
+  slow(names: Names, time: Time): this {
+    return this.#append("slow", namesText(names), timeText(time));
+  }
+
+  /** Moves the wall clock, by ms or as in `"+1h"`. */
+  clock(names: Names, jump: Time): this {
+    return this.#append("clock", namesText(names), jumpText(jump));
+  }
+
+  /** Makes the clocks of nodes run fast by this share. */
+  drift(names: Names, fast: Share): this {
+    return this.#append("drift", namesText(names), shareWord(fast));
+  }
+
+  /** Puts nodes behind an address translation. */
+  nat(names: Names, at?: Address | string): this {
+    return this.#append("nat", namesText(names), at && `at ${at}`);
+  }
+
+  /** Ends the address translation. */
+  natOff(names: Names): this {
+    return this.#append("nat", namesText(names), "off");
+  }
+
+  /** Cuts the network into groups. */
+  partition(...groups: readonly Names[]): this {
+    return this.#append("partition", groups.map(namesText).join(" | "));
+  }
+
+  /** Arranges groups in a line: each reaches only its neighbours. */
+  bridge(...groups: readonly Names[]): this {
+    return this.#append("bridge", groups.map(namesText).join(" | "));
+  }
+
+  /** Lets each node reach only its two neighbours. */
+  ring(names: Names): this {
+    return this.#append("ring", namesText(names));
+  }
+
+  /** Cuts nodes off from all others. */
+  isolate(names: Names): this {
+    return this.#append("isolate", namesText(names));
+  }
+
+  /** Cuts a way: `"a -> b"` or `"a <-> b"`. */
+  cut(way: string): this {
+    return this.#append("cut", way);
+  }
+
+  /** Ends all cuts, or those of one place. */
+  repair(place?: string): this {
+    return this.#append("repair", place);
+  }
+
+  /** Loses this share of the datagrams. */
+  loss(lost: Share, place?: string): this {
+    return this.#append("loss", place, shareWord(lost));
+  }
+
+  /** Sets the delay of packets. */
+  latency(latency: Latency, place?: string): this {
+    return this.#append("latency", place, latencyWords(latency));
+  }
+
+  /** Adds up to this much to the delay of each datagram, so that they overtake each other. */
+  jitter(time: Time): this {
+    return this.#append("jitter", timeText(time));
+  }
+
+  /** Bits per second, or `"1mbit"`; `"off"` removes the limit. */
+  bandwidth(bits: number | string, place?: string): this {
+    return this.#append("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
+  }
+
+  /** Bytes of the largest datagram; `"off"` removes the limit. */
+  mtu(bytes: number | "off", place?: string): this {
+    return this.#append("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
+  }
+
+  /** Delivers this share of the datagrams twice. */
+  duplicate(twice: Share): this {
+    return this.#append("duplicate", shareWord(twice));
+  }
+
+  /** Delivers this share of the datagrams again later. */
+  replay(again: Share): this {
+    return this.#append("replay", shareWord(again));
+  }
+
+  /** Damages this share of the datagrams. */
+  corrupt(damaged: Share): this {
+    return this.#append("corrupt", shareWord(damaged));
+  }
+
+  /** Makes everything wait until `unclog`, or for a time. */
+  clog(place?: string, time?: Time): this {
+    return this.#append("clog", place, forTime(time));
+  }
+
+  /** Ends a clog: everything that waits continues. */
+  unclog(place?: string): this {
+    return this.#append("unclog", place);
+  }
+
+  /** Blocks datagrams or streams, as a firewall does. */
+  block(protocol: Protocol, place?: string): this {
+    return this.#append("block", protocol, place);
+  }
+
+  /** Ends such a block. */
+  unblock(protocol?: Protocol, place?: string): this {
+    return this.#append("unblock", protocol, place);
+  }
+
+  /** Saves and restores all running nodes. */
+  renew(): this {
+    return this.#append("renew");
+  }
+
+  /** Ends all faults. */
+  calm(): this {
+    return this.#append("calm");
+  }
+
+  /** Lets time pass. */
+  run(time: Time): this {
+    return this.#append("run", timeText(time));
+  }
+
+  /** Lets time pass until all nodes see the same members. */
+  runUntilAgreed(most: Time, among?: Names): this {
+    return this.#append(
+      "run until agreed",
+      among && `among ${namesText(among)}`,
+      `max ${timeText(most)}`,
+    );
+  }
+
+  /** Prints the members as a node sees them. */
+  members(name: string): this {
+    return this.#append("members", name);
+  }
+
+  /** Prints whether all nodes see the same members. */
+  agree(): this {
+    return this.#append("agree");
+  }
+
+  /** Prints the counters of the network. */
+  counts(): this {
+    return this.#append("counts");
+  }
+
+  /** Each node publishes on a topic of the cluster: `topics=randomLinks`. */
+  publish(names: Names): this {
+    return this.#append("publish", namesText(names));
+  }
+
+  /** Each node sets or deletes a key of its state: `state=on`. */
+  tell(names: Names): this {
+    return this.#append("tell", namesText(names));
+  }
+
+  /** Sets keys of the shared map: `maps=on`. */
+  set(name: string, entries: Readonly<Record<string, string | number>>): this {
+    const settings = Object.entries(entries).map(([key, value]) => `${key}=${value}`);
+    return this.#append("set", name, settings);
+  }
+
+  /** Deletes keys of the shared map. */
+  delete(name: string, keys: Names): this {
+    return this.#append("delete", name, namesText(keys));
+  }
+
+  /** Checks that the nodes have each other's publications. */
+  topics(): this {
+    return this.#append("topics");
+  }
+
+  /** Checks that the maps of all live nodes are equal, and that no write is lost. */
+  maps(): this {
+    return this.#append("maps");
+  }
+
+  /** Checks that all live nodes read the same state of each node. */
+  state(): this {
+    return this.#append("state");
+  }
+
+  /** Checks the second failure detector: `detector=phi`. */
+  judgements(): this {
+    return this.#append("judgements");
+  }
+
+  /** Checks that all live nodes have the right aggregate: `aggregates=on`. */
+  aggregates(): this {
+    return this.#append("aggregates");
+  }
+
+  /** Runs the scenario. @throws ScenarioError for a command that cannot be carried out */
+  play(options: ScenarioOptions = {}): ScenarioStory {
+    const runner = new ScenarioRunner(options);
+    const blocks = blocksOf(this.#lines);
+    const outputs = runBlocks(blocks, runner);
+    const { cluster } = runner;
+    if (cluster === undefined) throw new ScenarioError(1, "begin with a cluster");
+    return { text: formatScenario(blocks, outputs), said: outputs.flat(), cluster };
+  }
+
+  /** The text of a scenario file. */
+  toString(): string {
+    return formatScenario(blocksOf(this.#lines), []);
+  }
+
+  #append(...words: readonly (string | false | undefined | readonly string[])[]): this {
+    const texts = words.flatMap((word) => word || []).filter((word) => word !== "");
+    return this.command(texts.join(" "));
+  }
+}

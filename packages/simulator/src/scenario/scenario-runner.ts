@@ -1,0 +1,299 @@
+/**
+ * Carries out the commands of a scenario, one after the other.
+ *
+ *     const runner = new ScenarioRunner();
+ *     runner.run({ number: 1, text: "cluster a b c preset=local seed=7" });
+ *     runner.run({ number: 2, text: "run 5s" });      returns the events of the nodes, line by line
+ *     runner.cluster                                  for everything else
+ *
+ * `cluster` forms the cluster before the scenario begins: times count from there, and earlier
+ * events are left out. Incarnations are small numbers here, because the wall clock of scenarios
+ * begins at second 1.
+ * @module
+ */
+import { addressHost, assertNever, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
+import type { NodeInput } from "../../../hearsay/src/core/composition/index.ts";
+import type { PartChecker } from "../checkers/checker.ts";
+import { Cluster } from "../cluster/cluster.ts";
+import type { NodeEnvelopes } from "../world/node-spec.ts";
+import { Secrets } from "../secrets/secrets.ts";
+import type { ClusterCommand, LookCommand, ScenarioCommand } from "./scenario-command.ts";
+import { parseCommand } from "./scenario-parser.ts";
+import { isCommand, ScenarioError } from "./scenario-text.ts";
+import type { ScenarioBlock, ScenarioLine } from "./scenario-text.ts";
+import { applyCommand } from "./scenario-faults.ts";
+import { StoryParts } from "./story-parts.ts";
+import type { StoryQuestion } from "./story-parts.ts";
+import { sentence, tagsText } from "../cluster/transcript.ts";
+import type { WireMode } from "../network/udp.ts";
+import type { TraceOptions } from "../world/trace.ts";
+import type { WorldEvent, WorldOptions, WorldSend } from "../world/world-options.ts";
+
+/** A `WireMode`, or `sealed`: bytes that are encrypted, even if the scenario has no key. */
+export type StoryWire = WireMode | "sealed";
+
+/** Options of a scenario's run. */
+export interface ScenarioOptions {
+  /** How packets travel, unless the scenario encrypts them. @default "bytes" */
+  readonly wire?: StoryWire;
+  /** Envelopes of packets and streams, as in `WorldOptions`. */
+  readonly envelopes?: (node: string) => NodeEnvelopes;
+  /** As in `WorldOptions`. If it is set, each node has a peer table of its own. */
+  readonly trace?: TraceOptions;
+  /** One table of peers for all nodes, or one for each. */
+  readonly peers?: Exclude<WorldOptions["peers"], undefined>;
+  /** Watches everything from before the first node starts. @default no observer */
+  readonly watch?: ScenarioWatch;
+}
+
+/** An observer, such as `Watch`. An error that it throws ends the scenario. */
+export interface ScenarioWatch {
+  began(cluster: Cluster): void;
+  started(node: string): void;
+  event(event: WorldEvent): void;
+  step(node: string, input: NodeInput["type"]): void;
+  /** Called for everything that nodes send on their own. */
+  sent?(sent: WorldSend): void;
+  /** Adds checkers for what nodes have beside membership. */
+  carries?(checkers: readonly PartChecker[]): void;
+  /** Reports a broken guarantee: the node, a sentence, and the checker. */
+  broken?(node: string, message: string, checker: string): void;
+  /** Called after a wait until all nodes, or these, agreed. */
+  waited(agreed: boolean, ms: number, among: readonly string[] | undefined): void;
+}
+
+/** Name of the key for scenarios that have none of their own. */
+const FIRST_KEY = "k1";
+/**
+ * Longest time in which the nodes of `cluster` must find each other. Two state exchanges of `lan`.
+ */
+const FORMATION_MS = 60_000;
+/** Width of the times at the beginning of lines. */
+const TIME_WIDTH = 6;
+
+export class ScenarioRunner {
+  readonly #options: ScenarioOptions;
+  #cluster: Cluster | undefined;
+  /** What the nodes have beside membership. */
+  #parts: StoryParts | undefined;
+  #startedAt = 0;
+  /** Number of events that were already returned. */
+  #reportedEvents = 0;
+
+  constructor(options: ScenarioOptions = {}) {
+    this.#options = options;
+  }
+
+  /** The cluster; `undefined` before the command `cluster`. */
+  get cluster(): Cluster | undefined {
+    return this.#cluster;
+  }
+
+  /** When the scenario began, by the clock of the world. */
+  get startedAt(): number {
+    return this.#startedAt;
+  }
+
+  /**
+   * Carries out one line. Returns the events of the nodes, then the result of the command.
+   * @throws ScenarioError
+   */
+  run(line: ScenarioLine): string[] {
+    return this.obey(parseCommand(line), line.number);
+  }
+
+  /**
+   * Carries out one command. An error names `line`.
+   * @throws ScenarioError
+   */
+  obey(command: ScenarioCommand, line: number): string[] {
+    try {
+      if (command.type === "cluster") {
+        this.#form(command);
+        return [];
+      }
+      if (this.#cluster === undefined) throw new ScenarioError(line, "begin with a cluster");
+      const output = this.#obey(command, this.#cluster);
+      return [...this.#newEvents(this.#cluster), ...output];
+    } catch (error) {
+      if (!(error instanceof HearsayError) || error instanceof ScenarioError) throw error;
+      throw new ScenarioError(line, error.message, error);
+    }
+  }
+
+  #form(command: ClusterCommand): void {
+    const { names, seed, latencyMs, loss, seeds, options: settings } = command;
+    const parts = new StoryParts(command);
+    this.#parts = parts;
+    const membership = Object.fromEntries(
+      [...settings].map(([key, value]) => [key, key === "preset" ? value : Number(value)]),
+    );
+    const { watch, wire = "bytes", ...options } = this.#options;
+    const key = command.key || (wire === "sealed" ? FIRST_KEY : "");
+    const secrets = new Secrets(key, command.label ?? "");
+    const cluster = new Cluster({
+      ...options,
+      ...(options.envelopes === undefined && { secrets }),
+      wire: secrets.isOn || wire === "sealed" ? "bytes" : wire,
+      seed,
+      network: { latencyMs, loss },
+      membership,
+      seeds,
+      epochSeconds: 1,
+      tenants: (context, own, node) => parts.tenants(node, context, own),
+      keep: (node) => parts.maps?.kept(node),
+      tear: (kept) => torn(kept as Uint8Array | undefined),
+      onStart: (node, kept) => {
+        parts.started(node, kept as Uint8Array | undefined);
+        watch?.started(node);
+      },
+      onEvent: (event) => {
+        parts.event(event, (message, checker) => {
+          watch?.broken?.(event.node, message, checker);
+        });
+        watch?.event(event);
+      },
+      ...(watch !== undefined && {
+        onStep: (node, input) => watch.step(node, input),
+        ...(watch.sent !== undefined && { onSend: (sent: WorldSend) => watch.sent?.(sent) }),
+      }),
+    });
+    parts.began(cluster.world);
+    watch?.carries?.(parts.checkers);
+    watch?.began(cluster);
+    cluster.form(names);
+    if (!cluster.runUntilAgreed(FORMATION_MS)) {
+      const message = `the nodes have not found each other within ${FORMATION_MS}ms`;
+      throw new HearsayError("ERR_STATE", message);
+    }
+    this.#cluster = cluster;
+    this.#startedAt = cluster.world.now;
+    this.#reportedEvents = cluster.world.events.length;
+  }
+
+  #obey(command: Exclude<ScenarioCommand, ClusterCommand>, cluster: Cluster): string[] {
+    const { world } = cluster;
+    switch (command.type) {
+      case "run":
+        world.run(command.ms);
+        return [];
+      case "runUntilAgreed": {
+        const began = world.now;
+        const { maxMs, among } = command;
+        const agreed = cluster.runUntilAgreed(maxMs, among);
+        this.#options.watch?.waited(agreed, world.now - began, among);
+        return [
+          agreed ? `agreed at ${this.#time(world.now)}` : `not agreed at ${this.#time(world.now)}`,
+        ];
+      }
+      case "members":
+      case "agree":
+      case "counts":
+        return inspect(command, cluster);
+      case "topics":
+      case "maps":
+      case "state":
+      case "judgements":
+      case "aggregates":
+        return this.#ask(command.type, cluster);
+      default:
+        applyCommand(command, cluster, this.#parts as StoryParts);
+        if (command.type === "leave") for (const name of command.names) this.#parts?.left(name);
+        return [];
+    }
+  }
+
+  #ask(question: StoryQuestion, cluster: Cluster): string[] {
+    const report = (message: string, checker: string): void =>
+      this.#options.watch?.broken?.("somebody", message, checker);
+    return this.#parts?.ask(question, cluster, report) ?? [];
+  }
+
+  /** The events of the nodes since the last call. */
+  #newEvents({ world }: Cluster): string[] {
+    // Only by host, because streams come from ports on which no process listens.
+    const names = new Map(
+      world.names.flatMap((name) => [
+        [addressHost(world.addressOf(name)), name],
+        [addressHost(world.seenAs(name)), name],
+      ]),
+    );
+    const nameOf = (address: Address): string => names.get(addressHost(address)) ?? address;
+    const width = Math.max(...world.names.map((name) => name.length));
+    const lines = world.events.slice(this.#reportedEvents).flatMap((entry) => {
+      const text = sentence(entry, nameOf);
+      if (text === undefined) return [];
+      const time = String(Math.round(entry.at - this.#startedAt)).padStart(TIME_WIDTH);
+      return [`${time}ms  ${entry.node.padEnd(width)}  ${text}`];
+    });
+    this.#reportedEvents = world.events.length;
+    return lines;
+  }
+
+  #time(at: number): string {
+    return `${Math.round(at - this.#startedAt)}ms`;
+  }
+}
+
+/** A file whose write was interrupted. */
+function torn(kept: Uint8Array | undefined): Uint8Array | undefined {
+  return kept?.subarray(0, kept.length >> 1);
+}
+
+/** Carries out single lines of a scenario, and returns the text for below them. */
+export type LineRunner = Pick<ScenarioRunner, "run">;
+
+/** Carries out blocks of commands, and returns the results of each. */
+export function runBlocks(blocks: readonly ScenarioBlock[], runner: LineRunner): string[][] {
+  if (!blocks.some(({ lines }) => lines.some(isCommand))) {
+    throw new ScenarioError(1, "begin with a cluster, such as cluster a b c seed=7");
+  }
+  return blocks.map(({ lines }) => {
+    const output = lines.filter(isCommand).flatMap((line) => runner.run(line));
+    return output.length === 0 ? ["ok"] : output;
+  });
+}
+
+function inspect(
+  command: Exclude<LookCommand, { type: StoryQuestion }>,
+  cluster: Cluster,
+): string[] {
+  switch (command.type) {
+    case "members":
+      return members(cluster, command.name);
+    case "agree":
+      return agreement(cluster);
+    case "counts":
+      return counts(cluster);
+    default:
+      return assertNever(command);
+  }
+}
+
+function members(cluster: Cluster, name: string): string[] {
+  // The world reports unknown names first.
+  cluster.world.machine(name);
+  const views = cluster.members(name);
+  const width = Math.max(...views.map((view) => view.name.length));
+  return views.map((view) => {
+    const { state, incarnation } = view;
+    const line = `${view.name.padEnd(width)}  ${state.padEnd(7)}  incarnation ${incarnation}`;
+    return view.tags.size === 0 ? line : `${line}  ${tagsText(view)}`;
+  });
+}
+
+function agreement(cluster: Cluster): string[] {
+  const { live } = cluster;
+  const lines = cluster.disagreements().map(({ about, opinions }) => {
+    const texts = opinions.map(({ sees, nodes }) => `${sees} to ${nodes.join(" ")}`);
+    return `${about} is ${texts.join("; ")}`;
+  });
+  return lines.length === 0 ? [`${live.length} live nodes agree: ${live.join(" ")}`] : lines;
+}
+
+/** The faults that have happened, with their numbers. */
+function counts({ faultCounts }: Cluster): string[] {
+  const fired = Object.entries(faultCounts).filter(([, count]) => count > 0);
+  return [fired.map(([fault, count]) => `${fault} ${count}`).join("  ")];
+}

@@ -1,0 +1,202 @@
+/**
+ * The parts that nodes of a scenario have beside membership, each with its checker.
+ *
+ *     cluster a b maps=on  ──▶  part "maps"    tenants of every node; its checker gets every event
+ *     maps                 ──▶  the part reports what is wrong, after the faults
+ *
+ * @module
+ */
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { PartChecker } from "../checkers/checker.ts";
+import { Promises } from "../checkers/promises.ts";
+import { Scuttlebutt } from "../checkers/scuttlebutt.ts";
+import { SecondDetector } from "../checkers/second-detector.ts";
+import { Totals } from "../checkers/totals.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { Detectors } from "../hosted/detectors.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+import type { ClusterCommand } from "./scenario-command.ts";
+import { SharedAggregates } from "../hosted/shared-aggregates.ts";
+import { SharedMaps } from "../hosted/shared-maps.ts";
+import { watchedState } from "../hosted/state-tenants.ts";
+import { topicTenants } from "../hosted/topic-tenants.ts";
+import type { World } from "../world/world.ts";
+import type { WorldEvent } from "../world/world-options.ts";
+
+/** Commands that check a part. */
+export type StoryQuestion = "topics" | "maps" | "state" | "judgements" | "aggregates";
+
+interface StoryPart {
+  readonly checker: PartChecker;
+  tenants(node: string, context: NodeContext, own: Membership): readonly Tenant[];
+  /** Called before the first node starts. */
+  began?(world: World): void;
+  /** Called when a run of a node begins. `kept` is what its application had stored. */
+  started?(node: string, kept: Uint8Array | undefined): void;
+  /** What is wrong with an event of a node. */
+  event?(event: WorldEvent): string | undefined;
+  left?(node: string): void;
+  /** What is wrong after the faults, in sentences. */
+  wrong(cluster: Cluster): string[];
+  /** The result of the command if nothing is wrong. */
+  fine(cluster: Cluster): string;
+}
+
+const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
+  topics: "the nodes have no topics: cluster a b topics=randomLinks",
+  maps: "the nodes share no map: cluster a b maps=on",
+  state: "the nodes have no state: cluster a b state=on",
+  judgements: "the nodes have no detectors: cluster a b detector=gems",
+  aggregates: "the nodes have no aggregate: cluster a b aggregates=on",
+};
+
+export class StoryParts {
+  readonly #parts: ReadonlyMap<StoryQuestion, StoryPart>;
+  /** The map, if there is one. Commands write to it. */
+  readonly maps: SharedMaps | undefined;
+
+  /** The parts of a new scenario. */
+  constructor({ topics, maps, state, detector, aggregates }: ClusterCommand) {
+    this.maps = maps && new SharedMaps(maps);
+    const parts = new Map<StoryQuestion, StoryPart>();
+    if (topics !== undefined) {
+      parts.set(
+        "topics",
+        topicsPart((context, own) => topicTenants(topics, context, own)),
+      );
+    }
+    if (this.maps !== undefined) parts.set("maps", mapsPart(this.maps));
+    if (state === true) parts.set("state", statePart());
+    if (detector !== undefined) parts.set("judgements", judgementsPart(new Detectors(detector)));
+    if (aggregates === true) parts.set("aggregates", aggregatesPart(new SharedAggregates()));
+    this.#parts = parts;
+  }
+
+  get checkers(): readonly PartChecker[] {
+    return [...this.#parts.values()].map(({ checker }) => checker);
+  }
+
+  tenants(node: string, context: NodeContext, own: Membership): readonly Tenant[] {
+    return [...this.#parts.values()].flatMap((part) => part.tenants(node, context, own));
+  }
+
+  began(world: World): void {
+    for (const part of this.#parts.values()) part.began?.(world);
+  }
+
+  started(node: string, kept: Uint8Array | undefined): void {
+    for (const part of this.#parts.values()) part.started?.(node, kept);
+  }
+
+  left(node: string): void {
+    for (const part of this.#parts.values()) part.left?.(node);
+  }
+
+  /** Gives an event to every part, and reports what is wrong with it. */
+  event(event: WorldEvent, report: (message: string, checker: string) => void): void {
+    for (const part of this.#parts.values()) {
+      const violation = part.event?.(event);
+      if (violation !== undefined) report(violation, part.checker.name);
+    }
+  }
+
+  /**
+   * The part that a command is about.
+   * @throws HearsayError `ERR_STATE` if the nodes do not have this part
+   */
+  need(question: StoryQuestion): StoryPart {
+    const part = this.#parts.get(question);
+    if (part === undefined) throw new HearsayError("ERR_STATE", MISSING_PART[question]);
+    return part;
+  }
+
+  /**
+   * The result of a command that checks a part.
+   * @throws HearsayError `ERR_STATE` if the nodes do not have this part
+   */
+  ask(
+    question: StoryQuestion,
+    cluster: Cluster,
+    report: (message: string, checker: string) => void,
+  ): string[] {
+    const part = this.need(question);
+    const wrong = part.wrong(cluster);
+    const [first] = wrong;
+    if (first === undefined) return [part.fine(cluster)];
+    report(first, part.checker.name);
+    return wrong;
+  }
+}
+
+function topicsPart(
+  tenants: (context: NodeContext, own: Membership) => readonly Tenant[],
+): StoryPart {
+  const checker = new Promises();
+  return {
+    checker,
+    tenants: (_, context, own) => tenants(context, own),
+    started: (node) => checker.started(node),
+    event: (event) => checker.event(event),
+    wrong: ({ live }) => {
+      const there = new Set(live);
+      return checker.missing((node) => there.has(node));
+    },
+    fine: () => `${checker.looks} deliveries, none missing`,
+  };
+}
+
+function mapsPart(maps: SharedMaps): StoryPart {
+  const checker = maps.checker();
+  return {
+    checker,
+    tenants: (node, context, own) => [maps.tenant(node, context, own)],
+    began: (world) => maps.began(world),
+    started: (node, kept) => {
+      maps.started(node, kept);
+      checker.started(node);
+    },
+    event: ({ node, event }) => checker.event(node, event),
+    wrong: ({ live }) => checker.differences(live),
+    fine: ({ live }) => `${live.length} ${checker.contents(live)}, all the same`,
+  };
+}
+
+function statePart(): StoryPart {
+  const checker = new Scuttlebutt();
+  return {
+    checker,
+    tenants: (node, context, own) => [watchedState(node, context, own, checker)],
+    event: (event) => checker.event(event),
+    wrong: ({ live, world }) => {
+      const there = new Set(live);
+      return checker.missing((node) => there.has(node), world.now);
+    },
+    fine: ({ live }) => `${live.length} nodes read the same of all`,
+  };
+}
+
+function judgementsPart(detectors: Detectors): StoryPart {
+  const checker = new SecondDetector(detectors.detector);
+  return {
+    checker,
+    tenants: (node, context, own) => [detectors.tenant(node, context, own)],
+    wrong: (cluster) => checker.wrong(cluster, (node) => detectors.judgementsOf(node)),
+    fine: ({ live }) => `${live.length} nodes judge as it is`,
+  };
+}
+
+function aggregatesPart(aggregates: SharedAggregates): StoryPart {
+  const checker = new Totals(aggregates);
+  return {
+    checker,
+    tenants: (node, context, own) => [aggregates.tenant(node, context, own)],
+    began: (world) => aggregates.began(world),
+    started: (node) => aggregates.started(node),
+    event: ({ event }) => checker.event(event),
+    left: (node) => aggregates.left(node),
+    wrong: ({ live }) => checker.wrong(live),
+    fine: ({ live }) => `${live.length} nodes know what they come to`,
+  };
+}

@@ -1,0 +1,136 @@
+/**
+ * The keys, labels and program versions of the nodes of a world.
+ *
+ *     cluster … key=k1 label=dc1     all nodes have this key and this label
+ *     install, use, remove           a key rotation, node by node, with the keyring of production
+ *     only, label                    another key or label, or none: a foreign node, or a mistake of an operator
+ *
+ * Keys and labels survive a restart, as in a file. Packets of a world with keys or labels always
+ * travel as bytes.
+ * @module
+ */
+import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import { unknownNameError } from "../world/fleet.ts";
+import type { NodeEnvelopes } from "../world/node-spec.ts";
+import { keyNamed, MAX_VIRTUAL_LABEL_BYTES, NodeSecrets } from "./node-secrets.ts";
+import type { HeldSecrets } from "./node-secrets.ts";
+
+export type { HeldSecrets } from "./node-secrets.ts";
+
+/** Counters of changes to keys and labels. */
+export interface SecretCounts {
+  /** Changes of a node's keys. */
+  readonly rekeyed: number;
+  /** Changes of a node's label. */
+  readonly relabelled: number;
+}
+
+/** Called for every datagram that a node has tried to open, with the result. */
+export type OnOpened = (node: string, datagram: Uint8Array, isOpened: boolean) => void;
+
+export class Secrets {
+  readonly #first: HeldSecrets;
+  readonly #nodes = new Map<string, NodeSecrets>();
+  readonly #counts = { rekeyed: 0, relabelled: 0 };
+  onOpened: OnOpened | undefined;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(key: string, label: string) {
+    if (key !== "") keyNamed(key);
+    this.#first = { keys: new Set(key === "" ? [] : [key]), label: checkLabel(label) };
+  }
+
+  /** Whether nodes can have keys or labels. */
+  get isOn(): boolean {
+    return this.#first.keys.size > 0 || this.#first.label !== "";
+  }
+
+  /** Number of changes of keys and labels. */
+  get changes(): number {
+    return this.#counts.rekeyed + this.#counts.relabelled;
+  }
+
+  /** Counters of changes. */
+  get counts(): SecretCounts {
+    return { ...this.#counts };
+  }
+
+  /** The envelopes for the packets and streams of a node. */
+  envelopesOf(node: string): NodeEnvelopes {
+    const report = (datagram: Uint8Array, isOpened: boolean): void => {
+      this.onOpened?.(node, datagram, isOpened);
+    };
+    const secrets = new NodeSecrets(this.#nodes.size, this.#first, this.isOn, report);
+    this.#nodes.set(node, secrets);
+    return { packets: secrets.packets, streams: secrets.streams };
+  }
+
+  /** The keys and the label of a node. */
+  holdingOf(node: string): HeldSecrets {
+    return this.#of(node);
+  }
+
+  /** The node starts with a program that has this version of memberlist's protocol. */
+  started(node: string, protocol: number): void {
+    this.#of(node).setProtocol(protocol);
+  }
+
+  /** Adds a key for reading. */
+  install(node: string, key: string): void {
+    this.#change(node, (held) => held.install(key));
+  }
+
+  /** Encrypts with this key from now on. @throws HearsayError `ERR_KEY` unless it is installed */
+  use(node: string, key: string): void {
+    this.#change(node, (held) => held.use(key));
+  }
+
+  /** Removes a key. @throws HearsayError `ERR_KEY` for the key that encrypts */
+  remove(node: string, key: string): void {
+    this.#change(node, (held) => held.remove(key));
+  }
+
+  /**
+   * Sets exactly these keys; the first encrypts. Without keys, the node does not encrypt, and reads
+   * only plain packets.
+   */
+  only(node: string, keys: readonly string[]): void {
+    this.#change(node, (held) => held.only(keys));
+  }
+
+  /** Sets the label; an empty text is none. */
+  label(node: string, label: string): void {
+    this.#demand();
+    this.#of(node).relabel(checkLabel(label));
+    this.#counts.relabelled++;
+  }
+
+  #change(node: string, change: (held: NodeSecrets) => void): void {
+    this.#demand();
+    change(this.#of(node));
+    this.#counts.rekeyed++;
+  }
+
+  #demand(): void {
+    if (this.isOn) return;
+    const expected = "a cluster with a key or a label, such as cluster a b key=k1";
+    throw optionError("key", expected, "one without");
+  }
+
+  #of(node: string): NodeSecrets {
+    const secrets = this.#nodes.get(node);
+    if (secrets !== undefined) return secrets;
+    throw unknownNameError(node);
+  }
+}
+
+function checkLabel(label: string): string {
+  if (label.length > MAX_VIRTUAL_LABEL_BYTES || !/^[\w-]*$/.test(label)) {
+    throw optionError(
+      "label",
+      `at most ${MAX_VIRTUAL_LABEL_BYTES} letters, digits, - and _`,
+      label,
+    );
+  }
+  return label;
+}

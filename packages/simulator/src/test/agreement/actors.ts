@@ -1,0 +1,83 @@
+/**
+ * Who acts for the keys, jobs, locks and ticks of one ring, seen from outside the nodes.
+ * @module
+ */
+import type { Ring } from "../../../../hearsay/src/api/index.ts";
+import type { Process } from "./fleet.ts";
+
+/** One run of a job, or one holding of a lock. */
+export interface Turn {
+  readonly what: string;
+  readonly process: Process;
+  readonly token: number;
+  /** Called when its process ends or stands still. */
+  readonly stopped?: () => void;
+}
+
+/** What an offence breaks. An arbiter keeps `lease` also when `memory` is lost. */
+export type Promised = "lease" | "token" | "memory";
+
+export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key-${i}`);
+
+export class Actors {
+  /** The turns that have not ended. */
+  readonly turns: Set<Turn> = new Set();
+  /** By tick, the node that ran it. */
+  readonly ticks: Map<number, string> = new Map();
+  readonly #latest = new Map<string, Turn>();
+  /** By key, those that owned it when they were last asked. */
+  readonly #owners = new Map(KEYS.map((key) => [key, new Map<Process, Ring>()]));
+  readonly #offend: (promised: Promised, words: string) => void;
+
+  constructor(offend: (promised: Promised, words: string) => void) {
+    this.#offend = offend;
+  }
+
+  begin(turn: Turn): void {
+    const { what, process, token } = turn;
+    const before = this.#latest.get(what);
+    this.#latest.set(what, turn);
+    this.turns.add(turn);
+    this.reviewTurns();
+    if (before === undefined || token > before.token) return;
+    const tokens = `${token} at ${process.node.name} after ${before.token}`;
+    this.#offend("token", `the token of ${what} has not grown: ${tokens}`);
+  }
+
+  /** A process that stands still may be overtaken. When it goes on, its turn must have ended. */
+  reviewTurns(): void {
+    for (const turn of this.turns) {
+      const { what, process } = turn;
+      const latest = this.#latest.get(what) as Turn;
+      if (process.isOver) this.turns.delete(turn);
+      else if (latest !== turn && process.stalls === 0) {
+        const both = `${process.node.name} and ${latest.process.node.name}`;
+        this.#offend("lease", `two act for ${what}: ${both}`);
+      }
+    }
+  }
+
+  /** Asks a node for its keys, and at the same moment those that had them. A paused one, too, must answer by its clock. */
+  ask(process: Process, ring: Ring): void {
+    for (const [key, owners] of this.#owners) {
+      if (process.isOver || !ring.isMine(key)) continue;
+      for (const [other, its] of owners) {
+        if (other === process) continue;
+        if (other.isOver || !its.isMine(key)) owners.delete(other);
+        else this.#offend("lease", `two own ${key}: ${other.node.name} and ${process.node.name}`);
+      }
+      owners.set(process, ring);
+    }
+  }
+
+  ownersOf(key: string): number {
+    const owners = [...(this.#owners.get(key) ?? [])];
+    return owners.filter(([process, ring]) => !process.isOver && ring.isMine(key)).length;
+  }
+
+  tick(tick: number, name: string): void {
+    const first = this.ticks.get(tick);
+    if (first !== undefined) this.#offend("memory", `tick ${tick} ran twice: ${first} and ${name}`);
+    this.ticks.set(tick, name);
+  }
+}

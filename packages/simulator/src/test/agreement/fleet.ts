@@ -1,0 +1,290 @@
+/**
+ * The processes of a history of agreement: carries out the commands of its plan, and keeps the books on what each has suffered.
+ * @module
+ */
+import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { VirtualArbiter } from "../../programs/index.ts";
+import type { CommonOptions, Program } from "../../programs/index.ts";
+import type { VirtualCluster, VirtualPlatform } from "../../programs/index.ts";
+import { ScenarioError } from "../../scenario/scenario-text.ts";
+import type { Setup } from "./setup.ts";
+
+/** What a voter remembers: in its process, or on a disk that later processes use. */
+export interface Memory {
+  isLost: boolean;
+  /** Whether it ends with its process. */
+  isVolatile: boolean;
+}
+
+export interface Process {
+  readonly node: HearsayNode;
+  readonly platform: VirtualPlatform;
+  readonly memory: Memory;
+  isEnding: boolean;
+  isOver: boolean;
+  isWorker: boolean;
+  /** Pauses and overloads whose end it has not seen yet. Meanwhile it cannot know that its lease has ended. */
+  stalls: number;
+  isSlow: boolean;
+}
+
+interface FleetPorts {
+  readonly program: Program;
+  /** A process has ended, or stands still. */
+  stopped(process: Process): void;
+}
+
+const SEEDS = 3;
+/** Longer than a lease. */
+const PAUSE_MS = 7000;
+const ORDERLY = /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight)\b(?<!repair)/u;
+
+export class Fleet {
+  /** By name, the processes that have not ended. */
+  readonly running: Map<string, Process> = new Map();
+  readonly retired: Set<string> = new Set();
+  /** Whether only an operator has acted: no fault of network, clocks or disks. */
+  isOrderly = true;
+  hasKilled = false;
+  isRevived = false;
+  wasLossy = false;
+  readonly #setup: Setup;
+  readonly #ports: FleetPorts;
+  readonly #memories = new Map<string, Memory>();
+  readonly #badDisks = new Set<string>();
+  readonly #names: Set<string>;
+  #cluster: VirtualCluster | undefined;
+  #arbiter: VirtualArbiter | undefined;
+
+  constructor(setup: Setup, ports: FleetPorts) {
+    this.#setup = setup;
+    this.#ports = ports;
+    this.#names = new Set(Array.from({ length: setup.nodes }, (_, i) => `n${i + 1}`));
+  }
+
+  get cluster(): VirtualCluster {
+    return this.#cluster as VirtualCluster;
+  }
+
+  get arbiter(): VirtualArbiter {
+    return (this.#arbiter ??= new VirtualArbiter(this.cluster));
+  }
+
+  /** Those that have not begun to end. */
+  get staying(): Process[] {
+    return [...this.running.values()].filter(({ isEnding }) => !isEnding);
+  }
+
+  begin(cluster: VirtualCluster, names: readonly string[]): void {
+    this.#cluster = cluster;
+    for (const name of this.#names) if (!names.includes(name)) this.#names.delete(name);
+  }
+
+  /** Its seeds are some nodes that should run, and some that do. */
+  options(): CommonOptions {
+    const wanted = [...this.#names].filter((name) => !this.retired.has(name));
+    const ready = this.staying.map(({ node }) => node.name);
+    return {
+      seeds: [...new Set([...wanted.slice(0, SEEDS), ...ready.slice(0, SEEDS)])],
+      tags: { role: "worker" },
+      ...(this.#setup.hasDisks && { maps: { snapshots: "data" } }),
+    };
+  }
+
+  enter(node: HearsayNode, platform: VirtualPlatform): Process {
+    const kept = this.#memories.get(node.name);
+    // Without a policy, a voter writes no file.
+    const isVolatile = !this.#setup.hasDisks || this.#setup.policy === "all";
+    const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
+    const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
+    const process = { node, platform, memory, ...states };
+    if (this.#badDisks.has(node.name)) {
+      // It may not find its file, and vote as a new member.
+      if (memory === kept) kept.isLost = true;
+      process.memory = { isLost: false, isVolatile: true };
+    }
+    this.#memories.set(node.name, process.memory);
+    this.running.set(node.name, process);
+    return process;
+  }
+
+  async obey(line: string, usual: () => Promise<void>): Promise<void> {
+    const [verb = "", ...words] = line.split(" ");
+    const names = words.filter((word) => /^[nx]\d+$/u.test(word));
+    const last = words.at(-1) ?? "";
+    if (!ORDERLY.test(line)) this.isOrderly = false;
+    this.wasLossy ||= verb === "loss";
+    if (verb === "arbiter") return this.#breakArbiter(words[0], names, Number(last));
+    if (verb === "coordinator") return this.#strikeCoordinator(last);
+    if (verb === "add") return this.#launch(last);
+    if (verb === "revive") return this.#revive();
+    const unknown = names.slice(0, verb === "replace" ? 1 : undefined);
+    if (unknown.some((name) => !this.#names.has(name))) throw new ScenarioError(0, line);
+    if (verb === "replace") return this.#replace(names[0] as string, last);
+    if (verb === "calm") this.#calm();
+    let isUsual = names.length === 0;
+    for (const name of names) isUsual = !(await this.#befall(name, verb, last));
+    if (isUsual) await usual();
+  }
+
+  /** Returns whether the command is one of this file. */
+  async #befall(name: string, verb: string, last: string): Promise<boolean> {
+    const process = this.running.get(name);
+    switch (verb) {
+      case "leave":
+      case "stop":
+      case "close":
+        if (process?.isEnding === false) this.#end(process, verb);
+        return true;
+      case "kill":
+        await this.#kill(name);
+        return true;
+      case "restart":
+      case "reinstall":
+        await this.#kill(name);
+        if (verb === "reinstall") this.#wipe(name);
+        await this.#launch(name);
+        return true;
+      case "retire":
+        this.retired.add(name);
+        return true;
+      case "role":
+      case "weight":
+        if (process?.isEnding === false) this.setTag(process, verb, last);
+        return true;
+      case "pause":
+      case "slow":
+        if (process !== undefined) this.#stall(process, verb === "slow");
+        return false;
+      case "disk":
+        if (last === "full" || last === "denied") this.#spoil(name);
+        return false;
+      default:
+        return false;
+    }
+  }
+
+  setTag(process: Process, tag: string, value: string): void {
+    const { node, platform } = process;
+    if (tag === "role") process.isWorker = value === "worker";
+    platform.setTimeout(() => {
+      if (process.isEnding) return;
+      const tags = Object.fromEntries(node.member(node.name)?.tags ?? []);
+      node.setTags({ ...tags, [tag]: value }).catch(() => {});
+    }, 1);
+  }
+
+  /** The process does so itself, when it is not paused. */
+  #end(process: Process, how: "leave" | "stop" | "close"): void {
+    const { node, platform } = process;
+    process.isEnding = true;
+    const end = async (): Promise<void> => {
+      await node[how]().catch(() => {});
+      await node.stop();
+      this.#bury(process);
+    };
+    platform.setTimeout(() => void end(), 1);
+  }
+
+  async #kill(name: string): Promise<void> {
+    const process = this.running.get(name);
+    if (process === undefined) return;
+    this.hasKilled ||= !process.isEnding;
+    this.#bury(process);
+    await this.cluster.kill(name);
+  }
+
+  #bury(process: Process): void {
+    if (process.isOver) return;
+    process.isOver = process.isEnding = true;
+    process.memory.isLost ||= process.memory.isVolatile;
+    this.running.delete(process.node.name);
+    this.#ports.stopped(process);
+  }
+
+  async #launch(name: string, files?: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    this.#names.add(name);
+    this.retired.delete(name);
+    const launched = this.cluster.launch({ ...this.options(), name }, this.#ports.program);
+    if (files !== undefined) this.cluster.disk(name).replace(files);
+    await launched;
+  }
+
+  async #replace(name: string, heir: string): Promise<void> {
+    await this.#kill(name);
+    this.retired.add(name);
+    const memory = this.#memories.get(name);
+    if (memory !== undefined) this.#memories.set(heir, memory);
+    this.#memories.delete(name);
+    await this.#launch(heir, this.cluster.disk(name).copy());
+  }
+
+  async #strikeCoordinator(how: string): Promise<void> {
+    const process = this.staying.find(({ node }) => {
+      return node.rings().some((ring) => ring.name === "work" && ring.coordinator === node.name);
+    });
+    if (process === undefined) return;
+    const { name } = process.node;
+    await this.#befall(name, how, "");
+    if (how === "isolate") this.cluster.links.isolate([name]);
+    if (how === "pause") this.cluster.pause(name, PAUSE_MS);
+  }
+
+  #wipe(name: string): void {
+    const memory = this.#memories.get(name);
+    if (memory !== undefined) memory.isLost = true;
+    this.cluster.disk(name).replace();
+  }
+
+  /** A voter deletes a file that it cannot write. */
+  #spoil(name: string): void {
+    this.#badDisks.add(name);
+    const process = this.running.get(name);
+    if (process !== undefined) process.memory.isVolatile = true;
+  }
+
+  #stall(process: Process, isSlow: boolean): void {
+    if (isSlow && process.isSlow) return;
+    process.stalls++;
+    process.isSlow ||= isSlow;
+    this.#ports.stopped(process);
+    if (!isSlow) endStall(process);
+  }
+
+  #calm(): void {
+    this.arbiter.mend();
+    this.#badDisks.clear();
+    for (const process of this.running.values()) if (process.isSlow) endStall(process);
+  }
+
+  #breakArbiter(fault: string | undefined, names: readonly string[], ms: number): void {
+    const { arbiter } = this;
+    if (fault === "down") arbiter.isDown = true;
+    else if (fault === "lossy") arbiter.losesAnswers = true;
+    else if (fault === "slow") arbiter.delayMs = ms;
+    else if (fault === "mended") arbiter.mend();
+    for (const name of names) arbiter.cutOff.add(name);
+  }
+
+  async #revive(): Promise<void> {
+    const { cluster, running, retired } = this;
+    this.isRevived = true;
+    await cluster.until(() => this.staying.length === running.size);
+    for (const name of this.#names) {
+      if (!running.has(name) && !retired.has(name)) await this.#launch(name);
+    }
+    while (running.size < this.#setup.least) await this.#launch(`y${this.#names.size}`);
+    // Seeds are fixed here. In a deployment, a name in DNS would lead to the nodes of today.
+    const [first = "", ...others] = running.keys();
+    for (const name of others) {
+      const node = cluster.node(name);
+      if (node.member(first)?.state !== "alive") void node.join(first).catch(() => {});
+    }
+  }
+}
+
+/** Timers ring only when the process goes on, after those that are late. */
+function endStall(process: Process): void {
+  const { platform } = process;
+  platform.setTimeout(() => platform.setTimeout(() => process.stalls--, 1), 1);
+}

@@ -1,0 +1,197 @@
+/**
+ * The faults of a history of agreement. No fault waits for the end of another. Beside the commands of trials:
+ *
+ *     leave | stop | close | kill n1     the process ends so
+ *     restart n1,  reinstall n1          it starts again, on its disk or on an empty one
+ *     add x1,  replace n1 x1             a new name, on an empty disk or on that of n1
+ *     retire n1                          it does not come back after the faults
+ *     role n1 worker | idle,  weight n1 3
+ *     arbiter down | slow 700 | lossy | cut n1 | mended
+ *     coordinator isolate | pause | kill | restart       strikes the one that coordinates now
+ *     revive                             after the faults, all that are not retired run and meet
+ *
+ * @module
+ */
+import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { Rng } from "../../../../hearsay/src/core/kernel/index.ts";
+import { pickOne, swarmOf } from "../../campaign/planning.ts";
+import { PlannedNodes } from "../../campaign/planned-nodes.ts";
+import { trialFaults } from "../../campaign/trial-faults.ts";
+import type { Setup } from "./setup.ts";
+
+interface Scene {
+  readonly planned: PlannedNodes;
+  readonly rng: Rng;
+  readonly setup: Setup;
+}
+
+type Act = (scene: Scene) => string[];
+
+const PAUSES_MS = [0, 3, 10, 100, 500, 1000, 1600, 2500, 4000, 7000] as const;
+/** A deployment of a large cluster is cut short. */
+const MAX_DEPLOYED = 8;
+/** Two clocks then differ by less than a fifth, which agreement assumes. */
+const MAX_DRIFT_PERCENT = 8;
+
+const pick = <T>(rng: Rng, all: readonly T[]): T => pickOne(all, rng);
+
+function end(
+  { planned }: Scene,
+  how: string,
+  names: readonly string[],
+  isForGood = false,
+): string[] {
+  for (const name of names) planned.set(name, isForGood ? "left" : "dead");
+  return [`${how} ${names.join(" ")}`, ...(isForGood ? [`retire ${names.join(" ")}`] : [])];
+}
+
+function start({ planned, rng, setup }: Scene, name: string, how = rng.below(4)): string[] {
+  if (how < 2 || !setup.hasDisks) planned.set(name, "live");
+  if (how < 2 || !setup.hasDisks) return [`restart ${name}`];
+  if (how === 2) return (planned.set(name, "live"), [`reinstall ${name}`]);
+  const heir = planned.newcomer();
+  planned.set(name, "left");
+  planned.set(heir, "live");
+  return [`replace ${name} ${heir}`];
+}
+
+function add({ planned, setup }: Scene): string[] {
+  if (planned.running.length + planned.dead.length > setup.nodes) return [];
+  const name = planned.newcomer();
+  planned.set(name, "live");
+  return [`add ${name}`];
+}
+
+/** One node a second. Other faults may strike in between. */
+const deploy: Act = (scene) => {
+  const { planned, rng, setup } = scene;
+  const how = pick(rng, ["leave", "stop", "close", "kill"]);
+  const style = rng.below(6);
+  const names = rng.below(2) === 0 ? planned.live : planned.live.toReversed();
+  const lines: string[] = [];
+  for (const name of names.slice(0, MAX_DEPLOYED)) {
+    if (!planned.live.includes(name)) continue;
+    if (style < 4)
+      lines.push(...end(scene, how, [name]), "run 500ms", ...start(scene, name, style));
+    else if (style === 4) lines.push(...end(scene, how, [name], true), ...add(scene), "run 500ms");
+    else lines.push(...add(scene), "run 500ms", ...end(scene, how, [name], true));
+    lines.push("run 500ms");
+    const isStruck = !setup.isOrderly && rng.below(6) === 0;
+    if (isStruck) lines.push(...pick(rng, Object.values(FAULTS))(scene));
+  }
+  return lines;
+};
+
+const scale: Act = (scene) => {
+  const { planned, rng } = scene;
+  if (planned.live.length < 2) return [];
+  const last = planned.one(planned.live);
+  const others = planned.live.filter((name) => name !== last);
+  const how = pick(rng, ["leave", "stop", "close"]);
+  const isAtOnce = others.length > MAX_DEPLOYED || rng.below(2) === 0;
+  const down = isAtOnce
+    ? end(scene, how, others)
+    : others.flatMap((name) => end(scene, how, [name]).concat("run 1000ms"));
+  return [...down, "run 3000ms", ...others.flatMap((name) => start(scene, name))];
+};
+
+const role: Act = ({ planned, rng }) => {
+  if (planned.live.length === 0) return [];
+  const names = planned.some(planned.live, planned.live.length).join(" ");
+  const back = [`run ${pick(rng, PAUSES_MS)}ms`, `role ${names} worker`];
+  return [`role ${names} idle`, ...(rng.below(3) > 0 ? back : [])];
+};
+
+const weight: Act = ({ planned, rng }) => {
+  if (planned.live.length === 0) return [];
+  return planned.some(planned.live, 3).map((name) => `weight ${name} ${1 + rng.below(8)}`);
+};
+
+function partition({ planned, rng }: Scene): string[] {
+  const { all } = planned;
+  const side = planned.some(all, all.length - 1);
+  const [one, other] = [side.join(" "), all.filter((name) => !side.includes(name)).join(" ")];
+  return [rng.below(4) === 0 ? `cut ${one} -> ${other}` : `partition ${one} | ${other}`];
+}
+
+const coordinator: Act = ({ rng }) => {
+  return [`coordinator ${pick(rng, ["isolate", "isolate", "pause", "kill", "restart"])}`];
+};
+
+const usual = (name: string): Act => {
+  const [fault] = trialFaults([name]);
+  return ({ planned, rng }) => fault?.commands(planned, rng) ?? [];
+};
+
+const FAULTS: Readonly<Record<string, Act>> = {
+  sides: partition,
+  moreSides: partition,
+  flap: (scene) => {
+    const [cut, ms] = [partition(scene), pick(scene.rng, [200, 700, 1600, 2500])];
+    const once = [...cut, `run ${ms}ms`, "repair", `run ${ms >> 1}ms`];
+    return [...once, ...once, ...once];
+  },
+  end: (scene) => {
+    const { planned, rng } = scene;
+    if (planned.live.length < 2) return [];
+    const names = planned.some(planned.live, rng.below(4) === 0 ? planned.live.length - 1 : 1);
+    const how = pick(rng, ["kill", "kill", "kill", "leave", "stop", "close"]);
+    return end(scene, how, names, rng.below(3) === 0);
+  },
+  restart: (scene) => {
+    const { dead, running } = scene.planned;
+    const from = dead.length > 0 ? dead : running;
+    if (from.length === 0) return [];
+    const names = scene.planned.some(from, scene.rng.below(3) === 0 ? from.length : 1);
+    return names.flatMap((name) => start(scene, name));
+  },
+  add,
+  coordinator,
+  pause: ({ planned, rng }) => {
+    if (planned.live.length === 0) return [];
+    const names = planned.some(planned.live, 1 + (planned.live.length >> 1)).join(" ");
+    return [`pause ${names} for ${100 + rng.below(12_000)}ms`];
+  },
+  drift: ({ planned, rng }) => {
+    const fast = planned.some(planned.all, planned.all.length - 1);
+    const slow = planned.all.filter((name) => !fast.includes(name));
+    const percent = MAX_DRIFT_PERCENT >> rng.below(2);
+    return [`drift ${fast.join(" ")} ${percent}%`, `drift ${slow.join(" ")} -${percent}%`];
+  },
+  disk: ({ planned, rng, setup }) => {
+    const state = pick(rng, ["slow", "slow", "full", "denied", "mended"]);
+    return setup.hasDisks ? [`disk ${planned.one(planned.all)} ${state}`] : [];
+  },
+  ...Object.fromEntries(
+    "partition cut repair clog firewall loss delay slow clock"
+      .split(" ")
+      .map((name) => [name, usual(name)]),
+  ),
+};
+
+const arbiter: Act = ({ planned, rng }) => {
+  const cut = `cut ${planned.some(planned.all, planned.all.length - 1).join(" ")}`;
+  const slow = `slow ${pick(rng, [100, 400, 1000, 3000])}`;
+  const mended = rng.below(2) === 0 ? [`run ${pick(rng, PAUSES_MS)}ms`, "arbiter mended"] : [];
+  return [`arbiter ${pick(rng, ["down", "lossy", slow, cut])}`, ...mended];
+};
+
+export function planOf(setup: Setup): string {
+  const { seed, nodes, policy, isOrderly } = setup;
+  const rng = new Sfc32(seed);
+  const scene = { planned: new PlannedNodes(nodes, rng), rng, setup };
+  const steps = [deploy, scale, role, weight];
+  const swarm = swarmOf([...steps, ...Object.values(FAULTS)], rng);
+  swarm.push(partition, coordinator, FAULTS["end"] as Act, FAULTS["restart"] as Act);
+  if (policy === "arbiter") swarm.push(arbiter, arbiter, arbiter);
+  // Some faults strike while the rings are founded.
+  const firstMs = isOrderly || rng.below(8) > 0 ? 3000 : rng.below(1500);
+  const lines = [`cluster ${scene.planned.range} seed=${seed}`, `run ${firstMs}ms`];
+  for (let acts = isOrderly ? 2 + rng.below(2) : 4 + rng.below(7); acts > 0; acts--) {
+    lines.push(...pick(rng, isOrderly ? [deploy, ...steps] : swarm)(scene));
+    lines.push(`run ${isOrderly ? 2000 : pick(rng, PAUSES_MS)}ms`);
+  }
+  // Leases end, and others take over, before the faults do.
+  if (!isOrderly && rng.below(2) === 0) lines.push("run 8000ms");
+  return `${[...lines, "calm", "revive"].join("\n")}\n`;
+}

@@ -1,0 +1,71 @@
+/**
+ * Virtual time: it jumps from one event to the next.
+ * @module
+ */
+import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
+import { EventQueue } from "./event-queue.ts";
+import { PassageReporter } from "./passage.ts";
+
+/** An event. */
+export interface Due {
+  due(): void;
+}
+
+export class Timeline {
+  #now = 0 as Instant;
+  readonly #queue = new EventQueue<Due>();
+  readonly #passage = new PassageReporter();
+
+  get now(): Instant {
+    return this.#now;
+  }
+
+  /** Number of future events. */
+  get pending(): number {
+    return this.#queue.size;
+  }
+
+  /** Time of the next event, or `NEVER`. */
+  get nextAt(): Instant {
+    return this.#queue.nextAt as Instant;
+  }
+
+  /** Adds an event at `at`, or now if that has passed. */
+  schedule(at: Instant, due: Due): void {
+    this.#queue.push(at < this.#now ? this.#now : at, due);
+  }
+
+  /** Adds an event in `ms` from now. */
+  after(ms: number, due: Due): void {
+    this.#queue.push(later(this.#now, ms), due);
+  }
+
+  /** Moves to the next event and runs it; false if there is none. */
+  step(): boolean {
+    const at = this.nextAt;
+    const next = this.#queue.pop();
+    if (next === undefined) return false;
+    this.#now = at;
+    next.due();
+    this.#passage.event(at, at);
+    return true;
+  }
+
+  /** Runs all events until `end`, and moves there. */
+  run(end: Instant): void {
+    const queue = this.#queue;
+    for (let at = queue.nextAt; at <= end && at < NEVER; at = queue.nextAt) {
+      const next = queue.pop() as Due;
+      this.#now = at as Instant;
+      next.due();
+      this.#passage.event(at, end);
+    }
+    this.rest(end);
+  }
+
+  /** Moves to `at`. There must be no event before that. */
+  rest(at: Instant): void {
+    if (at > this.#now) this.#now = at;
+  }
+}

@@ -1,0 +1,308 @@
+/**
+ * The event loop of a simulated process: it decides when callbacks run.
+ *
+ *     idle      a callback runs at once
+ *     busy      a slow process takes some time for each callback; others wait
+ *     paused    everything waits
+ *
+ *     what waits:   due timers ──▶ what the sockets have received, in its order ──▶ `afterIo`
+ *
+ * Datagrams wait as far as the receive buffer has room, and streams as far as their windows allow.
+ * For a program, each callback is a step of the timeline, so that promises settle before the next.
+ * @module
+ */
+import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
+import { noop } from "../../../hearsay/src/api/index.ts";
+import type { Clock } from "../../../hearsay/src/api/index.ts";
+import type { Due, Timeline } from "../time/timeline.ts";
+import type { HostClock } from "./host-clock.ts";
+import type { NodeCounters } from "./node-counts.ts";
+
+/** What an event loop needs of its fleet. */
+export interface LoopSurroundings {
+  readonly timeline: Timeline;
+  readonly counts: NodeCounters;
+  /** Ms since 1970, by a correct wall clock. */
+  epochMs(): number;
+  /** Called before a callback runs. */
+  readonly ran: (() => void) | undefined;
+}
+
+export interface LoopOptions {
+  /** What the monotonic clock of the process shows at its start. @default 0 */
+  readonly startsAt?: number;
+  /** Size of the receive buffer. @default 212992 */
+  readonly bufferBytes?: number | undefined;
+  /**
+   * Set by a process without promises. Its waiting callbacks run in one step of the timeline, and
+   * this is called after the last.
+   */
+  readonly onDrained?: () => void;
+}
+
+/** Linux' default receive buffer (`net.core.rmem_default`). */
+const SOCKET_BUFFER_BYTES = 212_992;
+/** What Linux counts for a datagram beside its payload: 92 packets of 1400 bytes fill that buffer. */
+const DATAGRAM_CHARGE_BYTES = 900;
+
+type Task = () => void;
+
+export class EventLoop implements Clock {
+  readonly #around: LoopSurroundings;
+  readonly #clock: HostClock;
+  readonly #bufferBytes: number;
+  readonly #onDrained: LoopOptions["onDrained"];
+  /** How far the monotonic clock of the process is ahead of the host's. */
+  readonly #offset: number;
+  readonly #timers = new Set<LoopTimer>();
+  readonly #lateTimers: LoopTimer[] = [];
+  readonly #waiting: { readonly task: Task; readonly charge: number }[] = [];
+  #buffered = 0;
+  #state: "running" | "paused" | "ended" = "running";
+  /** Ms that each callback takes. */
+  #workMs = 0;
+  #busyUntil = 0 as Instant;
+  #isScheduled = false;
+
+  constructor(around: LoopSurroundings, clock: HostClock, options: LoopOptions = {}) {
+    this.#around = around;
+    this.#clock = clock;
+    this.#bufferBytes = options.bufferBytes ?? SOCKET_BUFFER_BYTES;
+    this.#onDrained = options.onDrained;
+    this.#offset = (options.startsAt ?? 0) - clock.read(around.timeline.now);
+  }
+
+  get isEnded(): boolean {
+    return this.#state === "ended";
+  }
+
+  get isPaused(): boolean {
+    return this.#state === "paused";
+  }
+
+  /** Whether a callback can run at once. */
+  get isIdle(): boolean {
+    if (this.#state !== "running" || this.#busyUntil > this.#around.timeline.now) return false;
+    return this.#onDrained !== undefined || this.#lateTimers.length + this.#waiting.length === 0;
+  }
+
+  // The clock of the process.
+
+  now(): Instant {
+    return this.#shown(this.#around.timeline.now);
+  }
+
+  wallMs(): number {
+    return Math.max(0, Math.floor(this.#around.epochMs() + this.#clock.wallMs));
+  }
+
+  epochSeconds(): number {
+    return Math.floor(this.wallMs() / 1000);
+  }
+
+  wake(at: Instant, callback: () => void): () => void {
+    if (at === NEVER) return noop;
+    if (this.isEnded) return this.#wakeAfterEnd(at, callback);
+    const timer = new LoopTimer(this, at, callback);
+    this.#timers.add(timer);
+    this.#schedule(timer);
+    return () => {
+      this.#forget(timer);
+      timer.release();
+    };
+  }
+
+  /** Data that is due at the same time as a timer was received before it. */
+  afterIo(callback: () => void): void {
+    if (this.isEnded) return void this.#wakeAfterEnd(this.now(), callback);
+    this.#around.timeline.after(0, { due: () => this.take(callback) });
+  }
+
+  // Called by the host.
+
+  /** Runs a callback, now or after those that wait. */
+  take(task: Task): void {
+    if (this.isEnded) return;
+    if (this.isIdle) return this.#run(task);
+    this.#around.counts.waited++;
+    this.enqueue(task);
+  }
+
+  /** The same for a datagram; false if the socket's buffer is full. */
+  takeDatagram(bytes: number, task: Task): boolean {
+    if (this.isEnded) return true;
+    if (this.isIdle) {
+      this.#run(task);
+      return true;
+    }
+    this.#around.counts.waited++;
+    const charge = bytes + DATAGRAM_CHARGE_BYTES;
+    if (this.#buffered + charge > this.#bufferBytes) return false;
+    this.#buffered += charge;
+    this.#waiting.push({ task, charge });
+    return true;
+  }
+
+  /** Adds a callback to those that wait. The loop must not be idle. */
+  enqueue(task: Task): void {
+    this.#waiting.push({ task, charge: 0 });
+  }
+
+  /** As SIGSTOP. */
+  pause(): void {
+    if (this.#state === "running") this.#state = "paused";
+  }
+
+  /** As SIGCONT. */
+  resume(): void {
+    if (this.#state !== "paused") return;
+    this.#state = "running";
+    if (this.#onDrained === undefined) this.#runWhenFree();
+    else this.#runAll();
+  }
+
+  /** Makes each callback take `ms` from now on; 0 ends that. */
+  slow(ms: number): void {
+    this.#workMs = ms;
+  }
+
+  /** The clock runs at another rate, so timers are due at other times. */
+  rearm(): void {
+    for (const timer of this.#timers) this.#schedule(timer);
+  }
+
+  /** Ends the process. No callback runs any more. */
+  end(): void {
+    this.#state = "ended";
+    for (const timer of this.#timers) timer.release();
+    this.#timers.clear();
+    this.#lateTimers.length = 0;
+    this.#waiting.length = 0;
+    this.#buffered = 0;
+    this.#busyUntil = this.#around.timeline.now;
+  }
+
+  /** Uses an ended loop for the next process, which is as slow as the last one. */
+  reuse(): void {
+    this.#state = "running";
+  }
+
+  /** @internal A timer is due. */
+  ring(timer: LoopTimer): void {
+    if (!this.#timers.has(timer)) return;
+    if (this.now() < timer.at) return this.#schedule(timer);
+    if (!this.isIdle) {
+      this.#timers.delete(timer);
+      this.#lateTimers.push(timer);
+      return;
+    }
+    this.#forget(timer);
+    this.#run(timer.callback);
+  }
+
+  /**
+   * After the end of a process, promises of its node are still open in the test. `stop` of the node
+   * settles them, and may need a timer for that.
+   */
+  #wakeAfterEnd(at: Instant, callback: () => void): () => void {
+    let isDue = true;
+    this.#around.timeline.after(Math.max(0, at - this.now()), {
+      due: () => {
+        if (!isDue) return;
+        this.#around.ran?.();
+        callback();
+      },
+    });
+    return () => void (isDue = false);
+  }
+
+  #shown(at: Instant): Instant {
+    return (this.#clock.read(at) + this.#offset) as Instant;
+  }
+
+  #schedule(timer: LoopTimer): void {
+    let due = this.#clock.whenShown((timer.at - this.#offset) as Instant);
+    // The sum of two numbers can lack the last bit. A timer that rings too early would ring again
+    // and again.
+    while (this.#shown(due) < timer.at) {
+      due = (due + Math.max(due, 1) * Number.EPSILON) as Instant;
+    }
+    this.#around.timeline.schedule(due, timer);
+  }
+
+  #forget(timer: LoopTimer): void {
+    if (this.#timers.delete(timer)) return;
+    const late = this.#lateTimers.indexOf(timer);
+    if (late >= 0) this.#lateTimers.splice(late, 1);
+  }
+
+  #run(task: Task): void {
+    this.#around.ran?.();
+    task();
+    if (this.#workMs === 0 || this.isEnded) return;
+    this.#around.counts.slowed++;
+    this.#busyUntil = later(this.#around.timeline.now, this.#workMs);
+    this.#runWhenFree();
+  }
+
+  /** Goes on with the waiting callbacks as soon as the process is no longer busy. */
+  #runWhenFree(): void {
+    const { timeline } = this.#around;
+    if (this.#onDrained !== undefined) {
+      timeline.schedule(this.#busyUntil, { due: () => this.#runAll() });
+    } else if (!this.#isScheduled) {
+      this.#isScheduled = true;
+      timeline.schedule(this.#busyUntil, { due: () => this.#runOne() });
+    }
+  }
+
+  /** Runs waiting callbacks until one of them takes time. */
+  #runAll(): void {
+    while (this.isIdle) {
+      const task = this.#next();
+      if (task === undefined) return this.#onDrained?.();
+      this.#run(task);
+    }
+  }
+
+  #runOne(): void {
+    this.#isScheduled = false;
+    if (this.#state !== "running") return;
+    if (this.#busyUntil <= this.#around.timeline.now) {
+      const task = this.#next();
+      if (task === undefined) return;
+      this.#run(task);
+    }
+    this.#runWhenFree();
+  }
+
+  #next(): Task | undefined {
+    const timer = this.#lateTimers.shift();
+    if (timer !== undefined) return timer.callback;
+    const next = this.#waiting.shift();
+    this.#buffered -= next?.charge ?? 0;
+    return next?.task;
+  }
+}
+
+class LoopTimer implements Due {
+  readonly #loop: EventLoop;
+  readonly at: Instant;
+  callback: () => void;
+
+  constructor(loop: EventLoop, at: Instant, callback: () => void) {
+    this.#loop = loop;
+    this.at = at;
+    this.callback = callback;
+  }
+
+  due(): void {
+    this.#loop.ring(this);
+  }
+
+  /** It stays on the timeline until it is due, and must not keep a process that has ended in memory. */
+  release(): void {
+    this.callback = noop;
+  }
+}

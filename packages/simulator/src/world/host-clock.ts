@@ -1,0 +1,63 @@
+/**
+ * The clocks of one host.
+ *
+ *     monotonic   the `now` of its machine; runs at `1 + drift` of the world's time
+ *     wall        read by its application, and when a process starts; it can jump
+ *
+ * Without drift, the monotonic clock shows the world's time.
+ * @module
+ */
+import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
+
+/** How fast or slow the clock of a host can be. Far more than any real clock. */
+export const MAX_DRIFT = 0.5;
+
+export class HostClock {
+  #rate = 1;
+  /** The clock showed `#shown` when the world's time was `#since`. */
+  #since = 0;
+  #shown = 0;
+  #isTrue = true;
+  #wallMs = 0;
+
+  /** Ms by which the wall clock is ahead of the world's. */
+  get wallMs(): number {
+    return this.#wallMs;
+  }
+
+  /** What the monotonic clock shows at this time of the world. */
+  read(at: Instant): Instant {
+    return this.#isTrue ? at : this.#skewed(at);
+  }
+
+  #skewed(at: Instant): Instant {
+    return (this.#shown + (at - this.#since) * this.#rate) as Instant;
+  }
+
+  /** The first time of the world at which the clock shows `instant` or more. */
+  whenShown(instant: Instant): Instant {
+    return this.#isTrue || instant === NEVER ? instant : this.#whenSkewed(instant);
+  }
+
+  #whenSkewed(instant: Instant): Instant {
+    let at = this.#since + (instant - this.#shown) / this.#rate;
+    // The last bit can be missing. A timer that rings too early would be set again for the same
+    // time.
+    while (this.read(at as Instant) < instant) at += Math.max(at, 1) * Number.EPSILON;
+    return at as Instant;
+  }
+
+  /** Makes the clock fast by this share from `at` on, or slow if it is negative. */
+  drift(share: number, at: Instant): void {
+    this.#shown = this.read(at);
+    this.#since = at;
+    this.#rate = 1 + share;
+    this.#isTrue = this.#rate === 1 && this.#shown === at;
+  }
+
+  /** Moves the wall clock. */
+  jump(ms: number): void {
+    this.#wallMs += ms;
+  }
+}

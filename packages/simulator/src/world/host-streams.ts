@@ -1,0 +1,143 @@
+/**
+ * The streams of one host, between its machine, which uses plain bytes, and the network.
+ *
+ *     machine ── write ──▶ encrypt ──▶ tcp
+ *             ◀─ chunk ─── decrypt ◀──
+ *
+ * A stream that cannot be decrypted ends, as in the driver of real nodes.
+ * @module
+ */
+import type {
+  StreamEnvelope,
+  StreamRole,
+  WrappedStream,
+} from "../../../hearsay/src/core/codec/index.ts";
+import type { NodeInput, StreamInput } from "../../../hearsay/src/core/composition/index.ts";
+import { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, StreamId, StreamPart } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Socket, TcpHost } from "../network/socket.ts";
+import type { VirtualTcp } from "../network/tcp.ts";
+import { poison } from "../network/udp.ts";
+import type { WireMode } from "../network/udp.ts";
+
+/** What the streams need of their machine. */
+export interface StreamUser {
+  readonly host: TcpHost;
+  /** Gives an input to the machine. */
+  handle(input: NodeInput): void;
+  /** Gives an input to the machine after the present one. */
+  handleLater(input: StreamInput): void;
+  /** Counts data that could not be decrypted. */
+  refused(error: DecodeError, from: Address): void;
+}
+
+export class HostStreams {
+  readonly #user: StreamUser;
+  readonly #host: TcpHost;
+  readonly #tcp: VirtualTcp;
+  readonly #envelope: StreamEnvelope;
+  /** Whether parts of streams can be passed on without being encoded. */
+  readonly #carriesParts: boolean;
+  readonly #wrapped = new Map<StreamId, WrappedStream>();
+
+  constructor(user: StreamUser, tcp: VirtualTcp, envelope: StreamEnvelope, mode: WireMode) {
+    this.#user = user;
+    this.#host = user.host;
+    this.#tcp = tcp;
+    this.#envelope = envelope;
+    this.#carriesParts = mode === "objects" && envelope.isPlain;
+  }
+
+  open(stream: StreamId, to: Address): void {
+    this.#wrap(stream, "dialer");
+    this.#tcp.open(this.#host, stream, to);
+  }
+
+  write(stream: StreamId, bytes: Uint8Array): void {
+    const host = this.#host;
+    if (!host.sockets.has(stream)) return;
+    const sealed = this.#wrap(stream, "acceptor").seal(bytes);
+    if (sealed === undefined) {
+      this.abort(stream);
+      this.#user.handleLater({ type: "failed", stream, reason: "overLimit" });
+    } else if (sealed.length > 0) this.#tcp.write(host, stream, sealed);
+    else this.#user.handleLater({ type: "writable", stream });
+  }
+
+  writePart(stream: StreamId, part: StreamPart): void {
+    if (this.#carriesParts) this.#tcp.write(this.#host, stream, part);
+    else this.write(stream, part.encode());
+  }
+
+  finish(stream: StreamId): void {
+    const last = this.#wrapped.get(stream)?.finish();
+    if (last !== undefined && last.length > 0) this.#tcp.write(this.#host, stream, last);
+    this.#tcp.finish(this.#host, stream);
+  }
+
+  abort(stream: StreamId): void {
+    this.#unwrap(stream);
+    this.#tcp.abort(this.#host, stream);
+  }
+
+  /** The process was killed. */
+  clear(): void {
+    for (const wrapped of this.#wrapped.values()) wrapped.close();
+    this.#wrapped.clear();
+  }
+
+  /** The process gets an input of a stream. */
+  deliver(socket: Socket, input: StreamInput): void {
+    if (!this.#tcp.consume(socket, input)) return;
+    const host = this.#host;
+    const { stream } = input;
+    const wrapped = this.#wrap(stream, "acceptor");
+    try {
+      if (input.type === "chunk") this.#deliverChunk(input, wrapped);
+      else {
+        if (input.type === "ended") wrapped.ended();
+        this.#user.handle(input);
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#user.refused(error, socket.to);
+      const lastBytes = wrapped.refuse(error);
+      if (lastBytes.length > 0) this.#tcp.write(host, stream, lastBytes);
+      this.#tcp.finish(host, stream);
+      // Later data belongs to the refused stream, and does not begin a new one.
+      wrapped.close();
+      this.#user.handle({ type: "failed", stream, reason: "undecryptable" });
+    }
+    if (input.type === "failed" || !host.sockets.has(stream)) this.#unwrap(stream);
+  }
+
+  #deliverChunk(input: Extract<StreamInput, { type: "chunk" }>, wrapped: WrappedStream): void {
+    const { stream, part } = input;
+    if (part !== undefined && this.#envelope.isPlain) {
+      // The first byte of a stream selects the envelope.
+      wrapped.open(Uint8Array.of(part.opener));
+      return this.#user.handle(input);
+    }
+    // The caller's bytes may be shared, so they must not be overwritten: pass a copy.
+    const lent = input.bytes.slice();
+    const plain = wrapped.open(lent);
+    if (plain.length > 0) this.#user.handle({ type: "chunk", stream, bytes: plain });
+    poison(plain);
+    poison(lent);
+  }
+
+  /** The envelope of a stream. An accepted stream gets one with its first data. */
+  #wrap(stream: StreamId, role: StreamRole): WrappedStream {
+    let wrapped = this.#wrapped.get(stream);
+    if (wrapped === undefined) {
+      wrapped = this.#envelope.begin(role);
+      this.#wrapped.set(stream, wrapped);
+    }
+    return wrapped;
+  }
+
+  #unwrap(stream: StreamId): void {
+    this.#wrapped.get(stream)?.close();
+    this.#wrapped.delete(stream);
+  }
+}

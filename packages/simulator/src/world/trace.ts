@@ -1,0 +1,78 @@
+/**
+ * A trace: every input of every node of a world and its effects, in the format of recordings.
+ *
+ *     5c1d8e02 {"record":"head","version":1,"kind":"world","config":{"seed":7}, …}
+ *     9b60aa17 {"record":"state","at":0,"name":"a", …}            if each node has its own peer table
+ *     c2f4001d {"record":"input","at":0,"name":"a","input":{"type":"start"},"out":[ … ]}
+ *
+ * Changes of members are among the outputs, as events with their reasons. A node with a state in
+ * the trace can be run again alone.
+ * @see core/recording/format.ts, docs/recording.md
+ * @module
+ */
+import type {
+  NodeEffects,
+  NodeInput,
+  NodeMachine,
+  PeerTable,
+} from "../../../hearsay/src/core/composition/index.ts";
+import type { Instant, Rng, Saved } from "../../../hearsay/src/core/kernel/index.ts";
+import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  Answers,
+  handled,
+  headOf,
+  lineOf,
+  Outputs,
+  stateOf,
+} from "../../../hearsay/src/core/recording/index.ts";
+
+/** Options of a trace. */
+export interface TraceOptions {
+  /** Receives whole lines of text. */
+  readonly write: (text: string) => void;
+  /** Whether outputs are stored in full, not only their lengths and hashes. @default false */
+  readonly payloads?: boolean;
+  /** Facts for readers. @default none */
+  readonly about?: Readonly<Record<string, string>>;
+}
+
+export class Trace {
+  readonly #write: (text: string) => void;
+  readonly #outputs: Outputs;
+  /** A world has no functions that decide about members. */
+  readonly #answers = new Answers();
+
+  constructor(options: TraceOptions, config: Saved) {
+    this.#write = options.write;
+    this.#outputs = new Outputs(options.payloads ?? false);
+    this.#write(lineOf(headOf("world", config, options.about)));
+  }
+
+  /** A run of a node begins. Only call this if the run has its own peer table. */
+  start(name: string, machine: NodeMachine, peers: PeerTable, now: Instant, rng: Rng): void {
+    if (!(rng instanceof Sfc32) || !machine.isSavable) return;
+    this.#write(lineOf({ ...stateOf({ machine, peers, rng }, now), name }));
+  }
+
+  handle(
+    name: string,
+    machine: NodeMachine,
+    input: NodeInput,
+    now: Instant,
+    rng: Rng,
+    host: NodeEffects,
+  ): void {
+    const { record, failure } = handled(
+      machine,
+      input,
+      now,
+      rng,
+      this.#answers,
+      this.#outputs,
+      host,
+    );
+    this.#write(lineOf({ ...record, name }));
+    if (failure !== undefined) throw failure.error;
+  }
+}

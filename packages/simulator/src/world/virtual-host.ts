@@ -1,0 +1,166 @@
+/**
+ * The simulated host: an address, clocks, sockets, and a process with its event loop.
+ *
+ *                  attach                     pause
+ *     down ──────────────────▶ running ◀──────────────▶ paused
+ *      ▲                          │          resume        │
+ *      └────── kill, detach ──────┴────────── kill ────────┘
+ *
+ * Its guest is a bare `NodeMachine` (`hosted-machine.ts`), or the transport of a whole program
+ * (`programs/hosted-program.ts`). The address and the clocks outlive the guest.
+ * @module
+ */
+import type { StreamInput } from "../../../hearsay/src/core/composition/index.ts";
+import { NEVER, optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Instant, Rng, StreamId } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Socket, TcpHost } from "../network/socket.ts";
+import type { VirtualTcp } from "../network/tcp.ts";
+import type { Datagram, UdpHost } from "../network/udp.ts";
+import { EventLoop } from "./event-loop.ts";
+import type { LoopOptions, LoopSurroundings } from "./event-loop.ts";
+import { HostClock, MAX_DRIFT } from "./host-clock.ts";
+
+/** The code that listens on the sockets of a host. The event loop calls it. */
+export interface Guest {
+  /** Whether it has no UDP socket. */
+  readonly tcpOnly?: boolean;
+  onDatagram(datagram: Datagram): void;
+  onStream(socket: Socket, input: StreamInput): void;
+  /** A datagram was dropped because the receive buffer was full. */
+  onOverflow?(): void;
+  /** The process continues after a pause that has lasted `ms` by its own clock. */
+  onResume?(ms: number): void;
+  /** The clock runs at another rate. */
+  onDrift?(): void;
+}
+
+/** What a host needs of its fleet. */
+export interface HostSurroundings extends LoopSurroundings {
+  readonly tcp: VirtualTcp;
+  /** Called when something arrives for a guest, before it waits in the event loop. */
+  readonly received: ((host: VirtualHost, content: Uint8Array | string) => void) | undefined;
+}
+
+export class VirtualHost implements UdpHost, TcpHost {
+  readonly name: string;
+  readonly index: number;
+  /** Its own random source, so that a restart does not change the random numbers of others. */
+  readonly rng: Rng;
+  readonly clock: HostClock = new HostClock();
+  readonly sockets: Map<StreamId, Socket> = new Map();
+  /** The address at which others see it: its own, unless NAT rewrites it. */
+  seenAs: Address;
+  readonly #around: HostSurroundings;
+  #address: Address;
+  #loop: EventLoop;
+  #guest: Guest | undefined;
+  #pauses = 0;
+  #pausedAt: Instant = NEVER;
+  #accepted = 0;
+
+  constructor(name: string, index: number, address: Address, rng: Rng, around: HostSurroundings) {
+    this.name = name;
+    this.index = index;
+    this.rng = rng;
+    this.seenAs = address;
+    this.#address = address;
+    this.#around = around;
+    this.#loop = new EventLoop(around, this.clock);
+  }
+
+  get address(): Address {
+    return this.#address;
+  }
+
+  /** Whether a guest listens here. It can be paused. */
+  get alive(): boolean {
+    return this.#guest !== undefined;
+  }
+
+  /** The event loop of the latest process. */
+  get loop(): EventLoop {
+    return this.#loop;
+  }
+
+  /** Number of pauses so far. */
+  get pauses(): number {
+    return this.#pauses;
+  }
+
+  /** What the host's monotonic clock shows. */
+  get now(): Instant {
+    return this.clock.read(this.#around.timeline.now);
+  }
+
+  /** Starts a process with a new event loop. */
+  boot(options: LoopOptions): EventLoop {
+    this.#loop = new EventLoop(this.#around, this.clock, options);
+    return this.#loop;
+  }
+
+  /** A guest listens from now on, at an address that the fleet has assigned to this host. */
+  attach(guest: Guest, address: Address): void {
+    if (this.seenAs === this.#address) this.seenAs = address;
+    this.#address = address;
+    this.#guest = guest;
+  }
+
+  /** A guest closes its sockets. Its process goes on. */
+  detach(guest: Guest): void {
+    if (this.#guest === guest) this.#guest = undefined;
+  }
+
+  /** As `kill -9`: the system resets the streams, and the process runs no more code. */
+  kill(): void {
+    this.#around.tcp.kill(this);
+    this.#guest = undefined;
+    this.#loop.end();
+    this.#around.counts.crashes++;
+  }
+
+  /** As SIGSTOP. */
+  pause(): void {
+    this.#around.counts.pauses++;
+    this.#pauses++;
+    this.#pausedAt = this.now;
+    this.#loop.pause();
+  }
+
+  /** As SIGCONT. */
+  resume(): void {
+    if (!this.#loop.isPaused) return;
+    this.#guest?.onResume?.(this.now - this.#pausedAt);
+    this.#loop.resume();
+  }
+
+  /** Makes the clocks fast by this share from now on. @throws HearsayError `ERR_OPTION` */
+  drift(share: number): void {
+    if (!(Math.abs(share) <= MAX_DRIFT)) throw optionError("share", "-0.5..0.5", share);
+    this.clock.drift(share, this.#around.timeline.now);
+    if (share !== 0) this.#around.counts.drifts++;
+    this.#loop.rearm();
+    this.#guest?.onDrift?.();
+  }
+
+  // Called by the network.
+
+  receive(datagram: Datagram): void {
+    const guest = this.#guest;
+    if (guest === undefined) return;
+    this.#around.received?.(this, datagram.content as Uint8Array);
+    if (guest.tcpOnly === true) return;
+    const hasRoom = this.#loop.takeDatagram(datagram.size, () => guest.onDatagram(datagram));
+    if (!hasRoom) guest.onOverflow?.();
+  }
+
+  receiveStream(socket: Socket, input: StreamInput): void {
+    const guest = this.#guest;
+    if (guest === undefined) return;
+    this.#around.received?.(this, input.type === "chunk" ? input.bytes : input.type);
+    this.#loop.take(() => guest.onStream(socket, input));
+  }
+
+  nextAccepted(): StreamId {
+    return -++this.#accepted as StreamId;
+  }
+}

@@ -1,0 +1,345 @@
+/**
+ * A virtual cluster: hosts, a network and a clock. Everything follows from a seed.
+ *
+ *     const world = new World({ seed: 7, network: { latencyMs: [1, 10], loss: 0.05 } });
+ *     world.add("a", { tenants: (context) => [ … ] });
+ *     world.command("a", "membership", { … });
+ *     world.run(1500);
+ *     world.events        the events of the nodes, with times
+ *
+ * A world works with any tenants. The same seed and the same calls give the same events, in every
+ * engine. A step is one input of a machine: a datagram, an input of a stream, a due deadline, a
+ * command.
+ * @module
+ */
+import { crc32, PlainEnvelope, StreamEnvelope } from "../../../hearsay/src/core/codec/index.ts";
+import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
+import type { NodeMachine, NodeStats } from "../../../hearsay/src/core/composition/index.ts";
+import type { RecentTroubles } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { later, NEVER, optionError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Address, Command, Instant, Saved } from "../../../hearsay/src/core/kernel/index.ts";
+import type { NetworkCounts } from "../network/network-counts.ts";
+import type { Network } from "../network/network.ts";
+import { way } from "../network/place.ts";
+import { rngOfSeed } from "../time/seed.ts";
+import type { Timeline } from "../time/timeline.ts";
+import { Fleet, unknownNameError } from "./fleet.ts";
+import { HostedMachine } from "./hosted-machine.ts";
+import type { MachineSurroundings } from "./hosted-machine.ts";
+import type { NodeCounts } from "./node-counts.ts";
+import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts";
+import { Trace } from "./trace.ts";
+import type { WorldLinks } from "./world-links.ts";
+import type { WorldEvent, WorldOptions } from "./world-options.ts";
+
+/** Counters of one node since its last start. */
+export interface WorldNodeStats extends NodeStats, HostCounts {}
+
+export class World {
+  /** The events that nodes have reported, oldest first. */
+  readonly events: WorldEvent[] = [];
+  readonly network: Network;
+  /** Faults of the network, by the names of nodes. */
+  readonly links: WorldLinks;
+  readonly #fleet: Fleet;
+  readonly #timeline: Timeline;
+  readonly #nodes = new Map<string, HostedMachine>();
+  readonly #surroundings: MachineSurroundings;
+  #peers: PeerTable | undefined;
+  #steps = 0;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(options: WorldOptions) {
+    const { seed, network, wire, epochSeconds, keepEvents = true, onEvent, onStep } = options;
+    const originMs = epochSeconds === undefined ? undefined : 1000 * epochSeconds;
+    const fleet = new Fleet({ rng: rngOfSeed(seed), network, wire, originMs });
+    this.#fleet = fleet;
+    this.#timeline = fleet.timeline;
+    this.network = fleet.network;
+    this.links = fleet.links;
+    this.#peers = options.peers === "each" ? undefined : new PeerTable();
+    this.#surroundings = {
+      fleet,
+      envelopes: options.envelopes ?? plainEnvelopes,
+
+      peers: () => this.#peers ?? new PeerTable(),
+
+      trace: options.trace === undefined ? undefined : new Trace(options.trace, { seed }),
+      ownPeers: this.#peers === undefined,
+      stepped: (node, input) => {
+        this.#steps++;
+        onStep?.(node, input);
+      },
+      sent: options.onSend,
+      record: (node, event) => {
+        const entry = { at: this.now, node, event };
+        if (keepEvents) this.events.push(entry);
+        onEvent?.(entry);
+      },
+    };
+  }
+
+  /** Virtual ms since the world began. */
+  get now(): Instant {
+    return this.#timeline.now;
+  }
+
+  /** Number of inputs of all machines. */
+  get steps(): number {
+    return this.#steps;
+  }
+
+  /**
+   * Number of inputs of a node, over all its runs. While it stays the same, nothing in the node has
+   * changed.
+   */
+  inputsOf(name: string): number {
+    return this.#node(name).inputs;
+  }
+
+  /** Names of all nodes, in the order in which they were added. */
+  get names(): readonly string[] {
+    return this.#fleet.names;
+  }
+
+  /** Adds a node and starts it. */
+  add(name: string, spec: NodeSpec): void {
+    if (this.#nodes.has(name)) throw optionError("name", "a name that no other node has", name);
+    const address = spec.address ?? this.#fleet.nextAddress;
+    this.#fleet.claim(address);
+    const node = new HostedMachine(this.#fleet.add(name, address), spec, this.#surroundings);
+    this.#nodes.set(name, node);
+    node.start();
+  }
+
+  /**
+   * Sends a command to a tenant of a node. @throws HearsayError `ERR_STATE` if the node is down
+   */
+  command(name: string, tenant: string, command: Command): void {
+    this.#node(name).command(tenant, command);
+  }
+
+  /** Ends a node's process as `kill -9` does. Its streams are reset. */
+  crash(name: string): void {
+    this.#node(name).kill();
+  }
+
+  /**
+   * Starts a crashed node again, as a new process, at another address if one is given. `memory`
+   * says what its application finds on its disk: `"none"`, `"whole"`, `"old"` or `"torn"`.
+   * @throws HearsayError `ERR_STATE` if it runs, or stores nothing; `ERR_ADDRESS_IN_USE`
+   */
+  restart(name: string, address?: Address, memory: Memory = "none"): void {
+    this.#node(name).start(address, memory);
+  }
+
+  /**
+   * Saves every running node and continues with restored ones. This must change nothing: use it to
+   * test `save` and `restore` of your own tenants.
+   * @param through changes the data on the way, such as through a file @default nothing
+   * @throws HearsayError `ERR_STATE` if a tenant cannot be saved
+   */
+  renew(through: <T extends Saved>(saved: T) => T = (saved) => saved): void {
+    const shared = this.#peers === undefined ? undefined : new PeerTable();
+    const tables = new Map<PeerTable, PeerTable>();
+    const running = [...this.#nodes.values()].filter(({ host }) => host.alive);
+    const restores = running.map((node) => {
+      const peers = shared ?? new PeerTable();
+      tables.set(node.peers as PeerTable, peers);
+      return node.renew(peers, through);
+    });
+    for (const [old, fresh] of tables) fresh.restore(through(old.save()));
+    for (const restore of restores) restore();
+    this.#fleet.counts.renewed += running.length;
+    this.#peers = shared;
+  }
+
+  /** What the wall clock of a node shows, in ms since 1970; never less than 0. */
+  wallMsOf(name: string): number {
+    return Math.max(0, this.#fleet.epochMs() + this.#fleet.get(name).clock.wallMs);
+  }
+
+  /**
+   * Moves the wall clock of a node. Its application sees that at once, its machine at the next
+   * start.
+   */
+  jumpClock(name: string, ms: number): void {
+    if (!Number.isFinite(ms)) throw optionError("ms", "a time", ms);
+    this.#fleet.get(name).clock.jump(ms);
+    this.#fleet.counts.jumps++;
+  }
+
+  /** Makes a node's monotonic clock fast by a share of up to 0.5, or slow if it is negative. */
+  drift(name: string, share: number): void {
+    this.#fleet.get(name).drift(share);
+  }
+
+  /**
+   * Makes others see a node at another address, as behind NAT. It is then reachable at both.
+   * Without an address, this ends.
+   * @throws HearsayError `ERR_ADDRESS_IN_USE`
+   */
+  rewrite(name: string, seenAs?: Address): void {
+    this.#fleet.rewrite(this.#fleet.get(name), seenAs);
+  }
+
+  /** An outside address for a node: 203.0.113.1:7946 and so on. */
+  outsideOf(name: string): Address {
+    const { index } = this.#fleet.get(name);
+    return parseAddress(`203.0.${113 + Math.floor(index / 254)}.${1 + (index % 254)}:7946`);
+  }
+
+  /** The address at which others see a node. */
+  seenAs(name: string): Address {
+    return this.#fleet.get(name).seenAs;
+  }
+
+  /** Sets the wall clock of the world to `seconds` since 1970. Nodes read it when they start. */
+  setEpoch(seconds: number): void {
+    this.#fleet.originMs = 1000 * (seconds - Math.floor(this.now / 1000));
+  }
+
+  /** Calls `act` in `ms`; with 0, after the present event. */
+  after(ms: number, act: () => void): void {
+    this.#timeline.schedule(later(this.now, ms), { due: act });
+  }
+
+  /**
+   * Stops a node's process as SIGSTOP does, until `resume` or for `forMs`. Inputs wait, as far as
+   * the socket's buffer has room.
+   */
+  pause(name: string, forMs?: number): void {
+    const node = this.#node(name);
+    const { host } = node;
+    if (forMs !== undefined && !(forMs >= 0)) throw optionError("ms", "a time of 0 or more", forMs);
+    node.pause();
+    if (forMs === undefined) return;
+    const { pauses } = host;
+    this.after(forMs, () => {
+      if (host.pauses === pauses) host.resume();
+    });
+  }
+
+  /**
+   * Continues a paused process, as SIGCONT does: first the waiting inputs, then the late timer.
+   */
+  resume(name: string): void {
+    this.#node(name).resume();
+  }
+
+  /** Makes each input of a node take `ms`, as on an overloaded machine; 0 ends that. */
+  slow(name: string, ms: number): void {
+    if (!(ms >= 0 && ms < Infinity)) throw optionError("ms", "a time of 0 or more", ms);
+    this.#fleet.get(name).loop.slow(ms);
+  }
+
+  /** The same as `links.partition`. */
+  partition(groups: readonly (readonly string[])[]): void {
+    this.links.partition(groups);
+  }
+
+  /** Cuts the way from `from` to `to`, but not back. */
+  cut(from: string, to: string): void {
+    this.links.cut(way([from], [to]));
+  }
+
+  /** The same as `links.repair`. */
+  repair(): void {
+    this.links.repair();
+  }
+
+  /** Ends all faults of the network and the nodes, except for crashes. */
+  calm(): void {
+    this.#fleet.calm();
+  }
+
+  /** Delivers bytes to a node as one datagram that claims to come from `from`. */
+  inject(from: Address, to: string, bytes: Uint8Array): void {
+    this.#fleet.udp.inject(from, this.#fleet.get(to).address, bytes);
+  }
+
+  /** Runs the next event; false if there is none. */
+  step(): boolean {
+    return this.#timeline.step();
+  }
+
+  /** Lets `ms` of virtual time pass. */
+  run(ms: number): void {
+    if (!(ms >= 0)) throw optionError("ms", "a time of 0 or more", ms);
+    this.#timeline.run(later(this.now, ms));
+  }
+
+  /**
+   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   */
+  runUntil(predicate: () => boolean, maxMs: number): boolean {
+    if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
+    const end = later(this.now, maxMs);
+    if (predicate()) return true;
+    while (this.#timeline.nextAt <= end && this.#timeline.nextAt < NEVER) {
+      this.#timeline.step();
+      if (predicate()) return true;
+    }
+    this.#timeline.rest(end);
+    return false;
+  }
+
+  /** Whether the node's process runs. It can be paused. */
+  isAlive(name: string): boolean {
+    return this.#fleet.get(name).alive;
+  }
+
+  /** Whether a node is paused. */
+  isPaused(name: string): boolean {
+    return this.#fleet.get(name).loop.isPaused;
+  }
+
+  /** The address of a node, or its last one. */
+  addressOf(name: string): Address {
+    return this.#fleet.get(name).address;
+  }
+
+  /** The machine of a node. @throws HearsayError `ERR_STATE` if the node is down */
+  machine(name: string): NodeMachine {
+    return this.#node(name).machine;
+  }
+
+  /** Senders that a node has refused recently, and its pauses. */
+  troubles(name: string): RecentTroubles {
+    return this.#node(name).troubles;
+  }
+
+  /** What a node's monotonic clock shows. */
+  clockOf(name: string): Instant {
+    return this.#fleet.get(name).now;
+  }
+
+  /** Counters of a node. @throws HearsayError `ERR_STATE` if the node is down */
+  stats(name: string): WorldNodeStats {
+    const { machine, counts } = this.#node(name);
+    return { ...machine.stats(), ...counts };
+  }
+
+  /** Counters of the network since the world began. */
+  get counts(): NetworkCounts {
+    return this.network.counts;
+  }
+
+  /** Counters of node faults since the world began. */
+  get nodeCounts(): NodeCounts {
+    return { ...this.#fleet.counts };
+  }
+
+  #node(name: string): HostedMachine {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw unknownNameError(name);
+    return node;
+  }
+}
+
+/** It has no state, so one serves all nodes. */
+const PLAIN_PACKETS = /* @__PURE__ */ new PlainEnvelope(crc32);
+
+function plainEnvelopes(): NodeEnvelopes {
+  return { packets: PLAIN_PACKETS, streams: new StreamEnvelope() };
+}
