@@ -162,7 +162,7 @@ const lab = {
 export const agent = {
   sources: "packages/agent/src",
   layers: [
-    ["package-folder.ts", "turns.ts"],
+    ["package-folder.ts", "timeouts.ts", "turns.ts"],
     ["files"],
     ["secrets"],
     ["configuration"],
