@@ -44,3 +44,15 @@ test.each(["recording", "topics", "maps"])("an unknown option of %s is refused",
     expect.objectContaining({ code: "ERR_OPTION", option: `${group}.other` }),
   );
 });
+
+test.each([
+  { composition: { streamsOnly: "false" } },
+  { advertise: [] },
+  { recording: null },
+  { applicationVersions: null },
+  { maps: { limits: null } },
+])("%j is refused with ERR_OPTION", (options) => {
+  expect(() => checkNodeOptions({ name: "a", ...options } as never)).toThrow(
+    expect.objectContaining({ code: "ERR_OPTION" }),
+  );
+});

@@ -239,7 +239,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     maps: checkedLater(GROUP),
     requests: option.rule(GROUP, isGroup, undefined),
     detection: option.rule(GROUP, isGroup, undefined),
-    applicationVersions: checkedLater("an object"),
+    applicationVersions: option.rule("an object", (value) => value !== null, undefined),
     serf: checkedLater("an object"),
     tenants: option.function<NonNullable<NodeOptions["tenants"]>>(() => []),
     tcpOnly: option.boolean(undefined),

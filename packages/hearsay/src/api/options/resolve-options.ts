@@ -116,6 +116,9 @@ export function checkNodeOptions<Metadata = unknown>(
   const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
   const { maxNameBytes } = resolveMembershipConfig(membership);
   const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
+  if (typeof tcpOnly !== "boolean") {
+    throw optionError("composition.streamsOnly", "true or false", tcpOnly);
+  }
   const metadataCodec = options.metadataCodec as MetadataCodec<Metadata>;
   if (detection) resolveDetectionConfig(detection);
   if (aggregates) resolveAveragingConfig(aggregates);
@@ -215,8 +218,9 @@ function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
   return { host: split.host, port: split.port ?? DEFAULT_PORT };
 }
 
-function checkAdvertise(advertise: string): Address {
+function checkAdvertise(advertise: unknown): Address {
   const expected = "an IP address that others reach, with a port, such as 10.0.0.7:7946";
+  if (typeof advertise !== "string") throw optionError("advertise", expected, advertise);
   try {
     const address = parseAddress(advertise);
     if (isOneHost(addressBytes(address))) return address;

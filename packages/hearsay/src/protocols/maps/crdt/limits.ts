@@ -67,6 +67,6 @@ export const MAX_LEAP = 4_294_967_296;
  */
 export function resolveCrdtLimits(limits: Partial<CrdtLimits> = {}): CrdtLimits {
   // The error for an unknown limit names it without the group.
-  checkNames(limits, CRDT_DEFAULTS);
+  checkNames(limits ?? {}, CRDT_DEFAULTS);
   return CRDT_OPTIONS.resolve(limits);
 }
