@@ -70,6 +70,7 @@ export const library = {
  *     conformance                            suites that implementations of our contracts must pass
  *     index.ts
  *     campaign                               random faults, and the fewest that make a cluster or a program fail
+ *     deployments                            beside campaign: what supervisors do to the processes of a program
  *     programs                               ordinary programs in virtual time
  *     scenario                               stories written as text or code
  *     hosted                                 topics, maps, state, aggregates and detectors of simulated nodes
@@ -93,7 +94,7 @@ export const simulator = {
     ["hosted"],
     ["scenario"],
     ["programs"],
-    ["campaign"],
+    ["campaign", "deployments"],
     ["index.ts"],
     ["conformance"],
   ],

@@ -6,6 +6,7 @@ export * from "./campaign/index.ts";
 export * from "./checkers/index.ts";
 export * from "./cluster/cluster.ts";
 export * from "./crowd/index.ts";
+export * from "./deployments/index.ts";
 export type { NetworkCounts } from "./network/network-counts.ts";
 export type { NetworkOptions } from "./network/network-options.ts";
 export { Network } from "./network/network.ts";

@@ -98,6 +98,12 @@ const GROUPS: readonly Group[] = [
     from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualCluster"]],
   },
   {
+    title: "Virtual deployment",
+    intro:
+      "`new VirtualDeployment(cluster, program, options)` of `hearsay/sim`. See [testing deployments](testing-deployments.md).",
+    from: [["../../simulator/src/deployments/virtual-deployment.ts", "VirtualDeployment"]],
+  },
+  {
     title: "Virtual disk",
     intro: "`cluster.disk(name)`.",
     from: [["../../simulator/src/programs/virtual-disk.ts", "VirtualDisk"]],

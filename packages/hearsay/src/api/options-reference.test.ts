@@ -235,6 +235,14 @@ const GROUPS: readonly Group[] = [
     from: [["../../simulator/src/campaign/trial.ts", "Trial"]],
   },
   {
+    title: "new VirtualDeployment(cluster, program, options)",
+    from: [["../../simulator/src/deployments/deployment-options.ts", "DeploymentOptions"]],
+  },
+  {
+    title: "deployment.roll(options)",
+    from: [["../../simulator/src/deployments/deployment-options.ts", "RollOptions"]],
+  },
+  {
     title: "runCampaign(trial, options)",
     from: [
       ["../../simulator/src/campaign/program-campaign.ts", "ProgramCampaignOptions"],

@@ -16,10 +16,12 @@ export {
   TrialError,
   VirtualArbiter,
   VirtualCluster,
+  VirtualDeployment,
 } from "../../../simulator/src/index.ts";
 export type {
   ClusterSettings,
   CommonOptions,
+  DeploymentOptions,
   Distribution,
   Latency,
   MakeNode,
@@ -29,6 +31,7 @@ export type {
   Program,
   ProgramCampaignOptions,
   ProgramCampaignReport,
+  RollOptions,
   ScenarioOptions,
   ScenarioStory,
   Share,
@@ -39,6 +42,7 @@ export type {
   TrialReport,
   VirtualClusterOptions,
   VirtualDisk,
+  VirtualInstance,
   VirtualPlatform,
   WaitOptions,
   WireMode,

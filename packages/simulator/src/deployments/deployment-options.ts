@@ -1,0 +1,75 @@
+/**
+ * The options of a `VirtualDeployment`.
+ * @module
+ */
+import { option, optionTable } from "../../../hearsay/src/core/kernel/index.ts";
+import type { OptionRow, OptionTable } from "../../../hearsay/src/core/kernel/index.ts";
+import type { CommonOptions } from "../programs/index.ts";
+import { msOf } from "../programs/times.ts";
+
+/** Options of `VirtualDeployment`. */
+export interface DeploymentOptions {
+  /**
+   * How instances end. `"close"` calls `node.close()` and waits for it. `"sigterm"` does the same, but kills the process
+   * at the end of `grace`. `"sigkill"` kills the process at once.
+   * @default "close"
+   */
+  readonly end?: "close" | "sigterm" | "sigkill";
+  /** The time from SIGTERM to SIGKILL. @default "1600ms", as in PM2 */
+  readonly grace?: number | string;
+  /**
+   * How the new instances of one step start: `"together"` within 20 ms, or `"slowly"`, 0.5 to 2 s apart.
+   * @default "together"
+   */
+  readonly start?: "together" | "slowly";
+  /**
+   * What discovery lists. `"prompt"`: the running instances. `"late"`: those that ran 4 s ago. `"stale"`: also those
+   * that exited in the last 30 s. `"failing"`: lookups reject or hang during the first 10 s of each instance.
+   * @default "prompt"
+   */
+  readonly discovery?: "prompt" | "late" | "stale" | "failing";
+  /** Options of each node. The deployment sets `name`, `bind` and `discovery`. @default none */
+  readonly node?: Omit<CommonOptions, "bind" | "discovery">;
+  /** The prefix of the instances' names: `app-1`, `app-2` and so on. @default "app" */
+  readonly name?: string;
+}
+
+/** Options of `roll`. */
+export interface RollOptions {
+  /** Whether new instances are ready before old instances end. Otherwise the old instances end first. @default true */
+  readonly surge?: boolean;
+  /** How many instances each step replaces. @default a quarter, rounded up */
+  readonly batch?: number;
+}
+
+export type DeploymentSettings = Required<DeploymentOptions> & { readonly grace: number };
+
+/** The limit of a count of instances. Far more than a simulation can run. */
+export const MAX_INSTANCES = 10_000;
+
+const grace: OptionRow<number> = option.parsed(
+  "a time",
+  (name, value) => msOf(value as string, name),
+  1600,
+);
+
+export const DEPLOYMENT_OPTIONS: OptionTable<DeploymentSettings> = optionTable<DeploymentSettings>(
+  {
+    end: option.oneOf(["close", "sigterm", "sigkill"], "close"),
+    grace,
+    start: option.oneOf(["together", "slowly"], "together"),
+    discovery: option.oneOf(["prompt", "late", "stale", "failing"], "prompt"),
+    node: option.rule("an object", (value) => typeof value === "object" && value !== null, {}),
+    name: option.rule("a string", (value) => typeof value === "string" && value !== "", "app"),
+  },
+  { needsObject: true },
+);
+
+export const ROLL_OPTIONS: OptionTable<{ surge: boolean; batch: number | undefined }> =
+  optionTable<{
+    surge: boolean;
+    batch: number | undefined;
+  }>(
+    { surge: option.boolean(true), batch: option.integer(1, MAX_INSTANCES, undefined) },
+    { needsObject: true },
+  );

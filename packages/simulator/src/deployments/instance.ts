@@ -1,0 +1,107 @@
+/**
+ * One process of a deployment, from its start to its exit.
+ *
+ *     start ──▶ the program resolves: ready ──▶ stop ──▶ exit
+ *       └────────────────────────────────────────▲
+ *
+ * @module
+ */
+import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { NodeOptions } from "../../../hearsay/src/api/index.ts";
+import type { Program, VirtualCluster, VirtualPlatform } from "../programs/index.ts";
+import type { DeploymentSettings } from "./deployment-options.ts";
+
+/** The life of one process of a deployment. Times are those of `cluster.now()`, and `Infinity` until they are reached. */
+export interface VirtualInstance {
+  /** The name of its node. */
+  readonly name: string;
+  readonly address: string;
+  readonly startedAt: number;
+  /** When its program resolved. */
+  readonly readyAt: number;
+  /** When the deployment began to end it. */
+  readonly stoppingAt: number;
+  readonly exitedAt: number;
+  /** Whether it was killed before its node had closed. */
+  readonly wasKilled: boolean;
+}
+
+/** How long an instance may take to become ready. Less than the default limit of `cluster.run`. */
+const READY_WITHIN_MS = 300_000;
+
+export class Instance implements VirtualInstance {
+  readonly name: string;
+  address = "";
+  readonly startedAt: number;
+  readyAt: number = Infinity;
+  stoppingAt: number = Infinity;
+  exitedAt: number = Infinity;
+  wasKilled = false;
+  readonly #cluster: VirtualCluster;
+  #platform: VirtualPlatform | undefined;
+  #onReady: (() => void) | undefined;
+
+  constructor(cluster: VirtualCluster, name: string) {
+    this.#cluster = cluster;
+    this.name = name;
+    this.startedAt = cluster.now();
+  }
+
+  /** Resolves when the node has started and the program has begun. */
+  async launch(options: Omit<NodeOptions, "name">, program: Program): Promise<void> {
+    await this.#cluster.launch({ ...options, name: this.name }, async (node, platform) => {
+      this.address = node.address;
+      this.#platform = platform;
+      try {
+        await program(node, platform);
+      } catch (error) {
+        // A node that closes during start-up rejects whatever the program waits for.
+        if (this.stoppingAt === Infinity) throw error;
+      }
+      if (this.stoppingAt !== Infinity) return;
+      this.readyAt = this.#cluster.now();
+      this.#onReady?.();
+    });
+  }
+
+  /** Waits until the instance is ready, and returns whether it became ready in time. */
+  async isReadyWithin(ms: number): Promise<boolean> {
+    if (this.readyAt === Infinity) await this.#within(ms, (done) => (this.#onReady = done));
+    return this.readyAt !== Infinity;
+  }
+
+  /** @throws HearsayError `ERR_TIMEOUT` */
+  async ready(): Promise<void> {
+    if (await this.isReadyWithin(READY_WITHIN_MS)) return;
+    const message = `instance ${this.name} is not ready after ${READY_WITHIN_MS} ms. Its program must resolve when the instance can serve; do not await endless loops in it`;
+    throw new HearsayError("ERR_TIMEOUT", message);
+  }
+
+  /** Resolves when the process has exited. */
+  async stop({ end, grace }: DeploymentSettings): Promise<void> {
+    this.stoppingAt = this.#cluster.now();
+    let isClosed = false;
+    if (end !== "sigkill") {
+      await this.#within(end === "sigterm" ? grace : Infinity, (done, fail) => {
+        // A signal reaches a process through its event loop, so a paused process gets it late.
+        this.#platform?.setTimeout(() => {
+          const closed = this.#cluster.node(this.name).close();
+          closed.then(() => (isClosed = true)).then(done, fail);
+        }, 0);
+      });
+    }
+    this.wasKilled = !isClosed;
+    this.exitedAt = this.#cluster.now();
+    this.#platform = undefined;
+    // The process exits with its node, so the program's timers end too.
+    await this.#cluster.kill(this.name);
+  }
+
+  #within(ms: number, wait: (done: () => void, fail: (error: unknown) => void) => void) {
+    let cancel: (() => void) | undefined;
+    return new Promise<void>((resolve, reject) => {
+      if (ms < Infinity) cancel = this.#cluster.setTimeout(resolve, ms);
+      wait(resolve, reject);
+    }).finally(() => cancel?.());
+  }
+}

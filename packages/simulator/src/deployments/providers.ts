@@ -1,0 +1,40 @@
+/**
+ * The discovery providers of a deployment: what each kind lists, and when.
+ * @module
+ */
+import type { Discovery } from "../../../hearsay/src/core/kernel/index.ts";
+import type { DeploymentSettings } from "./deployment-options.ts";
+import type { VirtualInstance } from "./instance.ts";
+
+/** Just under the 5 s that a node allows for the lag of a provider. */
+const LAG_MS = 4000;
+/** The time for which CoreDNS caches an answer in Kubernetes. */
+const STALE_MS = 30_000;
+const OUTAGE_MS = 10_000;
+
+/** The provider that `asker` uses. `instances` are all that have started so far. */
+export function providerFor(
+  kind: DeploymentSettings["discovery"],
+  asker: VirtualInstance,
+  instances: readonly VirtualInstance[],
+  cluster: { now(): number; random(): number },
+): Discovery {
+  const list = (addedAfterMs: number, removedAfterMs: number): string[] => {
+    const now = cluster.now();
+    const listed = instances.filter(({ address, startedAt, exitedAt }) => {
+      return address !== "" && startedAt + addedAfterMs <= now && now < exitedAt + removedAfterMs;
+    });
+    return listed.map(({ address }) => address);
+  };
+  const fail = (): Promise<never> => {
+    const hangs = cluster.random() < 0.5;
+    return hangs ? new Promise(() => {}) : Promise.reject(new Error("the provider is unavailable"));
+  };
+  const finders: Record<typeof kind, Discovery["find"]> = {
+    prompt: () => list(0, 0),
+    late: () => list(LAG_MS, LAG_MS),
+    stale: () => list(0, STALE_MS),
+    failing: () => (cluster.now() < asker.startedAt + OUTAGE_MS ? fail() : list(0, 0)),
+  };
+  return { name: "the virtual deployment", isRegistry: kind === "prompt", find: finders[kind] };
+}
