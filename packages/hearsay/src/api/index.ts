@@ -38,6 +38,7 @@ export type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts
 export * from "./host/memory-network.ts";
 export type { HearsayStats } from "./methods/node-stats.ts";
 export * from "./node.ts";
+export type { SimulatedNodes } from "./host/simulated-nodes.ts";
 export { noop } from "./noop.ts";
 export type {
   HearsayEvent,

@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "../core/kernel/index.ts";
-import type { HearsayNode, NodeOptions, Ports } from "../api/index.ts";
+import type { HearsayNode, NodeOptions, Ports, SimulatedNodes } from "../api/index.ts";
 import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
 import { ifTaken } from "./if-taken.ts";
@@ -17,7 +17,8 @@ export type Construct = <Metadata>(
 
 /** A program may load the library twice, and a development server loads it anew after each change. */
 const SHARED = Symbol.for("hearsay.node");
-const globals = globalThis as { [SHARED]?: HearsayNode | undefined };
+const SIMULATED = Symbol.for("hearsay.simulator");
+const globals = globalThis as { [SHARED]?: HearsayNode | undefined; [SIMULATED]?: SimulatedNodes };
 /**
  * How long a program may take to start the node that it shares, before it is warned. Longer than a
  * usual start.
@@ -33,6 +34,8 @@ export function makeProcessNode<Metadata>(
   const ports = nodePorts();
   const named = given as NodeOptions<Metadata>;
   if (typeof given !== "object" || given === null) return construct(named, ports);
+  const simulated = globals[SIMULATED]?.createNode(given as Partial<NodeOptions>);
+  if (simulated !== undefined) return simulated as HearsayNode<Metadata>;
   if (given.name !== undefined && given.discovery === undefined) {
     return construct(withNetworkDefaults(named), ports);
   }
@@ -49,6 +52,8 @@ export function makeProcessNode<Metadata>(
 
 /** If the new node cannot start, the rejection is left unhandled on purpose: it ends the process. @internal */
 export function sharedProcessNode(construct: Construct): HearsayNode {
+  const simulated = globals[SIMULATED]?.sharedNode();
+  if (simulated !== undefined) return simulated;
   const known = globals[SHARED];
   if (known !== undefined) {
     expectStart(known);

@@ -7,12 +7,15 @@
  * @module
  */
 import { addressBytes, formatAddress, parseIp } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Transport } from "../../../hearsay/src/api/index.ts";
+import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { noop } from "../../../hearsay/src/api/index.ts";
+import type { SimulatedNodes, Transport } from "../../../hearsay/src/api/index.ts";
 import { addressOfIndex } from "../network/address-book.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { Fleet } from "../world/fleet.ts";
 import type { VirtualHost } from "../world/virtual-host.ts";
+import { ProcessGlobals, runIn } from "./globals/virtual-globals.ts";
+import type { LatestNode } from "./latest-node.ts";
 import { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualTransport } from "./virtual-transport.ts";
 
@@ -29,7 +32,10 @@ const MAX_DOUBLINGS = 20;
 export class HostedProgram {
   readonly host: VirtualHost;
   readonly disk: VirtualDisk;
+  /** `undefined` until the latest process has created a node. */
+  latest: LatestNode | undefined;
   readonly #fleet: Fleet;
+  #globals: ProcessGlobals | undefined;
   #nextPort = FIRST_FREE_PORT;
 
   /** Adds its host to the fleet. */
@@ -39,28 +45,49 @@ export class HostedProgram {
     this.#fleet = fleet;
   }
 
-  /** Starts a process, and ends the one before. */
-  boot(): EventLoop {
+  /** The globals of the latest process, if they are virtual. */
+  get globals(): ProcessGlobals | undefined {
+    return this.#globals;
+  }
+
+  /**
+   * Starts a process, and kills the previous one.
+   * @param virtual gives the process globals of its own
+   */
+  boot(virtual?: { readonly rng: Rng; readonly nodes: SimulatedNodes }): EventLoop {
     const { rng } = this.host;
     this.kill();
     const startsAt = (STARTUP_MS + rng.below(STARTUP_MS)) * (1 << rng.below(MAX_DOUBLINGS));
-    return this.host.boot({ startsAt });
+    this.latest = undefined;
+    if (virtual === undefined) return this.host.boot({ startsAt });
+    const loop = this.host.boot({ startsAt, enter: (task) => runIn(globals, task) });
+    const globals: ProcessGlobals = new ProcessGlobals(loop, virtual.rng, virtual.nodes);
+    this.#globals = globals;
+    return loop;
   }
 
   kill(): void {
     this.host.kill();
     this.disk.release(this.host.loop);
+    this.#globals?.timers.end();
+    this.latest?.release();
   }
 
   /** The sockets of a process. */
-  transport(loop: EventLoop, ip: string, port: number, tcpOnly: boolean): Transport {
+  transport(
+    loop: EventLoop,
+    ip: string,
+    port: number,
+    tcpOnly: boolean,
+    onClosed: () => void = noop,
+  ): Transport {
     const { udp, tcp } = this.#fleet;
     const assign = (): Address => {
       const address = this.#addressFor(ip, port);
       this.#fleet.assign(this.host, address);
       return address;
     };
-    return new VirtualTransport({ host: this.host, loop, udp, tcp, tcpOnly, assign });
+    return new VirtualTransport({ host: this.host, loop, udp, tcp, tcpOnly, assign, onClosed });
   }
 
   /** `0.0.0.0` means the host's own address, and port 0 a free one. */

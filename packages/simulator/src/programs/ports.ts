@@ -15,20 +15,24 @@ import type { EventLoop } from "../world/event-loop.ts";
 import type { Fleet } from "../world/fleet.ts";
 import type { HostedProgram } from "./hosted-program.ts";
 
-/** @param run a number that no other process has, because nonces must not repeat under one key */
+/**
+ * @param run a number that no other node has, because nonces must not repeat under one key
+ * @param onClosed called when the node has closed its sockets
+ */
 export function virtualPorts(
   program: HostedProgram,
   loop: EventLoop,
   rng: Rng,
   run: number,
   fleet: Fleet,
+  onClosed: () => void,
 ): Ports {
   return {
     clock: loop,
     rng,
     resolver: resolverOf(fleet),
     advertisable: (bound) => bound,
-    transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly),
+    transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly, onClosed),
     snapshots: (directory) => program.disk.directory(directory, loop),
     aead: virtualAead,
     nonces: new CountedNonces(run),

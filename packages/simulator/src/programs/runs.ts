@@ -9,6 +9,7 @@
 import { HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
+import { runIn } from "./globals/virtual-globals.ts";
 import { HostTurns } from "./host-turns.ts";
 
 /**
@@ -57,7 +58,8 @@ export class Runs {
       const outcome = (async () => program())();
       outcome.then(resolve, reject).finally(() => this.#runs.delete(run));
       if (this.#turns !== undefined) return;
-      this.#turns = new HostTurns(() => this.#turn());
+      // The test's own timers run in this context, even if a machine has started the wait.
+      this.#turns = runIn(undefined, () => new HostTurns(() => this.#turn()));
       this.#turns.request();
     });
   }

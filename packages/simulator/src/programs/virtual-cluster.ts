@@ -16,17 +16,30 @@
  * @see docs/testing.md
  * @module
  */
-import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Discovery, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  HearsayError,
+  option,
+  optionError,
+  optionTable,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type { Discovery, OptionTable, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
-import type { NodeOptions, Ports } from "../../../hearsay/src/api/index.ts";
+import type {
+  NodeOptions,
+  Ports,
+  ResolvedNodeOptions,
+  SimulatedNodes,
+} from "../../../hearsay/src/api/index.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { rngOfSeed } from "../time/seed.ts";
 import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import { EventLoop } from "../world/event-loop.ts";
+import { bindTo } from "./globals/bound-node.ts";
+import { installGlobals, runIn } from "./globals/virtual-globals.ts";
 import { HostedProgram } from "./hosted-program.ts";
+import { LatestNode } from "./latest-node.ts";
 import { virtualPorts } from "./ports.ts";
 import { Runs } from "./runs.ts";
 import { Story } from "./story.ts";
@@ -47,7 +60,23 @@ export interface VirtualClusterOptions {
    * @default a node of this release
    */
   readonly makeNode?: MakeNode;
+  /**
+   * Whether the global timers, `Date`, `performance.now` and `Math.random` belong to the machine that calls them, until
+   * `close()`. Code outside all machines keeps the real ones. Needs Node.js.
+   * @default false
+   */
+  readonly globals?: boolean;
 }
+
+export const VIRTUAL_CLUSTER_OPTIONS: OptionTable<
+  Partial<Record<keyof VirtualClusterOptions, unknown>>
+> = optionTable<Partial<Record<keyof VirtualClusterOptions, unknown>>>({
+  seed: option.unchecked("a whole number in 0..4294967295", 1),
+  network: option.unchecked("an object", undefined),
+  wallMs: option.unchecked("ms since 1970", undefined),
+  makeNode: option.unchecked("a function", undefined),
+  globals: option.boolean(false),
+});
 
 /**
  * Makes a node from its options, and from the platform on which it will run. Returns `undefined`
@@ -70,12 +99,14 @@ export interface WaitOptions {
   readonly within?: number | string;
 }
 
-/** The latest process of a host. */
-interface Launch {
-  readonly node: HearsayNode;
-  readonly options: NodeOptions;
-  readonly program: Program | undefined;
-}
+const WAIT_OPTIONS = /* @__PURE__ */ optionTable<{ within: unknown }>({
+  within: option.unchecked('ms, or a string such as "30s"', undefined),
+});
+
+/** How the latest process of a machine was started. */
+type Launch =
+  | { readonly options: NodeOptions; readonly program?: Program | undefined }
+  | { readonly main: () => unknown };
 
 /** Longer than any timeout of a node, and over soon if a test hangs. */
 const RUN_WITHIN = "10m";
@@ -95,7 +126,12 @@ export class VirtualCluster {
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
   readonly #makeNode: MakeNode | undefined;
-  #processes = 0;
+  /** `undefined` without the option `globals`. */
+  readonly #restoreGlobals: (() => void) | undefined;
+  /** The machine of each node. A spawned program may give its node another name. */
+  readonly #machines = new WeakMap<object, string>();
+  #closing: Promise<void> | undefined;
+  #nodesMade = 0;
   /** Stands for every `discovery` that is given as text. */
   readonly #all: Discovery = {
     name: "the virtual cluster",
@@ -105,7 +141,8 @@ export class VirtualCluster {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: VirtualClusterOptions = {}) {
-    const { seed = 1, network, wallMs, makeNode } = options;
+    VIRTUAL_CLUSTER_OPTIONS.resolve(options);
+    const { seed = 1, network, wallMs, makeNode, globals = false } = options;
     this.#makeNode = makeNode;
     this.#rng = rngOfSeed(seed);
     const fleet = new Fleet({
@@ -121,6 +158,7 @@ export class VirtualCluster {
     this.#story = new Story(fleet.timeline, () => fleet.hosts);
     const loop = new EventLoop(fleet, new HostClock());
     this.#test = new VirtualPlatform(loop, this.#rng.fork());
+    this.#restoreGlobals = globals ? installGlobals() : undefined;
   }
 
   /**
@@ -130,41 +168,49 @@ export class VirtualCluster {
    * @throws HearsayError `ERR_STATE` while a node of this name runs, and whatever `createNode` throws
    */
   createNode<Metadata = unknown>(options: NodeOptions<Metadata>): HearsayNode<Metadata> {
-    const isPlatforms = typeof options?.discovery === "string";
-    const resolved = resolveNodeOptions(
-      isPlatforms ? { ...options, discovery: this.#all } : options,
-    );
-    const { name } = resolved;
-    if (resolved.transport !== undefined) {
-      throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
-    }
-    const hosted = this.#hosted.get(name) ?? new HostedProgram(name, this.#fleet);
-    this.#hosted.set(name, hosted);
-    if (hosted.host.alive) {
-      throw new HearsayError("ERR_STATE", `node ${name} is running: stop or kill it first`);
-    }
-    const run = ++this.#processes;
-    const ports = virtualPorts(hosted, hosted.boot(), this.#rng.fork(), run, this.#fleet);
-    // What a handler throws ends the test, unless the application listens for it.
-    const unheard = ({ cause }: HearsayError): void => this.#runs.fail(cause);
-    const made = this.#makeNode?.(options as NodeOptions, { ...ports, unheard });
-    const node = made ?? new HearsayNode<Metadata>(resolved, { ...ports, unheard });
-    this.#launches.set(name, {
-      node: node as HearsayNode,
-      options: options as NodeOptions,
-      program: undefined,
-    });
-    this.#story.follow(node as HearsayNode);
-    return node as HearsayNode<Metadata>;
+    const resolved = this.#resolve(options);
+    const hosted = this.#boot(resolved.name, { options: options as NodeOptions });
+    return this.#nodeOn(hosted, options as NodeOptions, resolved) as HearsayNode<Metadata>;
   }
 
   /** Creates and starts a node, and runs a program beside it. If the program throws, the test's `run` rejects. */
   async launch(options: NodeOptions, program?: Program): Promise<HearsayNode> {
     const node = this.createNode(options);
-    this.#launches.set(node.name, { node, options, program });
+    const hosted = this.#hostedOf(node);
+    this.#launches.set(node.name, { options, program });
     await this.run(() => node.start());
-    if (program !== undefined) this.#execute(node, program);
+    if (program !== undefined) {
+      const platform = new VirtualPlatform(hosted.host.loop, this.#rng.fork());
+      this.#execute(hosted, () => program(node, platform));
+    }
     return node;
+  }
+
+  /**
+   * Starts a process on the machine `name`, which calls `main` as soon as time passes. There, `createNode()` and
+   * `sharedNode()` of `hearsay` return virtual nodes, which by default have the machine's name and find each other.
+   * If `main` throws, the test's `run` rejects.
+   * @throws HearsayError `ERR_STATE` without the option `globals`, or while a node runs on this machine
+   */
+  spawn(name: string, main: () => unknown): void {
+    if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
+    if (typeof main !== "function") throw optionError("main", "a function", main);
+    if (this.#restoreGlobals === undefined) {
+      const message = "spawn() needs virtual globals: use new VirtualCluster({ globals: true })";
+      throw new HearsayError("ERR_STATE", message);
+    }
+    const hosted = this.#boot(name, { main });
+    hosted.host.loop.afterIo(() => this.#execute(hosted, main));
+  }
+
+  /** Kills all processes and restores the globals. No process can start afterwards. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  /** The same as `close`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /**
@@ -196,11 +242,11 @@ export class VirtualCluster {
    * @throws HearsayError `ERR_STALLED` if the program waits for something that does not happen within 10 virtual
    *   minutes, or within the time that is given
    */
-  run<T>(program: () => T | Promise<T>, { within = RUN_WITHIN }: WaitOptions = {}): Promise<T> {
+  run<T>(program: () => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
     if (typeof program !== "function") {
       throw optionError("program", "a function; `sleep` lets time pass", program);
     }
-    return this.#runs.run(program, msOf(within, "within"));
+    return this.#runs.run(program, msOf(withinOf(options, RUN_WITHIN), "within"));
   }
 
   /** Lets time pass: ms, or a time such as `"30s"`. */
@@ -212,10 +258,8 @@ export class VirtualCluster {
    * Lets time pass until a condition holds.
    * @throws HearsayError `ERR_TIMEOUT` if it does not within a minute, or within the time that is given
    */
-  async until(
-    condition: () => boolean,
-    { within = UNTIL_WITHIN }: WaitOptions = {},
-  ): Promise<void> {
+  async until(condition: () => boolean, options: WaitOptions = {}): Promise<void> {
+    const within = withinOf(options, UNTIL_WITHIN);
     const end = this.now() + msOf(within, "within");
     while (!isMet(condition)) {
       if (this.now() >= end) {
@@ -245,17 +289,21 @@ export class VirtualCluster {
     return this.#test.random();
   }
 
-  /** The node of this name that runs, or ran last. @throws HearsayError `ERR_OPTION` */
+  /**
+   * The node of this name that runs, or ran last.
+   * @throws HearsayError `ERR_OPTION` for an unknown name; `ERR_STATE` until a spawned program has created its node
+   */
   node(name: string): HearsayNode {
-    return this.#launchOf(name).node;
+    const { latest } = this.#hostedOf(name);
+    if (latest !== undefined) return latest.node;
+    const message = `the program on ${name} has not created a node: let time pass first, with sleep() or until()`;
+    throw new HearsayError("ERR_STATE", message);
   }
 
   /** All nodes that run. */
   get nodes(): HearsayNode[] {
-    const running = [...this.#launches.values()].filter(({ node }) => {
-      return this.#fleet.get(node.name).alive;
-    });
-    return running.map(({ node }) => node);
+    const running = [...this.#hosted.values()].filter(({ host }) => host.alive);
+    return running.flatMap(({ latest }) => latest?.node ?? []);
   }
 
   /**
@@ -263,27 +311,31 @@ export class VirtualCluster {
    * `ERR_STATE`, and its program does not go on.
    */
   async kill(target: NodeOrName): Promise<void> {
-    const { node } = this.#launchOf(target);
-    this.#story.log("test", `kill ${node.name}`);
-    this.#hostedOf(target).kill();
-    // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
-    node.stop().catch((error: unknown) => this.#runs.fail(error));
+    const hosted = this.#hostedOf(target);
+    this.#story.log("test", `kill ${hosted.host.name}`);
+    this.#kill(hosted);
   }
 
   /**
-   * Starts a node again with the same options, program and disk. If it runs, it is killed first.
+   * Starts a node again with the same options, program and disk. If it runs, it is killed first. After `spawn`, this waits
+   * until the program has created its node.
    * @returns the new node; the old one stays stopped
    */
   async restart(target: NodeOrName): Promise<HearsayNode> {
-    const { node, options, program } = this.#launchOf(target);
-    if (this.#fleet.get(node.name).alive) await this.kill(target);
-    this.#story.log("test", `restart ${node.name}`);
-    return this.launch(options, program);
+    const hosted = this.#hostedOf(target);
+    const { name, alive } = hosted.host;
+    const launch = this.#launches.get(name) as Launch;
+    if (alive) await this.kill(name);
+    this.#story.log("test", `restart ${name}`);
+    if ("options" in launch) return this.launch(launch.options, launch.program);
+    this.spawn(name, launch.main);
+    await this.until(() => hosted.latest !== undefined);
+    return this.node(name);
   }
 
   /** Stops a node's process as SIGSTOP does, until `resume` or for a time. */
   pause(target: NodeOrName, time?: number | string): void {
-    const host = this.#fleet.get(nameOf(target));
+    const host = this.#hostedOf(target).host;
     const { loop } = host;
     this.#story.log("test", `pause ${host.name}`);
     host.pause();
@@ -292,26 +344,26 @@ export class VirtualCluster {
 
   /** As SIGCONT. */
   resume(target: NodeOrName): void {
-    const host = this.#fleet.get(nameOf(target));
+    const host = this.#hostedOf(target).host;
     this.#story.log("test", `resume ${host.name}`);
     host.resume();
   }
 
   /** Makes each callback of a node's process take so long, as on an overloaded machine; 0 ends that. */
   slow(target: NodeOrName, time: number | string): void {
-    this.#fleet.get(nameOf(target)).loop.slow(msOf(time));
+    this.#hostedOf(target).host.loop.slow(msOf(time));
   }
 
   /** Sets a node's wall clock forward, or back: `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
-    const { name, clock } = this.#fleet.get(nameOf(target));
+    const { name, clock } = this.#hostedOf(target).host;
     this.#story.log("test", `clock ${name} ${time}`);
     clock.jump(signedMsOf(time));
   }
 
   /** Makes a node's clocks fast by a share such as 0.01, or slow if it is negative. */
   drift(target: NodeOrName, share: number): void {
-    this.#fleet.get(nameOf(target)).drift(share);
+    this.#hostedOf(target).host.drift(share);
   }
 
   /** The disk of a node's machine, with its faults. */
@@ -321,7 +373,7 @@ export class VirtualCluster {
 
   /** Cuts groups of nodes off from each other. A node in no group reaches all. */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
-    const names = groups.map((group) => group.map(nameOf));
+    const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
     this.#story.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
   }
@@ -354,29 +406,121 @@ export class VirtualCluster {
     return this.#story.fingerprint;
   }
 
+  #nameOf(target: NodeOrName): string {
+    return typeof target === "string" ? target : (this.#machines.get(target) ?? target.name);
+  }
+
   #hostedOf(target: NodeOrName): HostedProgram {
-    return this.#hosted.get(this.#launchOf(target).node.name) as HostedProgram;
+    const hosted = this.#hosted.get(this.#nameOf(target));
+    if (hosted === undefined) throw unknownName(this.#nameOf(target));
+    return hosted;
   }
 
-  #launchOf(target: NodeOrName): Launch {
-    const launch = this.#launches.get(nameOf(target));
-    if (launch === undefined) throw unknownName(nameOf(target));
-    return launch;
+  #resolve<Metadata>(options: NodeOptions<Metadata>): ResolvedNodeOptions {
+    const isPlatforms = typeof options?.discovery === "string";
+    const resolved = resolveNodeOptions(
+      isPlatforms ? { ...options, discovery: this.#all } : options,
+    );
+    if (resolved.transport !== undefined) {
+      throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
+    }
+    return resolved as ResolvedNodeOptions;
   }
 
-  /** Runs the code of an application until it ends or its process does. */
-  #execute(node: HearsayNode, program: Program): void {
-    const { loop } = this.#fleet.get(node.name);
-    const platform = new VirtualPlatform(loop, this.#rng.fork());
-    const outcome = (async () => program(node, platform))();
-    outcome.catch((error: unknown) => {
+  /** Starts a process on a machine, which is added if it is new. */
+  #boot(name: string, launch: Launch): HostedProgram {
+    if (this.#closing !== undefined) {
+      throw new HearsayError("ERR_STATE", "the virtual cluster is closed: create a new one");
+    }
+    const hosted = this.#hosted.get(name) ?? new HostedProgram(name, this.#fleet);
+    this.#hosted.set(name, hosted);
+    if (hosted.host.alive) throw stillRunning(name);
+    this.#launches.set(name, launch);
+    if (this.#restoreGlobals === undefined) hosted.boot();
+    else {
+      const nodes = this.#nodesOf(hosted, () => loop.isEnded);
+      const loop: EventLoop = hosted.boot({ rng: this.#rng.fork(), nodes });
+    }
+    return hosted;
+  }
+
+  /** `createNode` and `sharedNode` of `hearsay` inside a process. */
+  #nodesOf(hosted: HostedProgram, isKilled: () => boolean): SimulatedNodes {
+    const { name } = hosted.host;
+    const checkAlive = (): void => {
+      if (isKilled()) throw new HearsayError("ERR_STATE", `this process on ${name} was killed`);
+    };
+    const createNode = (given: Partial<NodeOptions>): HearsayNode => {
+      checkAlive();
+      if (hosted.host.alive) throw stillRunning(name);
+      const findsAll = given.name === undefined && !given.seeds?.length;
+      const discovery = given.discovery ?? (findsAll ? "auto" : undefined);
+      const options = { ...given, name: given.name ?? name, ...(discovery && { discovery }) };
+      return this.#nodeOn(hosted, options, this.#resolve(options));
+    };
+    const sharedNode = (): HearsayNode => {
+      checkAlive();
+      if (hosted.latest?.active !== undefined) return hosted.latest.active;
+      const node = createNode({ closeOnSignals: true });
+      this.#execute(hosted, () => node.start());
+      return node;
+    };
+    return { createNode, sharedNode };
+  }
+
+  /** Creates a node in the latest process of a machine. */
+  #nodeOn(hosted: HostedProgram, options: NodeOptions, resolved: ResolvedNodeOptions): HearsayNode {
+    const { host, globals } = hosted;
+    const release = (): void => latest.release();
+    const ports: Ports = {
+      ...virtualPorts(hosted, host.loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, release),
+      // What a handler throws ends the test, unless the application listens for it.
+      unheard: ({ cause }) => this.#runs.fail(cause),
+    };
+    const make = (): HearsayNode => new HearsayNode(resolved, ports);
+    const node = runIn(globals, () => this.#makeNode?.(options, ports) ?? make());
+    if (globals !== undefined) bindTo(globals, node);
+    const latest = new LatestNode(node, make);
+    hosted.latest = latest;
+    this.#machines.set(node, host.name);
+    this.#story.follow(node);
+    return node;
+  }
+
+  /** Runs the code of an application until it returns or its process is killed. */
+  #execute({ host: { loop }, globals }: HostedProgram, code: () => unknown): void {
+    runIn(globals, async () => code()).catch((error: unknown) => {
       if (!loop.isEnded) this.#runs.fail(error);
     });
   }
+
+  #kill(hosted: HostedProgram): void {
+    const node = hosted.latest?.node;
+    hosted.kill();
+    // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
+    node?.stop().catch((error: unknown) => this.#runs.fail(error));
+  }
+
+  async #close(): Promise<void> {
+    try {
+      for (const hosted of this.#hosted.values()) {
+        if (!hosted.host.loop.isEnded) this.#kill(hosted);
+      }
+      // Programs react to the rejections of their nodes, and must not get real timers for that.
+      await this.sleep(1);
+    } finally {
+      this.#restoreGlobals?.();
+    }
+  }
 }
 
-function nameOf(target: NodeOrName): string {
-  return typeof target === "string" ? target : target.name;
+function withinOf(options: WaitOptions, byDefault: string): number | string {
+  WAIT_OPTIONS.resolve(options);
+  return options.within ?? byDefault;
+}
+
+function stillRunning(name: string): HearsayError {
+  return new HearsayError("ERR_STATE", `node ${name} is running: stop or kill it first`);
 }
 
 function unknownName(name: string): HearsayError {

@@ -32,6 +32,7 @@ export interface TransportSurroundings {
   readonly tcpOnly: boolean;
   /** Gets the address that the process wants. @throws HearsayError `ERR_ADDRESS_IN_USE` */
   assign(): Address;
+  readonly onClosed?: () => void;
 }
 
 export class VirtualTransport implements Transport, Guest {
@@ -91,6 +92,7 @@ export class VirtualTransport implements Transport, Guest {
     this.#state = "closed";
     this.#listener = undefined;
     this.#streams.clear();
+    this.#around.onClosed?.();
   }
 
   onDatagram({ from, content }: Datagram): void {

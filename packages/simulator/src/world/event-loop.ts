@@ -39,6 +39,8 @@ export interface LoopOptions {
    * this is called after the last.
    */
   readonly onDrained?: () => void;
+  /** Runs each callback in the context of the process. @default it is called directly */
+  readonly enter?: ((task: () => void) => void) | undefined;
 }
 
 /** Linux' default receive buffer (`net.core.rmem_default`). */
@@ -53,6 +55,7 @@ export class EventLoop implements Clock {
   readonly #clock: HostClock;
   readonly #bufferBytes: number;
   readonly #onDrained: LoopOptions["onDrained"];
+  readonly #enter: LoopOptions["enter"];
   /** How far the monotonic clock of the process is ahead of the host's. */
   readonly #offset: number;
   readonly #timers = new Set<LoopTimer>();
@@ -70,6 +73,7 @@ export class EventLoop implements Clock {
     this.#clock = clock;
     this.#bufferBytes = options.bufferBytes ?? SOCKET_BUFFER_BYTES;
     this.#onDrained = options.onDrained;
+    this.#enter = options.enter;
     this.#offset = (options.startsAt ?? 0) - clock.read(around.timeline.now);
   }
 
@@ -209,9 +213,7 @@ export class EventLoop implements Clock {
     let isDue = true;
     this.#around.timeline.after(Math.max(0, at - this.now()), {
       due: () => {
-        if (!isDue) return;
-        this.#around.ran?.();
-        callback();
+        if (isDue) this.#call(callback);
       },
     });
     return () => void (isDue = false);
@@ -237,9 +239,14 @@ export class EventLoop implements Clock {
     if (late >= 0) this.#lateTimers.splice(late, 1);
   }
 
-  #run(task: Task): void {
+  #call(task: Task): void {
     this.#around.ran?.();
-    task();
+    if (this.#enter === undefined) task();
+    else this.#enter(task);
+  }
+
+  #run(task: Task): void {
+    this.#call(task);
     if (this.#workMs === 0 || this.isEnded) return;
     this.#around.counts.slowed++;
     this.#busyUntil = later(this.#around.timeline.now, this.#workMs);

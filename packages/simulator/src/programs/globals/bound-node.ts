@@ -1,0 +1,85 @@
+/**
+ * Makes the methods of a node run in the node's process, whoever calls them.
+ *
+ * A promise belongs to the process that created it. Without this, a job that the test starts with
+ * `node.single` would run outside all machines, as would a watcher that the test's `map.set` calls.
+ * @module
+ */
+import {
+  Aggregate,
+  NodeSerf,
+  NodeState,
+  Presence,
+  ReliableChannel,
+  ReplicatedCounter,
+  ReplicatedMap,
+  ReplicatedSet,
+  Ring,
+  SerfKeys,
+  SerfQuery,
+  SingleJob,
+  Topic,
+} from "../../../../hearsay/src/api/index.ts";
+import { runIn } from "./virtual-globals.ts";
+import type { ProcessGlobals } from "./virtual-globals.ts";
+
+/** The objects of a node that have methods of their own. */
+const PARTS = [
+  Aggregate,
+  NodeSerf,
+  NodeState,
+  Presence,
+  ReliableChannel,
+  ReplicatedCounter,
+  ReplicatedMap,
+  ReplicatedSet,
+  Ring,
+  SerfKeys,
+  SerfQuery,
+  SingleJob,
+  Topic,
+];
+
+/** The inserted prototype of each class. */
+const bindings = new WeakMap<object, object>();
+const owners = new WeakMap<object, ProcessGlobals>();
+
+/**
+ * Binds a node, and later the maps, topics and other parts that it returns. It inserts a prototype,
+ * because a proxy would change the object's identity and break its private fields.
+ */
+export function bindTo(globals: ProcessGlobals, object: object): void {
+  if (owners.has(object)) return;
+  owners.set(object, globals);
+  const prototype = Object.getPrototypeOf(object) as object;
+  if (!bindings.has(prototype)) bindings.set(prototype, bindingOf(prototype));
+  Object.setPrototypeOf(object, bindings.get(prototype) as object);
+  for (const value of Object.values(object)) bindPart(globals, value);
+}
+
+function bindPart(globals: ProcessGlobals, value: unknown): void {
+  if (PARTS.some((part) => value instanceof part)) bindTo(globals, value as object);
+}
+
+function bindingOf(prototype: object): object {
+  const binding = Object.create(prototype) as object;
+  for (let from = prototype; from !== Object.prototype; from = Object.getPrototypeOf(from)) {
+    for (const key of Reflect.ownKeys(from)) {
+      if (key === "constructor" || Object.hasOwn(binding, key)) continue;
+      const member = Object.getOwnPropertyDescriptor(from, key) as PropertyDescriptor;
+      if (member.get !== undefined) member.get = bound(member.get);
+      if (typeof member.value === "function") member.value = bound(member.value);
+      Object.defineProperty(binding, key, member);
+    }
+  }
+  return binding;
+}
+
+function bound(method: (...args: unknown[]) => unknown): (...args: unknown[]) => unknown {
+  return function (this: object, ...args) {
+    const globals = owners.get(this) as ProcessGlobals;
+    const result = runIn(globals, () => method.apply(this, args));
+    bindPart(globals, result);
+    return result;
+  };
+}

@@ -1,0 +1,42 @@
+/**
+ * The parts of Node.js that virtual globals need. They are looked up at run time, so that the
+ * simulator imports no module of Node.js and loads in browsers.
+ * @module
+ */
+import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
+
+/** An `AsyncLocalStorage`. */
+export interface ContextStorage<T> {
+  run<Result>(store: T | undefined, task: () => Result): Result;
+  getStore(): T | undefined;
+  disable(): void;
+}
+
+interface Modules {
+  readonly "node:async_hooks": { readonly AsyncLocalStorage: new <T>() => ContextStorage<T> };
+  readonly "node:module": { syncBuiltinESMExports(): void };
+  readonly "node:timers": object;
+  readonly "node:timers/promises": { readonly scheduler: object };
+}
+
+interface Host {
+  readonly AbortSignal: object;
+  readonly Date: DateConstructor;
+  readonly DOMException: new (message: string, name: string) => Error;
+  readonly Math: object;
+  readonly performance: object;
+  readonly process: { getBuiltinModule?(name: string): unknown };
+}
+
+// oxlint-disable-next-line no-restricted-globals -- the globals are replaced here, not used
+export const host: Host = globalThis as unknown as Host;
+
+/** @throws HearsayError `ERR_OPTION` outside Node.js */
+export function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
+  const found = (host as Partial<Host>).process?.getBuiltinModule?.(name);
+  if (found !== undefined) return found as Modules[Name];
+  const message =
+    "globals: virtual globals need AsyncLocalStorage from Node.js 20.16, 22.3 or later. " +
+    "In a browser, omit the option and use the clock and timers of the program's `platform` argument";
+  throw new HearsayError("ERR_OPTION", message, { option: "globals", received: true });
+}
