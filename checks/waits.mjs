@@ -3,7 +3,8 @@
  *
  * A sleep in a loop that waits for a condition is a poll, and is allowed. So is a timer below a
  * comment that begins with `Real time:` and says why no delay can fail the test. Files named
- * `x.nightly.test.ts` are not examined. Run it: `node checks/waits.mjs`.
+ * `x.nightly.test.ts` are not examined. In a file whose timers run on simulated machines, a comment
+ * that begins with `Virtual timers:` allows them all. Run it: `node checks/waits.mjs`.
  * @module
  */
 import { readFileSync, readdirSync } from "node:fs";
@@ -60,6 +61,7 @@ function findingsIn(file, text) {
     }
   });
   const lines = text.split("\n");
+  if (/^\s*(?:\/\/|\/?\*+) Virtual timers: \S/mu.test(text)) timers.clear();
   return calls.flatMap(({ call, line }) => {
     const called = text.slice(call.callee.start, call.callee.end);
     if (timers.has(called) && !isInPoll(call, parents) && !isExplained(lines, line())) {

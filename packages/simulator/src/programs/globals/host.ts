@@ -19,12 +19,9 @@ interface Modules {
   readonly "node:timers/promises": { readonly scheduler: object };
 }
 
-interface Host {
-  readonly AbortSignal: object;
+interface Host extends Readonly<Record<"AbortSignal" | "Math" | "performance", object>> {
   readonly Date: DateConstructor;
   readonly DOMException: new (message: string, name: string) => Error;
-  readonly Math: object;
-  readonly performance: object;
   readonly process: { getBuiltinModule?(name: string): unknown };
 }
 

@@ -1,3 +1,4 @@
+// Virtual timers: these tests call the global timers on simulated machines.
 import timers from "node:timers";
 import {
   scheduler,
