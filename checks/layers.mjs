@@ -163,7 +163,7 @@ const lab = {
 export const agent = {
   sources: "packages/agent/src",
   layers: [
-    ["package-folder.ts", "timeouts.ts", "turns.ts"],
+    ["leaving.ts", "package-folder.ts", "timeouts.ts", "turns.ts"],
     ["files"],
     ["secrets"],
     ["configuration"],

@@ -52,15 +52,13 @@ import {
   optionMessage,
 } from "../configuration/agent-settings.ts";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
+import { closeAndLeave, LEAVE_TIMEOUT_MS } from "../leaving.ts";
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 
-/**
- * A leave that takes longer than this is given up; the others will notice by themselves. Below the
- * 10 s after which `docker stop` kills.
- */
-const LEAVE_TIMEOUT_MS = 8_000;
+/** An agent that exits without a leave hands its maps over for as long as `close` would. */
+const HAND_OVER_MS = 6_000;
 /**
  * Time for running answers to finish when the agent ends. Open streams never finish, and delay each
  * end by this.
@@ -199,13 +197,16 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
     // After a lost name, a leave would remove the other agent from the cluster.
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
-    if (why !== "left" && hasLeft && !(await leave(node))) {
+    if (why !== "left" && hasLeft && !(await closeAndLeave(node))) {
       logger.warn(
         { boundMs: LEAVE_TIMEOUT_MS },
         "no other member has confirmed that this node leaves",
       );
     }
     if (nameLost !== undefined) throw new CommandError(`${nameLost}; choose another with --name`);
+    const maps = hasLeft ? [] : await node.handOverMaps(HAND_OVER_MS);
+    if (maps.length > 0)
+      logger.warn({ maps }, "no other replica has confirmed the hand-over of these maps");
     // A service that is to be restarted when it fails counts on this status of Serf's agent.
     return isSerfs && !hasLeft ? EXIT.failed : EXIT.ok;
   } finally {
@@ -313,13 +314,4 @@ function readyLine(settings: AgentSettings, node: HearsayNode, http: HttpServer)
   }
   const line: ReadyLine = { ready: true, name, address, http: http.address, pid: process.pid };
   return `${JSON.stringify(line)}\n`;
-}
-
-/** Closes the node: unlike `leave` alone, that waits for a new agent's copy of the maps. Returns whether a member has heard the leave. */
-async function leave(node: HearsayNode): Promise<boolean> {
-  const [, isKnown] = await Promise.all([
-    node.close({ timeoutMs: LEAVE_TIMEOUT_MS }),
-    node.leave(),
-  ]);
-  return isKnown;
 }

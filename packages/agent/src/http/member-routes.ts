@@ -14,6 +14,7 @@ import * as z from "zod";
 import { changeTags } from "./tag-changes.ts";
 import type { Tagged } from "./tag-changes.ts";
 import { seedAddress } from "../configuration/seed-address.ts";
+import { closeAndLeave } from "../leaving.ts";
 import { ApiError } from "./errors.ts";
 import { explanationJson, explanationSchema } from "./explain-json.ts";
 import { listing } from "./json-pieces.ts";
@@ -26,6 +27,7 @@ import type { Route } from "./route.ts";
 /** What members need of a node. */
 export type MemberNode = Pick<
   HearsayNode,
+  | "close"
   | "explain"
   | "explainInWords"
   | "forceLeave"
@@ -240,7 +242,7 @@ function commandRoutes(
       summary: "leave the cluster and end the agent",
       answer: leftSchema,
       handle: async () => {
-        const told = await node.leave();
+        const told = await closeAndLeave(node);
         onLeft();
         return { told };
       },

@@ -7,6 +7,7 @@
 import { HearsayError } from "hearsay";
 import type { ClusterKeys, HearsayNode, SerfKeys } from "hearsay";
 import { seedAddress } from "../configuration/seed-address.ts";
+import { closeAndLeave } from "../leaving.ts";
 import { agentInfo } from "./agent-info.ts";
 import { EventFilter } from "./event-filter.ts";
 import { AskedQueries, followEvents } from "./event-stream.ts";
@@ -101,7 +102,7 @@ const commands = {
     },
   ),
   leave: command(undefined, async ({ seq, client, host }) => {
-    await host.node.leave();
+    await closeAndLeave(host.node);
     client.send(seq, "");
     host.onLeft();
     return "sent";

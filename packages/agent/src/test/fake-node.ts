@@ -236,6 +236,8 @@ export class FakeNode implements ApiNode {
     return [...(this.report.halts ?? [])];
   }
 
+  async close(): Promise<void> {}
+
   async leave(): Promise<boolean> {
     this.left = true;
     return true;

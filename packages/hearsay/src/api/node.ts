@@ -833,6 +833,11 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
+  /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. */
+  async handOverMaps(limitMs: number): Promise<readonly string[]> {
+    return (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [];
+  }
+
   /** @internal Lets the agent make the views one by one, because each view lists all replicas. */
   heldMaps(): { readonly name: string; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];

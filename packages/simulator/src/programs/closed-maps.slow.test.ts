@@ -56,7 +56,7 @@ describe("close keeps the snapshot", () => {
       cluster.partition(["a"], ["b"]);
       await a.map("m").set("k", 2);
       await a.map("m").close();
-      expect(troubles).toEqual([expect.stringContaining('latest writes to "m" (keys: 1)')]);
+      expect(troubles).toEqual([expect.stringContaining('latest writes to "m"')]);
       await a.map("m").ready();
       expect(a.map("m").get("k")).toBe(2);
     }));

@@ -128,7 +128,7 @@ test("a newcomer that is silent for some seconds is waited for", () =>
     expect([await sizeWhenReady(newcomer), stage.troubles]).toEqual([KEYS / 2, []]);
   }));
 
-test("a burst that is larger than the list of latest keys, and than a session, is handed over", () =>
+test("a burst that is larger than a session can buffer is handed over", () =>
   play(1, async ({ launch, troubles }) => {
     const [a, b] = [await launch("a", { maps: {} }), await launch("b", { maps: {} })];
     await Promise.all([a, b].map((node) => node.map("m").ready()));
@@ -214,3 +214,90 @@ test.each([0, 100, 300, 600])(
       expect(troubles).toEqual([]);
     }),
 );
+
+describe.each([1, 2, 3])("with a write at every closing node, seed %i", (seed) => {
+  test.each([2, 5, 30])("all but one of %i replicas close at once and lose nothing", (count) =>
+    play(seed, async ({ launch, troubles }) => {
+      const nodes: HearsayNode[] = [];
+      // Only the hand-over can transfer these writes.
+      const quiet = { maps: { antiEntropy: { newsFanout: 0, intervalMs: 3_600_000 } } };
+      for (let i = 0; i < count; i++) nodes.push(await launch(`node-${i}`, quiet));
+      await Promise.all(nodes.map((node) => node.map("m").ready()));
+      const [last] = nodes.splice(seed % count, 1) as [HearsayNode];
+      for (const node of nodes) await node.map("m").set(node.name, 1);
+      await Promise.all(nodes.map((node) => node.close()));
+      expect([last.map("m").size, troubles]).toEqual([count - 1, []]);
+    }),
+  );
+
+  test("each replica closes as soon as the next one has opened the map", () =>
+    play(seed, async ({ cluster, launch, troubles }) => {
+      let old = await launch("node-0");
+      await fill(old, 300);
+      for (let i = 1; i <= 6; i++) {
+        const next = await launch(`node-${i}`, { seeds: [old.name] });
+        await next.map("m").set(next.name, 1);
+        await cluster.until(() => old.members().some(({ name }) => name === next.name));
+        await old.close();
+        old = next;
+      }
+      expect([await sizeWhenReady(old), troubles]).toEqual([306, []]);
+    }));
+});
+
+test("a replica whose discovery has not answered yet becomes the successor", () =>
+  play(1, async ({ cluster, launch, troubles }) => {
+    const old = await launch("old");
+    await fill(old, 500);
+    const discovery = (): Promise<string[]> => cluster.sleep("20s").then(() => []);
+    const newcomer = await launch("new", { seeds: [], discovery });
+    newcomer.map("m");
+    await old.join(newcomer.address);
+    await old.close();
+    const ofOld = troubles.filter((one) => one.startsWith("old "));
+    expect([newcomer.map("m").size, ofOld]).toEqual([500, []]);
+  }));
+
+test("writes of a shutdown hook are handed over", () =>
+  play(1, async ({ cluster, launch, troubles }) => {
+    const quiet = { maps: { antiEntropy: { newsFanout: 0, intervalMs: 3_600_000 } } };
+    const [a, b] = [await launch("a", quiet), await launch("b", quiet)];
+    await Promise.all([a, b].map((node) => node.map("m").ready()));
+    await fill(a, 10);
+    a.onClose("late", () => cluster.sleep("2s").then(() => a.map("m").set("late", 1)));
+    await a.close();
+    expect([b.map("m").size, troubles]).toEqual([11, []]);
+  }));
+
+describe("close() reports a map that it could not transfer", () => {
+  const reported = [expect.stringMatching(/^a ERR_TIMEOUT .*"m"/u)];
+
+  test("to a replica that is paused, even if that replica had it before", () =>
+    play(1, async ({ cluster, launch, troubles }) => {
+      const [a, b] = [await launch("a"), await launch("b")];
+      await Promise.all([a, b].map((node) => node.map("m").ready()));
+      await fill(a, 10);
+      await cluster.sleep("40s");
+      cluster.pause(b);
+      await a.close({ timeoutMs: 2000 });
+      expect(troubles).toEqual(reported);
+    }));
+
+  test("to a replica that is full", () =>
+    play(1, async ({ launch, troubles }) => {
+      const [a, b] = [await launch("a"), await launch("b", { maps: { maxBytes: 65_536 } })];
+      await Promise.all([a, b].map((node) => node.map("m").ready()));
+      await fill(a, 1000);
+      await a.close();
+      expect(troubles.filter((one) => one.startsWith("a "))).toEqual(reported);
+    }));
+
+  test("because its seed has not answered", () =>
+    play(1, async ({ cluster, launch, troubles }) => {
+      cluster.pause(await launch("seed"));
+      const a = await launch("a");
+      await fill(a, 1);
+      await a.close({ timeoutMs: 2000 });
+      expect(troubles.filter((one) => one.includes('"m"'))).toEqual(reported);
+    }));
+});

@@ -1,12 +1,12 @@
 /** A node that ends works on its maps in slices, so that its event loop goes on. */
 import { afterEach, expect, test, vi } from "vitest";
 import { AntiEntropy } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import { MapStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import { HandOvers } from "../../../hearsay/src/protocols/maps/anti-entropy/hand-overs.ts";
 import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const LARGE = "x".repeat(20_000);
-const SIZES = { large: 40, small: 1500, maps: 40 };
+const SIZES = { large: 40, small: 1500, maps: 200 };
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -21,28 +21,16 @@ async function fill(node: HearsayNode): Promise<void> {
   for (const map of open(node).slice(2)) await map.set("k", 1);
 }
 
-/** The most that the hand-over does at one virtual time. On a slow node, each turn has a time of its own. */
-function watchTurns(): () => Record<"maps" | "bytes", number> {
-  const turns = new Map<number, { maps: Set<string>; bytes: number }>();
-  const { mutate } = MapStore.prototype;
-  vi.spyOn(MapStore.prototype, "mutate").mockImplementation(function (this: MapStore, asked, turn) {
-    if ((asked as { type: string }).type !== "handOn") return mutate.call(this, asked, turn);
-    const work = turns.get(turn.now) ?? { maps: new Set<string>(), bytes: 0 };
-    turns.set(turn.now, work);
-    work.maps.add(this.name);
-    const spread: typeof turn.spread = (delta, ...rest) => {
-      work.bytes += delta.length;
-      turn.spread(delta, ...rest);
-    };
-    return mutate.call(this, asked, { ...turn, spread });
-  });
-  return () => ({
-    maps: Math.max(...Array.from(turns.values(), ({ maps }) => maps.size)),
-    bytes: Math.max(...Array.from(turns.values(), ({ bytes }) => bytes)),
-  });
+/** The most hand-overs that begin at one virtual time. On a slow node, each event-loop iteration has a time of its own. */
+function watchTurns(): () => number {
+  const begin = vi.spyOn(HandOvers.prototype, "begin");
+  return () => {
+    const times = begin.mock.calls.map(([, { now }]) => now);
+    return Math.max(...times.map((time) => times.filter((other) => other === time).length));
+  };
 }
 
-test("a leave hands on a few maps and keys in each turn, and loses none", async () => {
+test("a leave starts a limited number of hand-overs in each event-loop iteration, and loses none", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     // Only the hand-over can bring these writes to b.
@@ -58,8 +46,7 @@ test("a leave hands on a few maps and keys in each turn, and loses none", async 
     await a.leave();
     expect(open(b).map((map) => map.size)).toEqual(open(a).map((map) => map.size));
     expect(troubles).toEqual([]);
-    expect(longest().maps).toBeOneOf([1, 2, 3, 4]);
-    expect(longest().bytes).toBeLessThan(200_000);
+    expect(longest()).toBeLessThanOrEqual(64);
   });
 });
 

@@ -1,18 +1,21 @@
 /**
- * Closes maps without a loss.
+ * Hands maps over to another replica, when the program closes a map or the node shuts down.
  *
- *     close ──▶ hand on the latest keys, ─┬─ a replica that stays has all ──▶ delete the snapshot ─┬─▶ close the store
- *               find a successor          └─ none has ──────────────────────▶ write the snapshot ──┘
+ *     close ──▶ hand-over ─┬─ a replica that stays has everything ──▶ delete the snapshot ─┬─▶ close the store
+ *                          └─ no replica has confirmed ─────────────▶ write the snapshot ──┘
  *
  * A program that opens the map again meanwhile gets the same store.
+ * @see protocols/maps/anti-entropy/hand-overs.ts
  * @module
  */
-import { OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
-import type { HearsayError } from "../../core/kernel/index.ts";
+import { DAY_MS, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { HearsayError, WaitDeadline } from "../../core/kernel/index.ts";
+import { mutationOf } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
-import type { LastWrites } from "./last-writes.ts";
-import { noSuccessorError, shownName, unconfirmedError } from "./map-reports.ts";
+import { FIRST_JOIN_MS } from "../rings/readiness.ts";
+import { noSuccessorError, untransferredPart } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
+import { WorkSlices } from "./work-slices.ts";
 import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
@@ -20,49 +23,64 @@ export interface ClosingPorts {
   readonly trouble: (error: HearsayError) => void;
 }
 
-/** How long `close` waits for a copy of the latest keys, ms. As long as `leave` waits. */
+/** How long `map.close` waits for silent replicas, in ms. As long as `leave` waits. */
 const CLOSE_TIMEOUT_MS = RESPONSE_MS;
-/**
- * How long it waits for a holder that is copying the map, ms. About as long as `ready` waits for a
- * silent one.
- */
+/** How long `map.close` waits for a replica that is copying the map, in ms. */
 const COPY_TIMEOUT_MS = OUTAGE_MS;
+/** The share of an event-loop iteration that starting one hand-over takes. */
+const START_SHARE = 1 / 64;
 
 export class ClosingMaps {
   readonly #ports: ClosingPorts;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
-  readonly #lastWrites: LastWrites;
-  /** The stores that are being handed on, each with the error for its writes that still wait. */
+  readonly #slices: WorkSlices;
+  /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
   readonly #handing = new Map<string, Error>();
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
+  /** The outcome of `beginAll`, until `all` has reported it. */
+  #begun: Promise<string[]> | undefined;
+  /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
+  #isNodeEnding = false;
 
-  constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites, lastWrites: LastWrites) {
+  constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites) {
     this.#ports = ports;
     this.#hosted = hosted;
     this.#writes = writes;
-    this.#lastWrites = lastWrites;
+    this.#slices = new WorkSlices((callback) => ports.host.nextTurn(callback));
+  }
+
+  /** Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit and reports their outcome. */
+  beginAll(open: ReadonlyMap<string, unknown>): void {
+    this.#begun = this.all(open, DAY_MS);
   }
 
   /**
-   * The node ends: hands on these open stores, and those that are being closed. Resolves with the names of the open ones that are not
-   * confirmed. A map that is being closed reports for itself.
+   * The node shuts down: hands over these open stores, and those that are being closed. Resolves with the open stores that could not be
+   * transferred within `limitMs`. A map that is being closed reports its own failure.
    */
-  async all(
-    open: ReadonlyMap<string, unknown>,
-    handOn: (store: string) => Promise<boolean>,
-  ): Promise<string[]> {
+  async all(open: ReadonlyMap<string, unknown>, limitMs: number): Promise<string[]> {
+    const stores = [...open.keys(), ...this.#handing.keys()];
+    const begun = this.#begun;
+    this.#begun = undefined;
+    this.#isNodeEnding = true;
     const one = async (store: string): Promise<string[]> =>
-      (await handOn(store)) || !open.has(store) ? [] : [shownName(store)];
-    return (await Promise.all([...open.keys(), ...this.#handing.keys()].map(one))).flat();
+      (await this.#handOver(store, limitMs, limitMs)) || !open.has(store) ? [] : [store];
+    return [...new Set((await Promise.all([begun ?? [], ...stores.map(one)])).flat())];
+  }
+
+  /** Describes what a failed hand-over of this store has left behind. */
+  describe(name: string): string {
+    const store = this.#ports.host.store(name);
+    return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
   }
 
   /** Writes that still wait for copies at the end reject with `closed`. */
   close(store: string, closed: Error, { keepSnapshot }: CloseOptions): Promise<void> {
     const done = this.#close(store, closed, keepSnapshot).finally(() =>
-      this.#underWay.delete(done),
+      this.#inFlight.delete(done),
     );
-    this.#underWay.add(done);
+    this.#inFlight.add(done);
     return done;
   }
 
@@ -78,29 +96,57 @@ export class ClosingMaps {
     return this.#handing.delete(store);
   }
 
-  /** The node stops, and its time to hand on is over. Resolves when all these maps are closed. */
+  /** Call this when a store has been opened, or opened again. */
+  opened(store: string): void {
+    this.#setEnding(store, this.#isNodeEnding);
+  }
+
+  /** The node stops, and the time for hand-overs is over. Resolves when the maps that were being closed are closed. */
   async finish(): Promise<void> {
-    for (const store of this.#handing.keys()) this.#lastWrites.giveUp(store);
-    await Promise.all(this.#underWay);
+    for (const store of this.#handing.keys()) void this.#handOver(store, 0, 0);
+    await Promise.all(this.#inFlight);
   }
 
   async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
     const { host, trouble } = this.#ports;
-    const isShared = this.#lastWrites.isShared(store);
-    const needsHolder = keepSnapshot === undefined && host.snapshots !== undefined && isShared;
-    // A member that has just joined may hold the map without being listed.
-    if (!isShared && !host.others && !this.#lastWrites.hasAny(store)) {
-      return this.drop(store, closed, keepSnapshot ?? true);
-    }
+    const isPrivate = host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
+    if (isPrivate) return this.drop(store, closed, keepSnapshot ?? true);
     this.#handing.set(store, closed);
-    const [{ isComplete, unconfirmed }, isTaken] = await Promise.all([
-      this.#lastWrites.handOn(store, CLOSE_TIMEOUT_MS, needsHolder),
-      this.#lastWrites.handOver(store, CLOSE_TIMEOUT_MS, COPY_TIMEOUT_MS),
-    ]);
-    if (unconfirmed > 0) trouble(unconfirmedError(store, unconfirmed));
-    else if (!isTaken) trouble(noSuccessorError(store));
+    const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
+    const isSafe = await this.#handOver(store, silentMs, COPY_TIMEOUT_MS);
+    if (!isSafe) trouble(noSuccessorError(this.describe(store)));
     if (this.#handing.get(store) !== closed) return;
     this.#handing.delete(store);
-    await this.drop(store, closed, keepSnapshot ?? !(needsHolder && isComplete && isTaken));
+    const hasSuccessor = host.store(store)?.copies.custody.successor !== undefined;
+    await this.drop(store, closed, keepSnapshot ?? !hasSuccessor);
   }
+
+  /** Resolves with `false` if the hand-over has failed, so that data may be lost. */
+  #handOver(store: string, silentMs: number, copyingMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#slices.add(START_SHARE, () => {
+        this.#writes.spread();
+        this.#setEnding(store, this.#isNodeEnding || this.#handing.has(store));
+        this.#ports.host.command({ type: "handOver", store, silentMs, copyingMs }, (error) => {
+          resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
+        });
+      });
+    });
+  }
+
+  #setEnding(store: string, isEnding: boolean): void {
+    const { host } = this.#ports;
+    if (host.store(store)?.copies.isEnding !== !isEnding) return;
+    host.command(mutationOf(host, store, { type: "ending", isEnding }));
+  }
+}
+
+/** A deadline `ms` from now, on the timers of the maps' host. */
+export function deadlineAfter<T>(
+  host: NodeMapHost,
+  ms: number,
+  onTimeout: () => T,
+): WaitDeadline<T> {
+  const clock = { wake: (_: unknown, callback: () => void) => host.after(ms, callback) };
+  return { clock, at: later(host.now(), ms), onTimeout };
 }

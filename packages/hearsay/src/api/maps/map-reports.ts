@@ -89,24 +89,16 @@ function separatedError(store: string, addedAgain: number): HearsayError {
   return new HearsayError("ERR_SEPARATED", message);
 }
 
-export function unconfirmedError(store: string, keys: number): HearsayError {
-  const what = `${JSON.stringify(shownName(store))} (keys: ${keys})`;
-  const message = `this node closes a map, and no other has confirmed its latest writes to ${what}: write with { copies: 1 } to be sure`;
+/** `part` comes from `untransferredPart`. */
+export function noSuccessorError(part: string): HearsayError {
+  const message = `a map was closed before another replica confirmed ${part}, so keys may be lost. Check that another replica is reachable and has room`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
-export function noSuccessorError(store: string): HearsayError {
-  const message = `this node closes ${JSON.stringify(shownName(store))}, and no other holder has confirmed that it has all of it: keys may be lost`;
-  return new HearsayError("ERR_TIMEOUT", message);
-}
-
-/** What a node that ends has cut short: of maps with unconfirmed writes, and of others without a successor. */
-export function unconfirmedParts(written: readonly string[], whole: readonly string[]): string[] {
-  const others = whole.filter((name) => !written.includes(name));
-  return [
-    ...written.map((name) => `the latest writes to ${JSON.stringify(name)}`),
-    ...others.map((name) => `the hand-over of ${JSON.stringify(name)}`),
-  ];
+/** Names what a failed hand-over has left behind. */
+export function untransferredPart(store: string, hasRecentWrite: boolean): string {
+  const name = JSON.stringify(shownName(store));
+  return hasRecentWrite ? `the latest writes to ${name}` : `the hand-over of ${name}`;
 }
 
 function partialError(store: string, lostRows: number): HearsayError {

@@ -23,10 +23,9 @@ import type { Readiness } from "../rings/readiness.ts";
 import { resolveRingOptions } from "../rings/ring-options.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
-import { ClosingMaps } from "./closing-maps.ts";
-import { deadlineAfter, LastWrites } from "./last-writes.ts";
-import type { LastWritesPorts } from "./last-writes.ts";
-import { describeKind, MapReports, unconfirmedParts } from "./map-reports.ts";
+import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
+import type { ClosingPorts } from "./closing-maps.ts";
+import { describeKind, MapReports, shownName } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
@@ -41,7 +40,7 @@ import { ReplicatedSet } from "./set.ts";
 import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
 
-export interface MapsPorts extends LastWritesPorts {
+export interface MapsPorts extends ClosingPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
@@ -78,7 +77,6 @@ export class Maps implements Subsystem {
   readonly #ports: MapsPorts;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
-  readonly #lastWrites: LastWrites;
   readonly #closing: ClosingMaps;
   readonly #reports: MapReports;
   /** Calls of `has` that wait for the directory. */
@@ -90,8 +88,6 @@ export class Maps implements Subsystem {
   #updates: MapUpdates | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
-  /** Whether the node has begun to hand on its maps. It confirms no write of others from then on. */
-  #isEnding = false;
   #cancelListing: (() => void) | undefined;
   #cancelRetry: (() => void) | undefined;
 
@@ -105,8 +101,7 @@ export class Maps implements Subsystem {
       ...(readiness && { isNodeReady: () => readiness.by !== undefined }),
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
-    this.#lastWrites = new LastWrites(ports, this.#writes);
-    this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes, this.#lastWrites);
+    this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
     this.#reports = new MapReports(trouble, host.now);
   }
 
@@ -215,9 +210,6 @@ export class Maps implements Subsystem {
       case "mapKept":
         this.#writes.kept(event.ticket);
         return true;
-      case "mapHandedOn":
-        this.#lastWrites.handedOn(event.map, event);
-        return true;
       case "storeUnknown":
         this.#heardOf(event.store);
         return true;
@@ -230,19 +222,18 @@ export class Maps implements Subsystem {
   }
 
   /**
-   * Passes on the last writes. Resolves as soon as other nodes have confirmed them, and at the latest after `limitMs`, with the names
-   * of the maps that still have unconfirmed writes. From now on, the node declines the offers of others.
+   * Hands every map over to another replica. Resolves, at the latest after `limitMs`, with the names of the maps that could not be
+   * transferred. From now on, the node confirms no writes of others.
    */
-  handOn(limitMs: number): Promise<readonly string[]> {
-    this.#isEnding = true;
-    return this.#closing.all(this.#open, (store) => this.#lastWrites.handOnInTurn(store, limitMs));
+  async handOn(limitMs: number): Promise<readonly string[]> {
+    return (await this.#closing.all(this.#open, limitMs)).map(shownName);
   }
 
-  /** The same, and with `isWhole` it waits for a successor of each map. Resolves with words for what is unconfirmed. @internal */
-  async flushAll(ms: number, isWhole: boolean): Promise<string[]> {
-    const handOver = (store: string): Promise<boolean> => this.#lastWrites.handOver(store, ms, ms);
-    const both = [this.handOn(ms), isWhole ? this.#closing.all(this.#open, handOver) : []] as const;
-    return unconfirmedParts(...(await Promise.all(both)));
+  /** Like `handOn`, but describes what could not be transferred. Without `isAwaited`, it only starts the hand-overs. @internal */
+  async flushAll(ms: number, isAwaited: boolean): Promise<string[]> {
+    if (!isAwaited) this.#closing.beginAll(this.#open);
+    const failed = isAwaited ? await this.#closing.all(this.#open, ms) : [];
+    return failed.map((store) => this.#closing.describe(store));
   }
 
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
@@ -269,7 +260,6 @@ export class Maps implements Subsystem {
     this.#ended = error;
     for (const open of this.#open.values()) endMap(open, error);
     this.#writes.close(error);
-    this.#lastWrites.close();
     this.#closed.reject(error);
     this.#listed.reject(error);
     this.#stopHolding();
@@ -339,7 +329,7 @@ export class Maps implements Subsystem {
     if (!this.#closing.cancel(store)) {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
-    this.#lastWrites.setEnding(store, this.#isEnding);
+    this.#closing.opened(store);
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
         other !== kind && this.#ports.host.replicasOf(storeNameOf(other, name)).length > 0;

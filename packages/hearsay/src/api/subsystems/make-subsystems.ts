@@ -161,7 +161,6 @@ function makeMaps(
     rng: ports.rng,
     readiness: discovery === undefined ? undefined : readiness,
     trouble: (error) => host.trouble(error),
-    firstJoin: () => host.firstJoin(),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {
       undecodable({ map, key, err }, "a value of a map does not decode");

@@ -279,6 +279,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   #onSettled(context: InputContext): void {
     this.changes.settled(context);
     this.searches.settled(context);
+    this.handOvers.settled(context);
     if (!this.isListing || this.#directory?.isComplete === false) return;
     this.isListing = false;
     notifyApplication(context, { type: "storesListed" });
@@ -321,7 +322,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.handOvers.onHint(message);
       case "talk":
         this.throttled.sendParts(
-          this.#answersTo(message, context),
+          this.#answersTo(message, context, isPosted ? peer : NO_PEER),
           peer,
           isPosted,
           context.effects,
@@ -418,6 +419,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const told =
       delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
     if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
+    if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
     notifyApplication(context, { type: "mutated", id, store: name, told });
   }
 
@@ -473,13 +475,14 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }
 
-  #answersTo({ parts }: Talk, context: InputContext): TalkPart[] {
+  /** `poster` is the sender, if the message came in a session. */
+  #answersTo({ parts }: Talk, context: InputContext, poster: PeerId = NO_PEER): TalkPart[] {
     const answers: TalkPart[] = [];
     for (const { store, step, words } of parts) {
       const row = this.hosted.get(store);
       if (row === undefined) reportUnknown(store, context);
       else if (step + 1 >= this.#config.maxSteps) context.effects.drop("talkTooLong");
-      else if (!this.searches.isTooEarly(store) && this.throttled.mayAnswer(context.effects)) {
+      else if (this.#mayCompare(store, poster) && this.throttled.mayAnswer(context.effects)) {
         const turn = this.#turn(store, context);
         const answer = guarded(context, () => row.comparison.answer(bytesOf(words), turn));
         if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
@@ -488,6 +491,13 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       }
     }
     return answers;
+  }
+
+  /** A hand-over cannot wait until the search of either store has begun. */
+  #mayCompare(store: string, poster: PeerId): boolean {
+    if (!this.searches.isTooEarly(store)) return true;
+    if (poster === NO_PEER) return false;
+    return this.store(store)?.copies?.isEnding === true || this.handOverAnswers.has(store, poster);
   }
 
   #members(): PeerId[] {

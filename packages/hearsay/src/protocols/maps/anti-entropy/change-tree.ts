@@ -95,8 +95,8 @@ export class ChangeTree {
     context: InputContext,
   ): Map<PeerId, boolean> {
     const told = new Map<PeerId, boolean>();
-    let missing = wanted?.isLast === true ? Infinity : (wanted?.copies ?? 0);
-    const isAwaited = missing > 0 && missing !== Infinity;
+    let missing = wanted?.copies ?? 0;
+    const isAwaited = missing > 0;
     const isFrequent = isAwaited && context.now - this.awaitedAt < FREQUENT_MS;
     const mayHold = isFrequent && delta.length <= HELD_BYTES;
     if (isAwaited) this.awaitedAt = context.now;

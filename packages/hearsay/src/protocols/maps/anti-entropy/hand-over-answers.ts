@@ -1,13 +1,13 @@
 /**
- * A replica is asked to be the successor of a store that ends. It says how far it is, and fetches what it lacks.
+ * The successor's side of a hand-over: a replica fetches what it lacks from a closing store, and reports its progress.
  *
- *     ends too, or is full ───────────────▶ refused
- *     is not open ────────────────────────▶ refused, and names a replica
- *     makes its first copy ───────────────▶ searching, then as below
- *     has the same fingerprint ───────────▶ complete
- *     has another ────────────────────────▶ comparing ── a comparison with the sender ──▶ complete
+ *     is closing too, or is not open ──▶ refused, and names a replica that may accept
+ *     has the same fingerprint ────────▶ complete
+ *     has no room ─────────────────────▶ full
+ *     otherwise ───────────────────────▶ comparing ── pulls the sender's contents ──▶ complete
  *
- * That comparison begins after the question, so it covers all that the sender had then.
+ * The pull begins after the question, so it covers all that the sender had then. A replica that is making its first copy answers
+ * `searching` in place of `comparing`, because the sender may find a faster successor.
  * @see hand-overs.ts
  * @module
  */
@@ -26,6 +26,7 @@ interface Asker {
   readonly until: Instant;
   /** The latest answer to it. */
   state: HandOverAnswer["state"] | undefined;
+  hasPulled: boolean;
 }
 
 /** A comparison that has broken off is begun again after this time. Half a round. */
@@ -50,13 +51,21 @@ export class HandOverAnswers {
     return this.due.next;
   }
 
+  /** Whether this peer waits for an answer about the store. */
+  has(store: string, peer: PeerId): boolean {
+    return this.askers.get(store)?.has(peer) === true;
+  }
+
   onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
     const name = this.#parts.peers.nameOf(peer);
     const until = later(context.now, MAX_ASKER_MS);
     const { store } = question;
     this.forget(store, peer);
     const askers = this.askers.get(store) ?? new Map<PeerId, Asker>();
-    this.askers.set(store, askers.set(peer, { question, name, until, state: undefined }));
+    this.askers.set(
+      store,
+      askers.set(peer, { question, name, until, state: undefined, hasPulled: false }),
+    );
     const isOpen = this.#parts.stores.get(store) !== undefined;
     this.due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
     if (isOpen) this.review(store, context);
@@ -69,17 +78,17 @@ export class HandOverAnswers {
     if (askers === undefined) return;
     for (const [peer, asker] of askers) {
       const state = this.#stateFor(asker, context);
-      if (state === asker.state) continue;
-      asker.state = state;
+      const isOver = state !== "comparing" && state !== "searching";
+      if (state === "complete") this.#succeed(store, peer, context);
       if (state === "refused") this.#redirect(peer, asker, context);
-      context.effects.post(peer, {
-        type: "handOverAnswer",
-        store,
-        ticket: asker.question.ticket,
-        state,
-      });
-      if (state === "comparing") this.#compare(peer, asker, context);
-      else if (state !== "searching") this.forget(store, peer);
+      const { ticket } = asker.question;
+      if (state !== asker.state)
+        context.effects.post(peer, { type: "handOverAnswer", store, ticket, state });
+      asker.state = state;
+      if (isOver) this.forget(store, peer);
+      else if (!asker.hasPulled && (state === "comparing" || this.#isIdle(store, context))) {
+        this.#pull(peer, asker, context);
+      }
     }
   }
 
@@ -99,39 +108,58 @@ export class HandOverAnswers {
     const { now } = context;
     for (let store; (store = this.due.takeDue(now)) !== undefined;) {
       this.due.set(store, later(now, RETRY_MS));
-      const search = this.#parts.stores.get(store)?.comparison.search;
-      const isIdle = search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
+      const isIdle = this.#isIdle(store, context);
       for (const [peer, asker] of this.askers.get(store) ?? []) {
         if (!this.#parts.peers.has(peer)) this.forget(store, peer);
-        else if (asker.state === "comparing" && isIdle) this.#compare(peer, asker, context);
+        else if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
       }
       this.review(store, context);
     }
   }
 
+  /** Whether no large transfer is arriving, which a pull would only repeat. */
+  #isIdle(store: string, { now }: InputContext): boolean {
+    const search = this.#parts.stores.get(store)?.comparison.search;
+    return search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
+  }
+
   #stateFor(
-    { question, name, until, state }: Asker,
+    { question, name, until, hasPulled }: Asker,
     { now }: InputContext,
   ): HandOverAnswer["state"] {
     const row = this.#parts.stores.get(question.store);
     const { search, succession } = row?.comparison ?? {};
     if (succession === undefined || row?.store.copies?.isEnding === true || now > until)
       return "refused";
-    if (search?.isFull() === true) return "refused";
+    const isEqual = sameFingerprint(question, succession.fingerprint());
+    if (search?.isFull() === true) return isEqual ? "complete" : "full";
+    if (hasPulled && !succession.isPulling(name)) return "complete";
+    // Even with equal rows, a new replica needs the pull: it also brings the record of forgotten deletions.
     if (search?.isOn() === true) return "searching";
-    if (sameFingerprint(question, succession.fingerprint())) return "complete";
-    return state === "comparing" && !succession.isPulling(name) ? "complete" : "comparing";
+    return isEqual ? "complete" : "comparing";
   }
 
-  /** The asker may not have heard of a replica yet that this node lists. */
+  /** The comparison is sent before the answer, so that a search can still end with the sender as its source. */
+  #succeed(store: string, peer: PeerId, context: InputContext): void {
+    const { search, succession } = this.#parts.stores.find(store).comparison;
+    succession?.custody.accept(context.now);
+    if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
+  }
+
+  /** The asker may not have heard yet of this node's successor, or of a replica that this node lists. */
   #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
     const { peers, replicas, stores } = this.#parts;
-    const other = replicas.of(store).find((one) => one !== peer);
-    if (other === undefined || stores.get(store) !== undefined) return;
+    const row = stores.get(store);
+    const successor = replicas.named(row?.comparison.succession?.custody.successor ?? "");
+    const other = row === undefined ? replicas.of(store).find((one) => one !== peer) : successor;
+    if (other === undefined || other === peer) return;
     effects.post(peer, { type: "handOverHint", store, ticket, member: peers.nameOf(other) });
   }
 
-  #compare(peer: PeerId, { question: { store }, name }: Asker, context: InputContext): void {
+  #pull(peer: PeerId, asker: Asker, context: InputContext): void {
+    const { question, name } = asker;
+    const { store } = question;
+    asker.hasPulled = true;
     const { stores, throttled, turn } = this.#parts;
     const words = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
     throttled.sendParts([{ store, step: 0, words }], peer, true, context.effects);

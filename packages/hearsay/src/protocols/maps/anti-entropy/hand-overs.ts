@@ -1,18 +1,17 @@
 /**
- * A store that ends looks for a successor: a replica that stays, and has all that this one has.
+ * The hand-over of a closing store: it finds a successor, which is a replica that stays and has everything that this store has.
  *
  *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
  *                           ├─ comparing ─▶ complete ────────▶ done
- *                           ├─ searching ─▶ … ─▶ complete ───▶ done; meanwhile further replicas are asked
- *                           └─ refused, or silent ───────────▶ further replicas
+ *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
+ *                           └─ refused, full or silent ──────▶ further replicas
  *
- * A successor looks for one itself when it ends, and a store that ends refuses. So the contents move on until they are at a node that
- * stays, however many end at once or one after the other. If all replicas refuse, the store ends with its cluster.
+ * The question follows this node's changes in the same session, so the usual hand-over takes one round trip. A closing store refuses,
+ * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
+ * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
  *
  * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
- * members, which name a replica that they know.
- *
- * A *witness* is the replica that was last seen to have the contents. While it has not refused, a missing answer is no sign of a loss.
+ * members, which name a replica that they know. Until the directory is complete, any member is asked.
  * @see hand-over-answers.ts
  * @module
  */
@@ -22,10 +21,12 @@ import {
   earlier,
   later,
   NEVER,
+  NO_PEER,
+  OUTAGE_MS,
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, SessionInput } from "../../../core/kernel/index.ts";
-import { PROBE_TICKET } from "../../../core/multicast/index.ts";
+import { PROBE_TICKET, SILENT_WITHIN_MS } from "../../../core/multicast/index.ts";
 import { isPeerGone } from "./change-sender.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
@@ -37,6 +38,8 @@ type Answer = HandOverAnswer["state"] | "waiting";
 
 interface HandOverState {
   readonly ticket: number;
+  /** The version of the store's custody that the question covers. */
+  readonly version: number;
   readonly since: Instant;
   /** When the wait ends if no replica is copying, and if one is. */
   silentUntil: Instant;
@@ -44,25 +47,24 @@ interface HandOverState {
   /** When further replicas are asked. */
   askAt: Instant;
   /** The commands that wait. */
-  ids: number[];
+  readonly ids: number[];
   /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
   isOver: boolean;
   /** A replica that another member has named. */
   named: string;
+  isDeclaredAgain: boolean;
   readonly answers: Map<PeerId, Answer>;
 }
 
-/** Quadruple the fan-out every 100 ms, which reaches 16 replicas within the 250 ms of `stop`. */
-const WIDENING = { afterMs: 100, times: 4 } as const;
+/** Quadruple the fan-out every 50 ms, which reaches 256 replicas within the 250 ms of `stop`. */
+const WIDENING = { afterMs: 50, times: 4 } as const;
 /**
- * Replicas that are asked if there was a witness: that one, and the next on the ring. So each
- * replica that stays is asked by those before it, and a cluster that ends at once opens no
- * connection between every two.
+ * Replicas that are asked if the contents have already spread: the partner of the last comparison,
+ * and the next on the ring. So each replica that stays is asked by those before it, and a cluster
+ * that shuts down at once does not connect every pair of nodes.
  */
 const MAX_ASKED = 16;
-/** The longest wait for a silent witness. As long as `stop` waits for the last writes. */
-const WITNESS_MS = 250;
-/** The same for a member that is not listed. A dial and a round trip between continents. */
+/** The longest wait for a member that is not listed as a replica. A dial and a round trip between continents. */
 const UNLISTED_MS = 2 * ROUND_TRIP_MS;
 /**
  * The latest members count as new for this time. The directory holds a newcomer's declaration back
@@ -98,36 +100,31 @@ export class HandOvers {
     return this.due.next;
   }
 
-  /** Joins the hand-over that is under way. Reuses a finished one unless untracked keys have arrived since. */
+  /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
   begin(
     { id, store, silentMs, copyingMs }: Extract<AntiEntropyCommand, { type: "handOver" }>,
     context: InputContext,
   ): void {
-    const { now } = context;
-    const succession = this.#successionOf(store);
-    let state = this.states.get(store);
-    if (state?.ids.length === 0 && state.since < (succession?.unlistedAt() ?? 0)) state = undefined;
-    if (state?.isOver === true || !this.#isEnding(store) || succession?.isNeeded() !== true) {
+    const state = this.#stateFor(store, context.now);
+    if (state === undefined)
       return notifyApplication(context, { type: "storeHandedOver", id, store });
-    }
-    if (state === undefined || state.ids.length === 0) {
-      const times = { since: now, silentUntil: NEVER, copyingUntil: NEVER, askAt: now };
-      const refusals = [...(state?.answers ?? [])].filter(([, answer]) => answer === "refused");
-      const answers = new Map(refusals);
-      state = {
-        ticket: ++this.tickets,
-        ...times,
-        ids: [],
-        isOver: false,
-        named: "",
-        answers,
-      };
-      this.states.set(store, state);
-    }
     state.ids.push(id);
-    state.silentUntil = earlier(state.silentUntil, later(now, silentMs));
-    state.copyingUntil = earlier(state.copyingUntil, later(now, copyingMs));
-    this.#advance(store, context);
+    this.#run(store, state, silentMs, copyingMs, context);
+  }
+
+  /** For programs of 0.3, which start a hand-over with a mutation. */
+  beginIfRequested(store: string, context: InputContext): void {
+    const succession = this.#successionOf(store);
+    if (succession?.isRequested() !== true) return;
+    const state = this.#stateFor(store, context.now);
+    if (state === undefined) succession.ended(this.#parts.turn(store, context));
+    else this.#run(store, state, OUTAGE_MS, OUTAGE_MS, context);
+  }
+
+  /** The replicas of some stores may be known now. */
+  settled(context: InputContext): void {
+    for (const store of this.states.keys())
+      if (this.#isRunning(store)) this.#advance(store, context);
   }
 
   /** Ends the hand-over of a store that is closed, or that stays after all. */
@@ -135,6 +132,8 @@ export class HandOvers {
     if (this.#parts.stores.get(store) === undefined) this.lost.delete(store);
     const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
+    const custody = this.#successionOf(store)?.custody;
+    if (custody !== undefined) custody.successor = undefined;
     this.#end(store, state, false, context);
     this.states.delete(store);
   }
@@ -180,7 +179,10 @@ export class HandOvers {
       if (!answers.has(peer)) continue;
       // The question or its answer may be lost. It is asked again after a pause.
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
-      else answers.delete(peer);
+      else if (this.#isRunning(store)) {
+        answers.delete(peer);
+        this.due.set(store, earlier(this.due.get(store), later(context.now, WIDENING.afterMs)));
+      }
     }
   }
 
@@ -198,50 +200,132 @@ export class HandOvers {
     return this.#parts.stores.get(store)?.comparison.succession;
   }
 
+  #isRunning(store: string): boolean {
+    return this.due.get(store) !== NEVER;
+  }
+
+  /** `undefined` if there is nothing to hand over. */
+  #stateFor(store: string, now: Instant): HandOverState | undefined {
+    const succession = this.#successionOf(store);
+    if (!this.#isEnding(store) || succession?.isNeeded() !== true) return undefined;
+    const { version } = succession.custody;
+    const last = this.states.get(store);
+    const running = this.#isRunning(store) ? last : undefined;
+    if (last?.version === version && (last.isOver || last === running)) return running;
+    const state: HandOverState = {
+      ticket: ++this.tickets,
+      version,
+      since: running?.since ?? now,
+      silentUntil: running?.silentUntil ?? NEVER,
+      copyingUntil: running?.copyingUntil ?? NEVER,
+      askAt: now,
+      ids: running?.ids ?? [],
+      isOver: false,
+      named: "",
+      isDeclaredAgain: last?.isDeclaredAgain ?? false,
+      // With newer contents, all replicas are asked again: one that has refused may have been skipped or have reopened the store.
+      answers: last?.version === version ? last.answers : new Map(),
+    };
+    this.states.set(store, state);
+    return state;
+  }
+
+  #run(
+    store: string,
+    state: HandOverState,
+    silentMs: number,
+    copyingMs: number,
+    context: InputContext,
+  ): void {
+    state.silentUntil = earlier(state.silentUntil, later(context.now, silentMs));
+    state.copyingUntil = earlier(state.copyingUntil, later(context.now, copyingMs));
+    this.#advance(store, context);
+  }
+
   /** Without an answer, the peer counts as not asked. */
   #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
     const state = this.states.get(store);
     if (state === undefined) return;
-    if (answer === "complete") return this.#end(store, state, false, context);
+    if (answer === "complete") {
+      const { custody } = this.#successionOf(store) as StoreSuccession;
+      if (custody.version === state.version) custody.successor = this.#parts.peers.nameOf(peer);
+      return this.#end(store, state, false, context);
+    }
     if (answer === undefined) state.answers.delete(peer);
     else state.answers.set(peer, answer);
-    if (state.ids.length > 0) this.#advance(store, context);
+    if (answer === "comparing") state.askAt = later(context.now, SILENT_WITHIN_MS);
+    if (this.#isRunning(store)) this.#advance(store, context);
   }
 
   #advance(store: string, context: InputContext): void {
     const { now } = context;
     const state = this.states.get(store) as HandOverState;
     const { answers } = state;
-    const [witness, listed] = this.#candidatesOf(store, state);
+    const listed = this.#candidatesOf(store, state, context);
     const unlisted = this.#unlistedCandidates(store, now);
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
-    if (now >= state.askAt || !has("waiting")) {
-      state.askAt = later(now, WIDENING.afterMs);
-      if (!has("comparing")) this.#ask(store, state, new Set([...listed, ...unlisted]), context);
+    if (now >= state.askAt || !(has("waiting") || has("comparing"))) {
+      state.askAt = later(now, has("comparing") ? SILENT_WITHIN_MS : WIDENING.afterMs);
+      this.#ask(store, state, new Set([...listed, ...unlisted]), context);
     }
-    const mayAccept = (peer: PeerId): boolean => answers.get(peer) !== "refused";
+    const mayAccept = (peer: PeerId): boolean =>
+      answers.get(peer) !== "refused" && answers.get(peer) !== "full";
     const isCopying = has("comparing") || has("searching");
-    if (!isCopying && !this.#isUnheardOf(state.named) && !listed.some(mayAccept)) {
-      const waitMs = unlisted.some(mayAccept) ? UNLISTED_MS : 0;
-      const until = earlier(state.silentUntil, later(state.since, waitMs));
+    if (isCopying || listed.some(mayAccept) || this.#expectsReplicas(store, state)) {
+      const until = isCopying ? state.copyingUntil : state.silentUntil;
       if (now < until) return this.due.set(store, earlier(until, state.askAt));
-      // The rest of the ring is asked by others.
-      for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
-      const mayBeLost = this.#hasLostReplica(store, now);
-      return this.#end(store, state, mayBeLost, context, mayBeLost);
+      const isExcused = !has("searching") && this.#isProbablySlow(store, state, now);
+      return this.#end(store, state, !isExcused, context);
     }
-    const ofWitness = witness === undefined ? "refused" : answers.get(witness);
-    const isWitnessed = ofWitness !== "refused" && ofWitness !== "searching";
-    const silentUntil = isWitnessed ? later(state.since, WITNESS_MS) : NEVER;
-    const until = isCopying ? state.copyingUntil : earlier(state.silentUntil, silentUntil);
-    if (now >= until) this.#end(store, state, !isWitnessed, context);
-    else this.due.set(store, earlier(until, state.askAt));
+    const mayAppear = !this.#knowsAllReplicas(store, state, context) || unlisted.some(mayAccept);
+    const until = earlier(state.silentUntil, later(state.since, mayAppear ? UNLISTED_MS : 0));
+    if (now < until) return this.due.set(store, earlier(until, state.askAt));
+    const mayBeLost = has("full") || this.#hasLostReplica(store, now);
+    // The rest of the ring is asked by other nodes.
+    for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
+    this.#end(store, state, mayBeLost, context, mayBeLost);
+  }
+
+  /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */
+  #expectsReplicas(store: string, { named, version }: HandOverState): boolean {
+    return this.#isUnheardOf(named) || (version > 0 && this.#isSearching(store));
+  }
+
+  #isSearching(store: string): boolean {
+    return this.#parts.stores.get(store)?.comparison.search?.isOn() === true;
+  }
+
+  /**
+   * The 250 ms of `stop` are too short to tell a slow replica from a silent one. So that timeout is no failure if the contents are
+   * known to be elsewhere: at the partner of the last comparison, or at the source of an unfinished first copy.
+   */
+  #isProbablySlow(store: string, { since, answers }: HandOverState, now: Instant): boolean {
+    if (now - since >= SILENT_WITHIN_MS) return false;
+    const { custody } = this.#successionOf(store) as StoreSuccession;
+    if (custody.version === 0 && this.#isSearching(store)) return true;
+    const partner = this.#partnerOf(store);
+    return custody.isShared && partner !== undefined && answers.get(partner) !== "refused";
+  }
+
+  /**
+   * Whether no further replica will be listed. A member with `holdAll` opens a store when it learns of it, so only the answer to a
+   * second declaration names that member.
+   */
+  #knowsAllReplicas(store: string, state: HandOverState, context: InputContext): boolean {
+    const { replicas } = this.#parts;
+    if (this.joined.length === 0) return true;
+    if (!replicas.isSettled(store)) return false;
+    if (state.isDeclaredAgain || !replicas.hasDirectory || replicas.of(store).length > 0)
+      return true;
+    state.isDeclaredAgain = true;
+    replicas.declare(store, true, context);
+    return false;
   }
 
   /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
   #hasLostReplica(store: string, now: Instant): boolean {
     const at = this.lost.get(store);
-    const wroteAt = this.#successionOf(store)?.wroteAt() ?? -Infinity;
+    const wroteAt = this.#successionOf(store)?.custody.wroteAt ?? -Infinity;
     return at !== undefined && now - at < MISSED_MS && wroteAt > at - DETECTION_MS;
   }
 
@@ -251,21 +335,27 @@ export class HandOvers {
     return name !== "" && !isMember && !this.gone.has(name);
   }
 
-  /** The witness, if it is still listed, and the replicas in the order in which they are asked. */
-  #candidatesOf(
-    store: string,
-    { named }: HandOverState,
-  ): readonly [witness: PeerId | undefined, all: PeerId[]] {
+  /** The partner of the last comparison, if it is still listed. */
+  #partnerOf(store: string): PeerId | undefined {
     const { peers, replicas } = this.#parts;
-    const name = this.#successionOf(store)?.witness();
-    const next = replicas.treeOf(store).successors(name === undefined ? Infinity : MAX_ASKED - 1);
-    const witness = replicas.of(store).find((peer) => peers.nameOf(peer) === name);
-    const all = [witness, ...next, replicas.named(named)].filter((peer) => peer !== undefined);
-    return [witness, [...new Set(all)]];
+    const name = this.#successionOf(store)?.custody.partner;
+    return replicas.of(store).find((peer) => peers.nameOf(peer) === name);
+  }
+
+  /** The replicas, in the order in which they are asked. Without a directory, any member may be one. */
+  #candidatesOf(store: string, { named }: HandOverState, { rng }: InputContext): PeerId[] {
+    const { replicas, unlisted } = this.#parts;
+    const isShared = this.#successionOf(store)?.custody.isShared === true;
+    const next = replicas.treeOf(store).successors(isShared ? MAX_ASKED - 1 : Infinity);
+    const others = unlisted.sample(unlisted.size, NO_PEER, rng);
+    const all = [this.#partnerOf(store), replicas.named(named), ...next, ...others];
+    return [...new Set(all.filter((peer) => peer !== undefined))];
   }
 
   #unlistedCandidates(store: string, now: Instant): PeerId[] {
-    const { replicas } = this.#parts;
+    const { members, replicas } = this.#parts;
+    // A script may shut down before the directory has its first answers. The earliest member is its seed.
+    if (!replicas.isComplete) return members().sort((a, b) => a - b);
     const newcomers = this.joined.filter(([, at]) => now - at < NEWCOMERS.ms);
     const all = replicas.of(store).length > 0 ? newcomers : this.joined.toReversed();
     return all.map(([peer]) => peer).filter((peer) => replicas.lists(peer));
@@ -298,6 +388,7 @@ export class HandOvers {
     this.due.delete(store);
     state.isOver = isOver;
     if (isOver) state.answers.clear();
+    this.#successionOf(store)?.ended(this.#parts.turn(store, context));
     const first = mayBeLost ? state.ids.shift() : undefined;
     for (const id of state.ids.splice(0)) {
       notifyApplication(context, { type: "storeHandedOver", id, store });

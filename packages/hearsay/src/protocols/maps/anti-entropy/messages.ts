@@ -121,15 +121,15 @@ export interface HandOver extends Message {
   readonly low: number;
 }
 
-/** The answer to `handOver`. It is sent again when the state changes, until that is `complete` or `refused`. */
+/** The answer to `handOver`. It is sent again when the state changes, until that is `complete`, `refused` or `full`. */
 export interface HandOverAnswer extends Message {
   readonly type: "handOverAnswer";
   readonly store: string;
   readonly ticket: number;
-  readonly state: "searching" | "comparing" | "complete" | "refused";
+  readonly state: "searching" | "comparing" | "complete" | "refused" | "full";
 }
 
-/** Comes before the refusal of a node that does not hold the store, and names a member that does. */
+/** Comes before a refusal, and names a replica that may accept. */
 export interface HandOverHint extends Message {
   readonly type: "handOverHint";
   readonly store: string;

@@ -8,9 +8,6 @@
  *
  * Only the oldest offer of a store widens in this way. A replica that it finds gets the other offers
  * too. No peer gets an offer twice, unless its session has ended, or it has opened the store since.
- *
- * Changes that a program awaits widen slowly. The last changes of a closing store widen fast,
- * because there is little time, and many members may have shut down unnoticed.
  * @module
  */
 import { earlier, later, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -44,25 +41,18 @@ interface OpenOffer {
   hasWidened: boolean;
 }
 
-/** The offers of a store that widen at the same pace. */
+/** The open offers of one store. */
 interface OfferQueue {
   readonly store: string;
-  /** Whether these are the last changes of a closing store. */
-  readonly isLast: boolean;
   /** By ticket, the oldest first. */
   readonly offers: Map<number, OpenOffer>;
   deadline: Instant;
-}
-
-interface OfferingStore {
-  readonly queues: readonly [awaited: OfferQueue, last: OfferQueue];
   /** Unlisted members that have compared the store with this node, the latest last. */
   readonly heard: Set<PeerId>;
   /** The unlisted members that were the first to confirm the latest offer. They get the next one at once. */
   found: readonly PeerId[];
   /** The usual time of a confirmation. */
   averageMs: number;
-  isDeclaredAgain: boolean;
 }
 
 /**
@@ -77,8 +67,6 @@ const MAX_HEARD_REPLICAS = 16;
 const CONFIRM_TIMEOUT = { times: 4, minMs: 100, maxMs: RESPONSE_MS } as const;
 /** The latest confirmation counts one eighth in the moving average, as in TCP's smoothed round-trip time (RFC 6298). */
 const AVERAGE_WEIGHT = 8;
-/** `growth` further peers for each that was asked. It reaches 250 members within 150 ms, and `stop` has 250 ms. */
-const LAST_PACE = { timeoutMs: 50, growth: 3 } as const;
 
 export class Offers {
   deadline: Instant = NEVER;
@@ -86,7 +74,7 @@ export class Offers {
   readonly #sender: ChangeSender;
   readonly #tree: ChangeTree;
   /** The stores that can wait for copies. */
-  private readonly stores = new Map<string, OfferingStore>();
+  private readonly stores = new Map<string, OfferQueue>();
 
   constructor(parts: AntiEntropyParts, sender: ChangeSender, tree: ChangeTree) {
     this.#parts = parts;
@@ -97,19 +85,14 @@ export class Offers {
   opened(store: string): void {
     const offering = this.#parts.stores.get(store)?.store.copies?.offering;
     if (offering === undefined || this.stores.has(store)) return;
-    const queueOf = (isLast: boolean): OfferQueue => ({
-      store,
-      isLast,
-      offers: new Map(),
-      deadline: NEVER,
-    });
-    const queues = [queueOf(false), queueOf(true)] as const;
+    const offers = new Map<number, OpenOffer>();
     this.stores.set(store, {
-      queues,
+      store,
+      offers,
+      deadline: NEVER,
       heard: new Set(),
       found: [],
       averageMs: 0,
-      isDeclaredAgain: false,
     });
   }
 
@@ -125,7 +108,7 @@ export class Offers {
   /** Sends a new offer that its store awaits. Returns the number of peers. */
   start(offer: Offer, wanted: WantedCopies, isOneOfMany: boolean, context: InputContext): number {
     const { store, ticket } = offer;
-    const { queues, found } = this.stores.get(store) as OfferingStore;
+    const queue = this.stores.get(store) as OfferQueue;
     const sender = this.#sender;
     const asked = new Map<PeerId, OfferState>();
     const listed = this.#tree.start(store, bytesOf(offer.delta), wanted, context);
@@ -136,13 +119,14 @@ export class Offers {
       if (!isOneOfMany) sender.sendDatagramToo(offer, peer, context);
     }
     const { copies } = wanted;
-    for (const peer of found.concat(sender.partners.slice(0, Math.max(sender.fanout, copies)))) {
+    for (const peer of queue.found.concat(
+      sender.partners.slice(0, Math.max(sender.fanout, copies)),
+    )) {
       if (asked.has(peer)) continue;
       const isSent = sender.offer(offer, peer, isOneOfMany, context);
       asked.set(peer, isSent ? "waiting" : "postponed");
       if (isSent) told++;
     }
-    const queue = queues[wanted.isLast === true ? 1 : 0];
     queue.offers.set(ticket, { ticket, copies, at: context.now, asked, hasWidened: false });
     if (queue.deadline === NEVER) queue.deadline = later(context.now, this.#timeoutMs(queue));
     if (queue.offers.size === 1) this.#widenIfShort(queue, context);
@@ -158,21 +142,19 @@ export class Offers {
     state: OfferState,
     context: InputContext,
   ): void {
-    const own = this.stores.get(store);
-    if (own === undefined) return;
+    const queue = this.stores.get(store);
+    if (queue === undefined) return;
     const isConfirmed = state === "confirmed";
-    if (!isConfirmed) forgetReplica(own, peer);
-    for (const queue of own.queues) {
-      const offer = queue.offers.get(ticket);
-      if (offer === undefined || offer.asked.get(peer) === "confirmed") continue;
-      offer.asked.set(peer, state);
-      if (!this.awaits(store, ticket)) {
-        queue.offers.delete(ticket);
-        if (isConfirmed) this.#placed(own, offer, context.now);
-      }
-      if (isConfirmed && offer.hasWidened) this.#offerTo(queue, peer, [], context);
-      this.#widenIfShort(queue, context);
+    if (!isConfirmed) forgetReplica(queue, peer);
+    const offer = queue.offers.get(ticket);
+    if (offer === undefined || offer.asked.get(peer) === "confirmed") return;
+    offer.asked.set(peer, state);
+    if (!this.awaits(store, ticket)) {
+      queue.offers.delete(ticket);
+      if (isConfirmed) this.#placed(queue, offer, context.now);
     }
+    if (isConfirmed && offer.hasWidened) this.#offerTo(queue, peer, [], context);
+    this.#widenIfShort(queue, context);
   }
 
   /** An unlisted member compares the store, so it holds it. It may not have held it when it got an offer. */
@@ -188,40 +170,34 @@ export class Offers {
 
   /** A peer may confirm now. It gets the offers that lack copies, if it has not got them, or if they are in one of the states `again`. */
   appeared(store: string, peer: PeerId, again: readonly OfferState[], context: InputContext): void {
-    for (const queue of this.stores.get(store)?.queues ?? [])
-      this.#offerTo(queue, peer, again, context);
+    const queue = this.stores.get(store);
+    if (queue !== undefined) this.#offerTo(queue, peer, again, context);
   }
 
   /** No answer of this peer will come. */
   lost(store: string, peer: PeerId, state: "declined" | "postponed", context: InputContext): void {
-    const own = this.stores.get(store);
-    if (own === undefined) return;
-    if (state === "declined") forgetReplica(own, peer);
-    for (const queue of own.queues) {
-      for (const { asked } of queue.offers.values()) {
-        const was = asked.get(peer);
-        if (was === "waiting" || was === "postponed") asked.set(peer, state);
-      }
-      this.#widenIfShort(queue, context);
+    const queue = this.stores.get(store);
+    if (queue === undefined) return;
+    if (state === "declined") forgetReplica(queue, peer);
+    for (const { asked } of queue.offers.values()) {
+      const was = asked.get(peer);
+      if (was === "waiting" || was === "postponed") asked.set(peer, state);
     }
+    this.#widenIfShort(queue, context);
   }
 
   /** The replicas of some stores may be known now. */
   settled(context: InputContext): void {
     if (this.deadline === NEVER) return;
-    for (const { queues } of this.stores.values()) {
-      for (const queue of queues) this.#widenIfShort(queue, context);
-    }
+    for (const queue of this.stores.values()) this.#widenIfShort(queue, context);
   }
 
   timeout(context: InputContext): void {
     if (context.now < this.deadline) return;
     this.deadline = NEVER;
-    for (const { queues } of this.stores.values()) {
-      for (const queue of queues) {
-        if (context.now >= queue.deadline) this.#expire(queue, context);
-        this.deadline = earlier(this.deadline, queue.deadline);
-      }
+    for (const queue of this.stores.values()) {
+      if (context.now >= queue.deadline) this.#expire(queue, context);
+      this.deadline = earlier(this.deadline, queue.deadline);
     }
   }
 
@@ -230,17 +206,15 @@ export class Offers {
   }
 
   /** The time after which peers count as slow. A replica of this zone must not take the place of one that is only far away. */
-  #timeoutMs({ store, isLast }: OfferQueue): number {
-    if (isLast) return LAST_PACE.timeoutMs;
+  #timeoutMs({ store, averageMs }: OfferQueue): number {
     const { replicas } = this.#parts;
     const [first] = replicas.treeOf(store).branches(EVERY_ZONE);
     const isNear = first === undefined || replicas.isNear(first.peer);
     const minMs = isNear ? CONFIRM_TIMEOUT.minMs : SILENT_WITHIN_MS;
-    const { averageMs } = this.stores.get(store) as OfferingStore;
     return Math.min(Math.max(minMs, CONFIRM_TIMEOUT.times * averageMs), CONFIRM_TIMEOUT.maxMs);
   }
 
-  #placed(own: OfferingStore, offer: OpenOffer, now: Instant): void {
+  #placed(own: OfferQueue, offer: OpenOffer, now: Instant): void {
     const { peers, replicas } = this.#parts;
     own.found = peersIn(offer, "confirmed").filter(
       (peer) => peers.has(peer) && !replicas.lists(peer),
@@ -300,9 +274,9 @@ export class Offers {
 
   /** Sends an offer to further members. Returns whether there were any. */
   #widen(queue: OfferQueue, offer: OpenOffer, context: InputContext): boolean {
-    const { store, isLast } = queue;
+    const { store } = queue;
     const { ticket, copies, asked } = offer;
-    const count = Math.max(copies, (isLast ? LAST_PACE.growth : 1) * Math.max(1, asked.size));
+    const count = Math.max(copies, 1, asked.size);
     const next = [...this.#candidates(queue)].filter((peer) => !asked.has(peer)).slice(0, count);
     if (next.length > 0) {
       offer.hasWidened = true;
@@ -311,22 +285,19 @@ export class Offers {
     }
     const states = new Set(asked.values());
     const isAnswered = !states.has("waiting") && !states.has("postponed");
-    const isOver = isAnswered && this.#knowsAllReplicas(store, context);
+    const isOver = isAnswered && this.#parts.replicas.isSettled(store);
     const ending = peersIn(offer, "ending").length;
     this.#offeringOf(store).unplaced(ticket, ending, isOver, this.#parts.turn(store, context));
     return false;
   }
 
   /** All members that could hold the store, the likely ones first. */
-  #candidates({ store, isLast }: OfferQueue): Set<PeerId> {
-    const { peers, replicas, members } = this.#parts;
-    const { heard } = this.stores.get(store) as OfferingStore;
+  #candidates({ store, heard }: OfferQueue): Set<PeerId> {
+    const { peers } = this.#parts;
     return new Set([
       ...this.#tree.candidates(store),
       ...[...heard].filter((peer) => peers.has(peer)).reverse(),
       ...this.#sender.partners,
-      // A script may exit before the directory has its first answers.
-      ...(isLast && !replicas.isComplete ? members() : []),
     ]);
   }
 
@@ -348,23 +319,9 @@ export class Offers {
       asked.set(peer, isSent ? "waiting" : "postponed");
     }
   }
-
-  /**
-   * Whether no further replica will be listed. A member with `holdAll` opens a store when it learns of it, so only the answer to a
-   * second declaration names it.
-   */
-  #knowsAllReplicas(store: string, context: InputContext): boolean {
-    const { replicas } = this.#parts;
-    const own = this.stores.get(store) as OfferingStore;
-    if (!replicas.isSettled(store)) return false;
-    if (own.isDeclaredAgain || !replicas.hasDirectory || replicas.of(store).length > 0) return true;
-    own.isDeclaredAgain = true;
-    replicas.declare(store, true, context);
-    return false;
-  }
 }
 
-function forgetReplica(own: OfferingStore, peer: PeerId): void {
+function forgetReplica(own: OfferQueue, peer: PeerId): void {
   own.heard.delete(peer);
   if (own.found.includes(peer)) own.found = own.found.filter((other) => other !== peer);
 }

@@ -64,6 +64,8 @@ export interface RangeReply {
   readonly words: Uint8Array | undefined;
   /** Whether this side lacks nothing any more that the other one had when the comparison began. */
   readonly isComplete: boolean;
+  /** Whether the other side wants the entries of this side. @internal */
+  readonly gives: boolean;
   /** Items that the message has brought. */
   readonly brought: number;
 }
@@ -96,6 +98,13 @@ export class RangeComparison<E> {
     return writeTagged(RANGE_TAG, this.#field, answer.words() as RangeMessage<E>);
   }
 
+  /** The first message of a side that only takes, and already knows that the sums of all entries differ. @internal */
+  beginPull(turn: StoreTurn): Uint8Array {
+    const answer = this.#answer("ranges", false, true, turn);
+    this.#split(ALL_POSITIONS, "ranges", answer);
+    return writeTagged(RANGE_TAG, this.#field, answer.words() as RangeMessage<E>);
+  }
+
   /** @throws DecodeError */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     return this.reply(bytes, turn).words;
@@ -120,7 +129,8 @@ export class RangeComparison<E> {
     } else this.#shipOrWait([...different, ...heard.rest], heard, answer);
     const reply = answer.words();
     const words = reply === undefined ? undefined : writeTagged(RANGE_TAG, this.#field, reply);
-    return { words, isComplete: heard.gives && !answer.isOpen, brought: heard.entries.length };
+    const isComplete = heard.gives && !answer.isOpen;
+    return { words, isComplete, gives: heard.wants, brought: heard.entries.length };
   }
 
   /** @throws DecodeError */

@@ -92,7 +92,7 @@ export interface WantedCopies {
   readonly copies: number;
   /** Whether it waits for all replicas, too. It needs `StoreOffering.everywhere`. @default false */
   readonly isForAll?: boolean;
-  /** Whether the store is about to end. Its change then goes on to other members sooner. @default false */
+  /** @deprecated It has no effect: a closing store uses the command `handOver`. */
   readonly isLast?: boolean;
 }
 
@@ -164,19 +164,34 @@ export interface StoreSearch {
   end(turn: StoreTurn, lostRows?: number): void;
 }
 
-/** A store that hands its contents over before it ends, and takes over those of other replicas. @internal */
+/** Whether a store may have the only copy of some contents. @internal */
+export interface StoreCustody {
+  /** Grows whenever the store becomes responsible for contents, as by a write. */
+  readonly version: number;
+  /** When this node last wrote to the store. */
+  readonly wroteAt: number;
+  /** The name of the replica that the store was last compared with. */
+  readonly partner: string | undefined;
+  /** Whether another replica was seen to have the current version. */
+  readonly isShared: boolean;
+  /** The name of the replica that has confirmed the hand-over of the current version. */
+  successor: string | undefined;
+  /** The store has succeeded a closing replica. */
+  accept(now: Instant): void;
+}
+
+/** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
 export interface StoreSuccession {
+  readonly custody: StoreCustody;
   /** Whether it has contents to hand over. */
   isNeeded(): boolean;
+  /** Whether a mutation has asked for a hand-over, in place of the command. */
+  isRequested(): boolean;
+  /** Its hand-over has ended. */
+  ended(turn: StoreTurn): void;
   /** The same at two nodes that have the same contents. */
   fingerprint(): Fingerprint;
-  /** When it last got contents that its last changes (`isLast`) will not carry. */
-  unlistedAt(): number;
-  /** When this node last wrote to it. */
-  wroteAt(): number;
-  /** The name of the replica that was last seen to have its contents. */
-  witness(): string | undefined;
-  /** The first message of a comparison with a replica. Unlike with `begin`, this node learns of its end. */
+  /** The first message of a comparison that fetches the contents of a replica. Unlike with `begin`, this node learns of its end. */
   pull(holder: string, turn: StoreTurn): Uint8Array;
   /** Whether that end is still to come. */
   isPulling(holder: string): boolean;
@@ -293,8 +308,8 @@ export type AntiEntropyCommand =
   /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
   | { readonly type: "search"; readonly id: number; readonly store: string }
   /**
-   * Finds a listed replica that stays and has all of a store that is ending: `storeHandedOver`, also if none stays. It waits up to
-   * `copyingMs` for one that is copying, else up to `silentMs`. Then `storeRefused`, unless a replica had the contents lately.
+   * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
+   * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.
    */
   | {
       readonly type: "handOver";

@@ -9,7 +9,7 @@ const RECENT_MS = 3000;
 /** Keys in one generation. Both values are those of 0.2. */
 const GENERATION = 8192;
 
-/** @deprecated A `MapStore` keeps its latest keys itself, and sends them at the mutation `handOn`. */
+/** @deprecated The command `handOver` transfers a whole store, and needs no list of keys. */
 export class RecentWrites {
   /** Two generations, so that old keys are dropped together. */
   #older: ReadonlySet<string> = new Set();

@@ -10,7 +10,6 @@ import { HearsayError } from "../../../core/kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
 interface Waiting extends Awaited {
-  /** `undefined` if the replica only has to confirm that it holds the map. */
   readonly key: string | undefined;
   readonly confirmers: string[];
 }

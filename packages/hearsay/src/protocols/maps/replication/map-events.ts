@@ -54,16 +54,15 @@ export type MapMutation =
   /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
-   * The store is about to end: it confirms nothing more, and asks for one copy of its latest keys. `mapHandedOn` follows. With
-   * `needsHolder`, another node must also confirm that it holds the map. With `isSliced`, it sends only some keys: the caller repeats
-   * it for the rest, and sends `ending` itself.
+   * Marks the store as ending, and starts its hand-over. `mapHandedOn` follows. The fields are not read.
+   * @deprecated Use the mutation `ending`, then the command `handOver`.
    */
   | { readonly type: "handOn"; readonly needsHolder: boolean; readonly isSliced?: boolean }
-  /** The present rows of a key wait for copies, and are sent with the next `offer`. @deprecated Use `handOn`. */
+  /** The present rows of a key wait for copies, and are sent with the next `offer`. @deprecated Use the command `handOver`. */
   | { readonly type: "await"; readonly key: string; readonly awaited: AwaitedCopies }
   /** Sends these writes once more; `peers` is not read. @deprecated The machine asks further members by itself. */
   | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
-  /** The application no longer waits for `mapHandedOn`. */
+  /** The application no longer waits for `mapHandedOn`. @deprecated The command `handOver` has a time limit. */
   | { readonly type: "giveUp" }
   /** Whether the store is about to end. */
   | { readonly type: "ending"; readonly isEnding: boolean }
@@ -78,11 +77,11 @@ export interface AwaitedCopies {
   readonly isForAll?: boolean;
 }
 
-/** What has become of the latest keys of a store that ends. */
+/** The outcome of the mutation `handOn`. */
 export interface HandedOn {
-  /** Whether a node that stays has confirmed all that perhaps only this node had. */
+  /** Whether a replica that stays has confirmed that it has everything. */
   readonly isComplete: boolean;
-  /** Keys that this node has written without asking for copies, and that no other node has confirmed. */
+  /** 1 if this node has made writes that no other node is known to have, otherwise 0. */
   readonly unconfirmed: number;
 }
 
@@ -104,7 +103,7 @@ export type MapEvent =
       readonly isLocal: boolean;
     }
   | { readonly type: "mapKept"; readonly map: string; readonly ticket: number }
-  /** The latest keys have a copy on a node that stays, or no member can give them one. */
+  /** The hand-over that the mutation `handOn` started has ended. */
   | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
   /** The store has taken up its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }

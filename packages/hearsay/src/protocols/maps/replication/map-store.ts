@@ -170,7 +170,6 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.copies = new OwnWrites(
       {
         ...parts,
-        heardAt: () => this.heardAt,
         isInStep: () => this.isInStep && !this.#lacksRoom(),
         changed: (keys, turn) => this.#notifyChanges(keys, true, turn),
       },
@@ -319,6 +318,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
   rests({ now }: StoreTurn): boolean {
+    if (this.copies.isEnding) return false;
     return (this.map.isFull || this.#lacksRoom()) && now % FULL_EVERY_MS >= FULL_FOR_MS;
   }
 
@@ -442,7 +442,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const rows = folding?.admit(saved.rows, "snapshot", turn) ?? saved.rows;
     const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
     const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
-    if (gained) this.copies.last.unlistedAt = turn.now;
+    if (gained) this.copies.custody.accept(turn.now);
     turn.notify<MapEvent>({ type: "mapLoaded", map: name });
   }
 

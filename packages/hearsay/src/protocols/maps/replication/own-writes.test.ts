@@ -1,4 +1,4 @@
-/** The writes of one node: how they wait for copies, and are handed on. */
+/** The writes of one node: how they wait for copies. */
 import { expect, test } from "vitest";
 import type { WantedCopies } from "../anti-entropy/index.ts";
 import { Sfc32 } from "../../../core/kernel/index.ts";
@@ -7,7 +7,6 @@ import { RecentWrites } from "./api-0.2.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import { KINDS, kindOf } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
-import { LastKeys } from "./last-keys.ts";
 import type { MapMutation } from "./map-events.ts";
 import { rowsOf, Scene } from "./test/scene.ts";
 
@@ -38,13 +37,6 @@ test("gathered writes go out, and are confirmed, after the store was saved and r
   expect(restored.sent).toMatchObject([{ keys: ["x", "y"], wanted: { copies: 1 } }]);
   restored.confirm();
   expect(restored.kept()).toMatchObject([{ ticket: 7 }]);
-});
-
-test("a slice of a hand-over ends at 32 KiB of an observed-remove map's values", () => {
-  const { scene, node, sent, mutate } = writerOf(kindOf("observed-remove"));
-  for (let i = 0; i < 20; i++) scene.write(node, `key ${i}`, 5000);
-  mutate({ type: "handOn", needsHolder: false, isSliced: true });
-  expect(sent.flatMap(({ keys }) => keys)).toHaveLength(7);
 });
 
 test.each(KINDS)("joined deltas of the kind $label have the effect of the single ones", (kind) => {
@@ -111,18 +103,6 @@ test("groups of writes that no longer wait are dropped, and a group with a waiti
   expect(awaited["groups"].size).toBeLessThan(1100);
   expect(awaited.confirmed(group, "b")).toEqual([1]);
 });
-
-test.each(["written", "copied"] as const)(
-  "a hand-over is not complete if more keys were %s than a node remembers",
-  (how) => {
-    const now = 0 as Instant;
-    const last = new LastKeys(() => now);
-    for (let i = 0; i < 2 * 8192; i++) last[how].add(`key ${i}`, now);
-    expect(last.outcome.isComplete).toBe(true);
-    last[how].add("one more", now);
-    expect(last.outcome.isComplete).toBe(false);
-  },
-);
 
 test("`RecentWrites` of 0.2 has the keys of the last seconds, until they are taken", () => {
   const recent = new RecentWrites();

@@ -2,7 +2,6 @@
  * What this node itself writes to a shared map, and which of its writes wait for copies on other nodes.
  *
  *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
- *     handOn ──▶ the latest keys ─────▶ other nodes ──▶ confirmed ──▶ mapHandedOn
  *
  * Writes can be _gathered_, so that a program that writes a thousand keys at once sends few packets.
  * Only their keys are kept, and `spread` sends what the map has at that moment.
@@ -15,9 +14,9 @@ import { optionError } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { CounterFolding } from "./counter/folding.ts";
+import { Custody } from "./custody.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
-import { LastKeys } from "./last-keys.ts";
 import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import type {
   AgreedMutation,
@@ -38,8 +37,6 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly forgetting: Forgetting;
   readonly folding: CounterFolding | undefined;
   readonly room: MapRoom;
-  /** When another replica has last sent a message. */
-  heardAt(): Instant;
   /** Whether it has all that another replica had at some time. */
   isInStep(): boolean;
   /** The time of the cluster, in whole ms since 1970. */
@@ -54,8 +51,6 @@ export type OwnMutation = Exclude<
   AgreedMutation | { readonly type: "load" | "takeUp" }
 >;
 
-/** One slice of a hand-over. Encoding it for a dozen peers takes about 1 ms. */
-const SLICE = { keys: 128, bytes: 32 << 10 } as const;
 /** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
 const HEAD_BYTES = 144;
 /** Bytes that each further writer adds to the context of a change, at most. From the wire format. */
@@ -71,7 +66,9 @@ interface Part {
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOffering {
   wanted: StoreCopies["wanted"];
   isEnding = false;
-  readonly last: LastKeys;
+  readonly custody: Custody = new Custody();
+  /** Whether the deprecated mutation `handOn` waits for `mapHandedOn`. */
+  isHandingOn = false;
   readonly offering: StoreOffering = this;
   readonly #store: WrittenMap<C>;
   readonly #self: string;
@@ -83,7 +80,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   constructor(store: WrittenMap<C>, self: string) {
     this.#store = store;
     this.#self = self;
-    this.last = new LastKeys(() => store.heardAt());
   }
 
   /**
@@ -101,10 +97,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
         this.#spread(turn, asked.isMany);
         return undefined;
       case "handOn":
-        this.#handOn(asked.needsHolder, asked.isSliced === true, turn);
+        this.#spread(turn, false);
+        this.isEnding = this.isHandingOn = true;
         return undefined;
       case "giveUp":
-        this.#endHandOn(turn);
+        this.handedOver(turn);
         return undefined;
       case "ending":
         this.isEnding = asked.isEnding;
@@ -139,9 +136,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     const { codec, map } = this.#store;
     const { rows } = codec.readDelta(delta);
     if (!rows.every((row) => map.covers(row))) return undefined;
-    // An offer without rows asks whether this node holds the whole map.
+    // With an offer without rows, a node of 0.3 asks whether this node has the whole map.
     if (rows.length === 0 && !this.#store.isInStep()) return undefined;
-    if (!this.isEnding) for (const { key } of rows) this.last.copied.add(key, now);
+    if (!this.isEnding) this.custody.accept(now);
     return this.#self;
   }
 
@@ -172,19 +169,23 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
   }
 
-  unplaced(number: number, ending: number, isAnswered: boolean, turn: StoreTurn): void {
-    if (this.awaited.ticketsOf(number).some((ticket) => this.last.has(ticket))) {
-      // A replica that is shutting down, or that is not complete yet, still gets the other slices.
-      const isTaken = ending > 0 || this.awaited.keysOf(number).size === 0;
-      if (isAnswered && !(isTaken && this.last.hasUnsent)) this.#endHandOn(turn, ending > 0);
-      return;
-    }
+  unplaced(number: number, ending: number, _isAnswered: boolean, turn: StoreTurn): void {
     // When a whole cluster shuts down, its last writes must not wait for a node that keeps running.
     for (const kept of this.awaited.settle(number, ending)) this.#notifyKept(kept, turn);
   }
 
   everywhere(number: number, turn: StoreTurn): void {
     for (const kept of this.awaited.everywhere(number)) this.#notifyKept(kept, turn);
+  }
+
+  /** The hand-over has ended, with or without a successor. */
+  handedOver(turn: StoreTurn): void {
+    if (!this.isHandingOn) return;
+    this.isHandingOn = false;
+    const { successor, isShared, wroteAt } = this.custody;
+    const isComplete = successor !== undefined;
+    const unconfirmed = Number(!isComplete && !isShared && wroteAt > -Infinity);
+    turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, isComplete, unconfirmed });
   }
 
   /** Returns no delta if nothing changes, as when a missing key is deleted. */
@@ -203,8 +204,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     // An addition may be in another sum of this node by the time it is offered again.
     const offered = asked.type === "add" ? OWN_SUMS : key;
     if (awaited !== undefined) this.awaited.add(awaited, offered);
-    (awaited === undefined ? this.last.written : this.last.copied).add(offered, turn.now);
-    this.last.wroteAt = turn.now;
+    this.custody.wrote(turn.now);
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gather(key, awaited?.ticket);
@@ -266,44 +266,12 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     return parts;
   }
 
-  #spread(turn: StoreTurn, isMany: boolean | undefined, isLast = false): void {
+  #spread(turn: StoreTurn, isMany: boolean | undefined): void {
     for (const { rows, tickets } of this.#takeGathered(turn.packetBytes)) {
       if (rows.length === 0) continue;
       const wanted = this.#toConfirm(this.awaited.group(tickets));
-      turn.spread(this.#deltaOf(rows), wanted && isLast ? { ...wanted, isLast } : wanted, isMany);
+      turn.spread(this.#deltaOf(rows), wanted, isMany);
     }
-  }
-
-  #handOn(needsHolder: boolean, isSliced: boolean, turn: StoreTurn): void {
-    if (!isSliced) this.isEnding = true;
-    this.#spread(turn, false);
-    const { map, kind } = this.#store;
-    this.last.begin(turn);
-    let [keys, bytes] = [0, 0];
-    for (const [key, isWritten] of this.last.takeUnsent()) {
-      const rows = map.rowsAt(key);
-      if (rows.length === 0) continue;
-      const ticket = this.last.add(isWritten);
-      this.awaited.add({ ticket, copies: 1 }, key);
-      this.#gather(key, ticket);
-      keys++;
-      for (const { value } of rows) bytes += key.length + kind.sizeOf(value);
-      if (isSliced && (keys >= SLICE.keys || bytes >= SLICE.bytes)) break;
-    }
-    const probe = needsHolder ? this.last.add(false) : undefined;
-    if (probe !== undefined) this.awaited.add({ ticket: probe, copies: 1 });
-    if (!this.last.isWaiting) return this.#endHandOn(turn);
-    this.#spread(turn, keys >= MANY_WRITES, true);
-    if (probe === undefined || !this.last.has(probe)) return;
-    turn.spread(this.#deltaOf([]), { ticket: probe, copies: 1, isLast: true });
-  }
-
-  /** `isHeldByEnding`: all other replicas end too, so a write that they have is as safe as it can be. */
-  #endHandOn(turn: StoreTurn, isHeldByEnding = false): void {
-    const { isComplete, unconfirmed } = this.last.outcome;
-    for (const ticket of this.last.end(turn.now)) this.awaited.delete(ticket);
-    const outcome = { isComplete, unconfirmed: isHeldByEnding ? 0 : unconfirmed };
-    turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, ...outcome });
   }
 
   /** What the receivers of a change must confirm. */
@@ -316,8 +284,6 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   }
 
   #notifyKept(ticket: number, turn: StoreTurn): void {
-    if (!this.last.confirmed(ticket)) {
-      turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
-    } else if (!this.last.isWaiting) this.#endHandOn(turn);
+    turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
   }
 }

@@ -69,12 +69,12 @@ export class RowComparison implements Comparison {
     this.#ranges = new RangeComparison(rangesOf(store), RANGES);
     this.summary = summaryOf(store);
     this.search = searchOf(store);
-    this.succession = successionOf(store, this, this.search);
+    this.succession = successionOf(store, this);
   }
 
   begin(turn: StoreTurn): Uint8Array {
     const takes = !this.#store.map.isFull;
-    const comparisonId = { to: "", comparisonId: turn.rng.below(TWO_32), takes, isFirst: true };
+    const comparisonId = { to: "", comparisonId: ordinaryId(turn), takes, isFirst: true };
     return this.#message(
       turn,
       comparisonId,
@@ -88,19 +88,19 @@ export class RowComparison implements Comparison {
     return store.transfer.isUnderWay(turn.now) || store.rests(turn) ? undefined : this.begin(turn);
   }
 
-  /** Begins a comparison whose end this node awaits, or begins it again. */
+  /** Begins a one-way comparison that fetches the rows of a closing replica, or begins it again. */
   pull(holder: string, turn: StoreTurn): Uint8Array {
     const { pulls } = this.#store.transfer;
     const comparisonId = pulls.get(holder) ?? turn.rng.below(PULL_IDS);
     pulls.set(holder, comparisonId);
-    const head = { to: "", comparisonId, takes: true, isPull: true };
-    return this.#message(turn, head, this.#ranges.begin("ranges", true, true, roomFor(turn)));
+    const head = { to: "", comparisonId, takes: true, isFirst: true, isPull: true };
+    return this.#message(turn, head, this.#ranges.beginPull(roomFor(turn)));
   }
 
   /** @throws DecodeError */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     const store = this.#store;
-    const heard = renumbered(store.codec.readRowMessage(words), turn);
+    const heard = this.#renumbered(store.codec.readRowMessage(words), turn);
     const { sender, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     store.heard(sender, heard.wallMs, turn);
@@ -119,11 +119,12 @@ export class RowComparison implements Comparison {
     if (!takes) store.forgetting.refused();
     const reply = this.#ranges.reply(ranges.subarray(1), roomFor(turn, contextBytes), takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
-    else if (store.transfer.isElsewhere(sender, heard.comparisonId, turn.now)) return undefined;
+    else if (this.#isRedundant(heard, turn)) return undefined;
     else if (words.length > turn.packetBytes && reply.brought > 0) {
       store.transfer.goesOn(sender, heard.comparisonId, turn.now);
     }
-    const isOver = reply.words === undefined && !asks && !asksContext;
+    // A message without ranges tells the other node that it lacks nothing, which is unknown if it has asked for no rows.
+    const isOver = reply.words === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
     const isPull = this.#isPull(heard);
     return isOver ? undefined : this.#message(turn, { ...head, isPull }, reply.words, context);
@@ -140,13 +141,34 @@ export class RowComparison implements Comparison {
     return this.#store.transfer.pulls.get(sender) === comparisonId;
   }
 
+  /** Whether the same rows arrive in another comparison. A closing store answers anyway, because its successor waits. */
+  #isRedundant({ sender, comparisonId }: RowMessage, { now }: StoreTurn): boolean {
+    const { copies, transfer } = this.#store;
+    return !copies.isEnding && transfer.isElsewhere(sender, comparisonId, now);
+  }
+
+  /**
+   * A message with a context begins a comparison of its own. A first packet that arrives twice is answered twice, with two contexts,
+   * and the end of one comparison proves nothing about the context of the other.
+   */
+  #renumbered(heard: RowMessage, turn: StoreTurn): RowMessage {
+    if (heard.context === undefined) return heard;
+    const comparisonId =
+      heard.comparisonId < PULL_IDS ? turn.rng.below(PULL_IDS) : ordinaryId(turn);
+    if (this.#isPull(heard)) this.#store.transfer.pulls.set(heard.sender, comparisonId);
+    return { ...heard, comparisonId };
+  }
+
   #hasEverythingOf(heard: RowMessage, turn: StoreTurn): void {
+    const store = this.#store;
     const { sender, comparisonId, asks } = heard;
-    if (this.#isPull(heard)) this.#store.transfer.pulls.delete(sender);
-    if (!asks) this.#store.copies.last.matched = sender;
-    this.#store.transfer.ends(sender);
-    this.#store.map.noteSeen(this.#store.forgetting.seenBefore(comparisonId));
-    this.#store.nothingMissing(sender, turn, asks);
+    store.transfer.ends(sender);
+    store.map.noteSeen(store.forgetting.seenBefore(comparisonId));
+    if (this.#isPull(heard)) store.transfer.pulls.delete(sender);
+    // A pull sends no rows, and can run before the replicas know each other. So it does not put the two stores in step.
+    if (comparisonId < PULL_IDS) return;
+    if (!asks) store.copies.custody.compared(sender, false, turn.now);
+    store.nothingMissing(sender, turn, asks);
   }
 
   /**
@@ -182,12 +204,8 @@ export class RowComparison implements Comparison {
   }
 }
 
-/**
- * A message with a context begins a comparison of its own. A first packet that arrives twice is answered twice, with two contexts,
- * and the end of one comparison proves nothing about the context of the other.
- */
-function renumbered(heard: RowMessage, turn: StoreTurn): RowMessage {
-  return heard.context === undefined ? heard : { ...heard, comparisonId: turn.rng.below(TWO_32) };
+function ordinaryId({ rng }: StoreTurn): number {
+  return Math.max(PULL_IDS, rng.below(TWO_32));
 }
 
 function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
@@ -225,8 +243,8 @@ function summaryOf(store: MapStore): StoreSummary {
     isDue: () => store.forgetting.wantsContext,
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallOf({ wallMs }), turn);
+      store.copies.custody.compared(holder, true, turn.now);
       store.nothingMissing(holder, turn);
-      store.copies.last.matched = holder;
     },
   };
 }
@@ -248,15 +266,15 @@ function searchOf(store: MapStore): StoreSearch {
   };
 }
 
-function successionOf(store: MapStore, rows: RowComparison, search: StoreSearch): StoreSuccession {
+function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
+  const { copies } = store;
   const { pulls } = store.transfer;
   return {
-    // A store that searches has only its latest keys of its own, and a full one hardly answers comparisons.
-    isNeeded: () => store.index.tree.size > 0 && !search.isOn() && !search.isFull(),
+    custody: copies.custody,
+    isNeeded: () => store.index.tree.size > 0 || store.changes > 0,
+    isRequested: () => copies.isHandingOn,
+    ended: (turn) => copies.handedOver(turn),
     fingerprint: () => store.index.tree.total,
-    unlistedAt: () => store.copies.last.unlistedAt,
-    wroteAt: () => store.copies.last.wroteAt,
-    witness: () => store.copies.last.witness,
     pull: (holder, turn) => rows.pull(holder, turn),
     isPulling: (holder) => pulls.has(holder),
     endPull: (holder) => void pulls.delete(holder),

@@ -64,7 +64,7 @@ function outcomes(hasDirectory: boolean, renews: boolean): unknown[] {
   open("h");
   run(200);
   mutate({ type: "handOn", needsHolder: false });
-  run(100);
+  run(300);
   return world.events.filter(({ event }) =>
     ["mapKept", "mapHandedOn", "mapInStep"].includes(event.type),
   );

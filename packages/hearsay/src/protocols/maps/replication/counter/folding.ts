@@ -32,7 +32,7 @@ export interface FoldedStore {
 
 /**
  * The first ticket of this class. A ticket is the number by which receivers confirm a write. Above
- * the tickets of the application, and below those of `LastKeys` and `AwaitedWrites`.
+ * the tickets of the application, and below those of `AwaitedWrites`.
  */
 const OWN_TICKETS = 0x20_0000_0000;
 
