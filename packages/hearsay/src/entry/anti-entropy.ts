@@ -31,6 +31,7 @@ export type {
   StoreCopies,
   StoreMaker,
   StoreOffering,
+  SearchGap,
   StoreSearch,
   StoreSpec,
   StoreSummary,

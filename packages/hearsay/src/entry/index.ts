@@ -123,6 +123,7 @@ export type {
   Present,
   Tracked,
   ReadyBy,
+  ReadyOptions,
   ReadyEvent,
   RingChange,
   RingHalt,

@@ -30,7 +30,7 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
   tried(): void;
-  ready(by: ReadyBy): void;
+  ready(by: ReadyBy, hasUnreached: boolean): void;
   /** Reports a trouble that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
 }
@@ -42,6 +42,9 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
 const WITHDRAW_MS = 500;
 /** Addresses that a trouble names. A message of one line. */
 const NAMED_FAILURES = 5;
+
+/** The failures of a join that a paused, overloaded or partitioned member causes. */
+const SILENT: ReadonlySet<string> = new Set(["timedOut", "reset", "closed", "overLimit"]);
 
 export class BootstrapRunner implements SeedSource {
   readonly #options: BootstrapRunnerOptions;
@@ -127,7 +130,7 @@ export class BootstrapRunner implements SeedSource {
     },
     join: (address) => void this.#join(address),
     tried: () => this.#options.tried(),
-    ready: (by) => this.#options.ready(by),
+    ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);
       const by = `instance listed by ${this.#options.provider.name}`;
@@ -171,6 +174,8 @@ export class BootstrapRunner implements SeedSource {
     // It rejects only if the node ends.
     const result = await this.#options.join([address]).catch(() => undefined);
     for (const failure of result?.failed ?? []) this.#failures.set(address, failure);
-    this.#handle({ type: "joinEnded", address, hasAnswered: result?.contacted.length === 1 });
+    const hasAnswered = result?.contacted.length === 1;
+    const isSilent = result?.failed.some(({ reason }) => SILENT.has(reason)) === true;
+    this.#handle({ type: "joinEnded", address, hasAnswered, isSilent });
   }
 }

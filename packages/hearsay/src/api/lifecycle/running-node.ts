@@ -202,7 +202,8 @@ function seedSourceOf(
       members: () => membership.livingPeers(),
       join: host.exchange,
       tried: () => readiness.tried(),
-      ready: (by) => {
+      ready: (by, hasUnreached) => {
+        if (hasUnreached) readiness.gaveUp();
         if (by !== "alone") commandMembership({ type: "formed" });
         readiness.become(by);
       },

@@ -17,5 +17,6 @@ export type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts"
 export type { MapView } from "./shared-value.ts";
 export { Maps } from "./maps.ts";
 export type { MapOptions } from "./open-options.ts";
+export type { ReadyOptions } from "./shared-value.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";

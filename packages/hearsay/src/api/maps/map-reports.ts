@@ -4,8 +4,11 @@
  */
 import { HearsayError, later, REPORT_INTERVAL_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
+import type { SearchGap } from "../../protocols/maps/anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../../protocols/maps/replication/index.ts";
 import type { KindNames, MapEvent, Shortage } from "../../protocols/maps/replication/index.ts";
+
+const NAMED_MEMBERS = 5;
 
 export class MapReports {
   /** How far this node's clock was off when that began; 0 while it is right. */
@@ -25,7 +28,9 @@ export class MapReports {
     const trouble = this.#trouble;
     if (event.type === "mapClockOff") this.#clockOff(event.offMs);
     else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
-    else if (event.type === "mapPartial") trouble(partialError(event.map, event.lostRows));
+    else if (event.type === "mapPartial")
+      trouble(partialError(shownName(event.map), event.gap, event.lostRows));
+    else if (event.type === "mapWaits") trouble(waitingError(event.map, event.members));
     else if (event.type === "mapFromFuture") {
       this.#fromFuture(shownName(event.map), event.rows, this.#now());
     } else if (event.type !== "mapFull") return false;
@@ -101,9 +106,26 @@ export function untransferredPart(store: string, hasRecentWrite: boolean): strin
   return hasRecentWrite ? `the latest writes to ${name}` : `the hand-over of ${name}`;
 }
 
-function partialError(store: string, lostRows: number): HearsayError {
-  const message = `${JSON.stringify(shownName(store))} is ready without about ${lostRows} keys: their holder was lost during the first copy`;
+/** A map is ready with a copy that may be incomplete. */
+export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0): HearsayError {
+  const quoted = JSON.stringify(name);
+  if (gap === "full") {
+    const message = `${quoted} is incomplete because this node had no room for all of it. Delete keys, or raise maps.maxBytes, maps.maxMapBytes or maps.limits.maxEntries`;
+    return new HearsayError("ERR_QUEUE_FULL", message);
+  }
+  const what = lostRows > 0 ? `is ready without about ${lostRows} keys` : "may be incomplete";
+  const why =
+    gap === "lost"
+      ? "its last complete replica was lost before this node had copied it, or the replicas are full"
+      : "this node has not reached its seeds or the instances that discovery lists";
+  const message = `${quoted} ${what}: ${why}. Missing keys arrive if a replica becomes reachable`;
   return new HearsayError("ERR_SEPARATED", message);
+}
+
+function waitingError(store: string, members: readonly string[]): HearsayError {
+  const named = members.slice(0, NAMED_MEMBERS).join(", ");
+  const message = `ready() of ${JSON.stringify(shownName(store))} has waited a minute for live members that may have the data (${named}), and keeps waiting. Check that they are not blocked, and that TCP and UDP reach them`;
+  return new HearsayError("ERR_TIMEOUT", message, { received: members });
 }
 
 /** The name that the application has given a store. */

@@ -44,8 +44,7 @@ export interface MapsPorts extends ClosingPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
-  /** Given if the node has discovery. Until the node is ready, the members that it knows may all be new. */
-  readonly readiness?: Pick<Readiness, "by" | "ready"> | undefined;
+  readonly readiness: Pick<Readiness, "by" | "ready" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -98,7 +97,9 @@ export class Maps implements Subsystem {
       config: options.config,
       everyMs: options.snapshotEveryMs,
       replica: () => newReplica(rng),
-      ...(readiness && { isNodeReady: () => readiness.by !== undefined }),
+      isNodeReady: () => readiness.by !== undefined,
+      maxJoinMs: readiness.maxJoinMs,
+      hasUnreached: () => readiness.hasUnreached,
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
@@ -186,13 +187,12 @@ export class Maps implements Subsystem {
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
-    this.#ports.readiness?.ready({}).then(() => this.#hosted.joined(), noop);
+    this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }
 
   /** Takes the events of maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
-    if (given.type === "join") this.#hosted.joined();
     const event = given as MapEvent;
     switch (event.type) {
       case "mapChanged":

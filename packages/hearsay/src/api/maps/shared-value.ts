@@ -20,6 +20,7 @@ import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.t
 import { asObject } from "../rings/ring-options.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
+import { partialError } from "./map-reports.ts";
 import type { OwnUpdates } from "./own-updates.ts";
 import type { AskedWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
@@ -45,6 +46,12 @@ export interface MapView {
   readonly watchers: number;
   /** Changes that iterators have missed because they were too slow. */
   readonly missed: number;
+}
+
+/** Options of `ready` of a map, set or counter. */
+export interface ReadyOptions extends AbortOptions {
+  /** Reject instead of resolving with a copy that may be incomplete. @default false */
+  readonly complete?: boolean;
 }
 
 const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
@@ -97,11 +104,16 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when the snapshot is loaded and this node has caught up with another replica, if one has entries. From then on it
-   * gets every write at once. It waits for a silent replica until that is declared dead. You can read and write before that.
+   * Resolves when this node has a complete copy, or when every live member has confirmed that it has none. From then on, this node
+   * receives every write at once. You can read and write before that.
+   *
+   * If the node is full, or the last replica is lost or unreachable, it resolves with a partial copy and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the map or its node closes first; with `complete`, `ERR_QUEUE_FULL` or `ERR_SEPARATED` for a
+   *   partial copy; `ERR_OPTION`; the signal's reason if it is aborted
    */
-  ready(options: AbortOptions = {}): Promise<void> {
-    return this.ports.ready(options);
+  ready(options: ReadyOptions = {}): Promise<void> {
+    if (options?.complete === undefined) return this.ports.ready(options);
+    return this.#readyAs(options);
   }
 
   /** Calls `handler` for every change from now on, until you call the returned function. */
@@ -226,6 +238,18 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       });
       await Promise.all(deletions);
     }
+  }
+
+  async #readyAs(options: ReadyOptions): Promise<void> {
+    const { complete } = options;
+    if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
+    await this.ports.ready(options);
+    const { store } = this;
+    if (store === undefined) this.checkOpen();
+    const gap = store?.search.gap;
+    // A full store completes its copy when it has room again.
+    if (!complete || gap === undefined || (gap === "full" && store?.isInStep === true)) return;
+    throw partialError(this.name, gap);
   }
 
   *#keysWith(prefix: string): IterableIterator<string> {

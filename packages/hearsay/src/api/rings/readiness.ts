@@ -1,5 +1,5 @@
 /**
- * When a node knows its cluster well enough to say who owns what.
+ * When a node knows its cluster. Rings, maps, channels and presence all wait for this.
  *
  *     start ──▶ waiting ──state of another member──▶ ready by "joined"
  *                 ├── no seeds, or none but this node ──▶ ready by "first"
@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { Latch, later, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { Latch, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
 import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
@@ -29,10 +29,14 @@ export interface ReadinessPorts {
 /** How long a message for all members waits for the node's first attempt to join. */
 export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 
+/** How long maps wait for the `seeds` of a node without discovery. A second more than the wait for the first join. */
+const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
+
 export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();
   #by: ReadyBy | undefined;
+  #unreachedUntil = -Infinity;
   #cancel: () => void = noop;
   /** Set while the first attempt to join is under way. */
   #firstJoin: Latch | undefined;
@@ -45,6 +49,21 @@ export class Readiness implements Subsystem {
   /** How the node became ready; `undefined` before. */
   get by(): ReadyBy | undefined {
     return this.#by;
+  }
+
+  /** How long maps wait for the node to become ready. */
+  get maxJoinMs(): number {
+    return this.#ports.hasDiscovery ? Infinity : SEEDS_WAIT_MS;
+  }
+
+  /** Whether seeds or listed instances may be running although they are not members. */
+  get hasUnreached(): boolean {
+    return (this.#by ?? "alone") === "alone" || this.#ports.clock.now() < this.#unreachedUntil;
+  }
+
+  /** Discovery has stopped waiting for listed instances. After an outage's length, they count as gone, like dead members. */
+  gaveUp(): void {
+    this.#unreachedUntil = this.#ports.clock.now() + OUTAGE_MS;
   }
 
   async ready({ signal }: AbortOptions): Promise<ReadyBy> {

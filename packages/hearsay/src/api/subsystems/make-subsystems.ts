@@ -159,7 +159,7 @@ function makeMaps(
     host: mapHost,
     snapshots: mapHost.snapshots,
     rng: ports.rng,
-    readiness: discovery === undefined ? undefined : readiness,
+    readiness,
     trouble: (error) => host.trouble(error),
     ready: (map, from) => host.emit({ type: "mapReady", map, from }),
     undecodable: (map, key, err) => {

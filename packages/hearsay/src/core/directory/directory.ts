@@ -159,6 +159,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     return this.ring.size > 0;
   }
 
+  get members(): Iterable<PeerId> {
+    return this.ring.peers;
+  }
+
   get isComplete(): boolean {
     return this.own.isComplete;
   }

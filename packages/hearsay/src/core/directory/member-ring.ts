@@ -27,6 +27,10 @@ export class MemberRing implements MemberPlaces {
     return this.members.size;
   }
 
+  get peers(): Iterable<PeerId> {
+    return this.members.keys();
+  }
+
   /** The tree over all members. */
   get tree(): MulticastTree {
     return (this.#tree ??= new MulticastTree(this.members.keys(), this));

@@ -32,6 +32,8 @@ export interface DirectoryView extends MemberPlaces {
   readonly membersOf9fb040c?: ReadonlySet<PeerId>;
   /** Whether any other living member has a directory. */
   readonly hasOthers: boolean;
+  /** The other living members that have a directory, suspects included. */
+  readonly members: Iterable<PeerId>;
   /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
   readonly isComplete: boolean;
   /**

@@ -240,8 +240,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "failed":
         return this.#onStream(input, context);
       case "signal":
-        if (input.signal.type === "peerDown" && input.signal.reason === "failed") {
-          this.searches.onFailed(now);
+        if (input.signal.type === "peerDown") {
+          this.searches.onGone(input.signal.peer, input.signal.reason === "failed", context);
         }
         this.handOvers.onSignal(input.signal, context);
         return this.changes.onSignal(input.signal, context);
@@ -373,7 +373,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return attempt(command, context, () => this.#reconcile(command, context));
       case "search": {
         const { id, store } = command;
-        this.searches.begin(store, context);
+        this.searches.begin(store, context, command.hasUnreached);
         this.changes.settled(context);
         return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
       }

@@ -24,6 +24,7 @@ export type {
   StoreCopies,
   StoreMaker,
   StoreOffering,
+  SearchGap,
   StoreSearch,
   StoreSpec,
   StoreSuccession,

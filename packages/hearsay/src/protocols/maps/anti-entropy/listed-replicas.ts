@@ -41,9 +41,15 @@ export class ListedReplicas {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
-  /** The replicas, and the members of which the directory cannot say whether they are. */
-  possible(store: string): readonly PeerId[] {
-    return this.of(store).concat(this.#directory?.unheard ?? NONE);
+  /** The other living members that run anti-entropy with a directory, suspects included. Each may have any store open. */
+  candidates(): PeerId[] {
+    const members = [...(this.#directory?.members ?? NONE)];
+    return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
+  }
+
+  /** Whether the peer is a living member with a directory. */
+  isMember(peer: PeerId): boolean {
+    return this.#peers.has(peer) && this.named(this.#peers.nameOf(peer)) === peer;
   }
 
   treeOf(store: string): MulticastTree {

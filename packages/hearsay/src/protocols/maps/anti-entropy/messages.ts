@@ -90,6 +90,8 @@ export interface Seek extends Message {
   readonly store: string;
   /** All replicas search, and the receiver has the most rows: it is to end its search. */
   readonly isChosen: boolean;
+  /** With `isChosen`: the `SearchGap` with which the search ends, or empty. Added in 0.4. */
+  readonly gap: string;
 }
 
 /** The answer to `seek`. It is sent again when the state changes. */
@@ -100,6 +102,8 @@ export interface Sought extends Message {
   readonly state: "opening" | "searching" | "complete" | "closed";
   /** What it has, with its snapshot. */
   readonly rows: number;
+  /** With `complete`: the `SearchGap` of the sender, or empty. Added in 0.4. */
+  readonly gap: string;
 }
 
 /** Fingerprints of the stores that sender and receiver both hold. */

@@ -11,7 +11,7 @@ test("a root does not ask a replica that has closed the store while it waited fo
   // All replicas are in other zones, so this node is a root.
   const replicas = {
     of: () => all,
-    possible: () => all,
+    isMember: () => true,
     isNear: () => false,
     byZone: () => [[], all],
   };
@@ -25,7 +25,7 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const context = { now: 0 as Instant, rng: new Sfc32(1), effects };
   const asked = () => effects.take().map((one) => one.type === "send" && one.peer);
   const answer = (peer: number): void => {
-    const sought = { type: "sought", store: "m", state: "searching", rows: 0 } as const;
+    const sought = { type: "sought", store: "m", state: "searching", rows: 0, gap: "" } as const;
     searches.onSought(sought, peer as PeerId, false, context);
   };
 

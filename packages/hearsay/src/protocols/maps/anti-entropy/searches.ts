@@ -4,13 +4,14 @@
  *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
  *                          ├─ searching ─▶ waits for a new answer
  *                          └─ silent ────▶ the next ancestor
- *     the root asks all replicas. If all search too, the one with the most rows counts as complete.
+ *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most rows goes first.
  *
- * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree. A silent replica may have the
- * contents: the root waits until it answers, closes the store, or is declared dead.
+ * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree.
  *
- * On an overloaded node, answers wait unread. So it does not count the time in which it waits for a replica. It may also declare a living
- * replica dead, so it gives that one the whole time limit to refute.
+ * The directory only says whom to ask first: while many nodes join, its waves pass through relays that do not know all members yet. That
+ * no member has the contents is proved by an answer from each, so the root waits until a silent member answers or is declared dead.
+ * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
+ * @see docs/decisions/0053-every-member-confirms-an-absent-map.md
  * @module
  */
 import { Deadlines, later, NEVER, NO_PEER, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -19,31 +20,40 @@ import { HASHER } from "./fingerprint.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Seek, Sought } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
-import type { StoreSearch } from "./store.ts";
+import type { SearchGap, StoreSearch } from "./store.ts";
+
+/** A replica that is `full` is a source only if no replica is complete. */
+interface Answer {
+  readonly state: Sought["state"] | "full";
+  readonly rows: number;
+}
 
 /** What a node knows in its search for the contents of one store. */
 interface SearchState {
-  /** `givenUp`: the application has ended the search, because its node ends. The store is no source for others. */
-  phase: "opening" | "searching" | "givenUp";
+  phase: "opening" | "searching";
   /** When the next try is due; `NEVER` until the replicas are known. */
   dueAt: Instant;
-  /** When it began, or when contents last came. */
-  since: Instant;
-  /** Tries since then. */
+  /** Tries since the search began, or since contents last arrived. */
   tries: number;
   /** Whether a member was declared dead during the search. */
   hasLost: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
+  /** Why the contents may be incomplete if no complete replica is found. */
+  doubt: SearchGap | undefined;
+  /** The gap of the replica that this node copies. */
+  sourceGap: SearchGap | undefined;
+  /** The replica with the most rows, if no replica is complete. */
+  chosen: PeerId;
   /** The most rows that a complete replica has said it has. */
   mostRows: number;
   /** The latest answer of each replica. */
-  readonly answers: Map<PeerId, Pick<Sought, "state" | "rows">>;
+  readonly answers: Map<PeerId, Answer>;
   /** Questions to each replica since its latest answer. */
   readonly unanswered: Map<PeerId, number>;
   /** Replicas that get an answer when the phase changes. */
   readonly askers: Set<PeerId>;
-  /** At a root: the replicas whose answer is missing. `undefined` while this node waits for one of its ancestors. */
+  /** At a root: the members whose answer is missing. `undefined` while this node waits for one of its ancestors. */
   awaited: Set<PeerId> | undefined;
   /** Those of them that have not been asked in this try, the next one last. */
   queue: PeerId[];
@@ -68,11 +78,8 @@ const THOROUGH_EVERY = 3;
  * one more. The answers fit a socket's buffer.
  */
 const ASKED = { first: 8, later: 64, posted: 8 } as const;
-/**
- * Ms without progress after which a map is ready with what it has, although a living member may have more. A full map answers once a
- * minute. Time in which this node is overloaded does not count.
- */
-const MAX_SEARCH_MS = 65_000;
+/** After so many tries without progress, about a minute, the store reports which members it waits for. */
+const REPORT_AFTER_TRIES = 60;
 /**
  * Without a directory, members that do not hold a store are silent. A search ends after so many
  * tries, 3.2 s, and asks at most so many members in one. These tries reach about 200 members.
@@ -123,11 +130,12 @@ export class Searches {
     this.due.delete(store);
   }
 
-  /** The store has loaded its snapshot. */
-  begin(store: string, context: InputContext): void {
+  /** The store has loaded its snapshot. `hasUnreached`: there may be instances that are not members. */
+  begin(store: string, context: InputContext, hasUnreached = false): void {
     const state = this.states.get(store);
     if (state?.phase !== "opening") return;
     state.phase = "searching";
+    if (hasUnreached) state.doubt ??= "unreached";
     this.#answerAskers(store, state, context);
     this.#start(store, state, context);
   }
@@ -141,26 +149,23 @@ export class Searches {
   review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     const search = this.#searchOf(store);
-    if (state === undefined || search === undefined || state.phase === "givenUp") return;
+    if (state === undefined || search === undefined) return;
     if (search.isOn()) return this.#conclude(store, state, search, context);
-    this.due.delete(store);
-    if (search.isFound()) this.states.delete(store);
-    else state.phase = "givenUp";
-    this.#answerAskers(store, state, context);
+    this.#end(store, state, state.sourceGap, context);
   }
 
-  onSeek({ store, isChosen }: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+  onSeek(seek: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    const { store, isChosen, gap } = seek;
     const state = this.states.get(store);
-    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
-      state.askers.add(peer);
-      return this.#end(store, state, context);
-    }
     state?.askers.add(peer);
+    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
+      return this.#end(store, state, state.doubt ?? inherited(gap), context);
+    }
     send(peer, this.#answer(store), context, isPosted);
   }
 
   onSought(
-    { store, ...answer }: Sought,
+    { store, gap, rows, state: said }: Sought,
     peer: PeerId,
     isPosted: boolean,
     context: InputContext,
@@ -168,7 +173,12 @@ export class Searches {
     const state = this.states.get(store);
     if (state?.phase !== "searching" || state.dueAt === NEVER) return;
     const search = this.#searchOf(store) as StoreSearch;
-    state.answers.set(peer, { state: answer.state, rows: answer.rows });
+    const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
+    const answer: Answer = { state: isFull ? "full" : said, rows };
+    if (isFull) state.doubt = "lost";
+    // For a node that comes later, the replica's copy is all that the cluster has.
+    const sharesGap = state.doubt !== undefined || state.answers.get(peer)?.state === "searching";
+    state.answers.set(peer, answer);
     state.unanswered.delete(peer);
     if (answer.state === "complete") {
       state.mostRows = Math.max(state.mostRows, answer.rows);
@@ -176,6 +186,7 @@ export class Searches {
       state.awaited?.add(peer);
       if (state.hasCompared && !isPosted) return;
       state.hasCompared = true;
+      if (sharesGap) state.sourceGap = inherited(gap);
       return this.#parts.compare([store], peer, context, isPosted);
     }
     const next = state.queue.pop();
@@ -189,10 +200,10 @@ export class Searches {
   onReplica(store: string, peer: PeerId, isOpen: boolean): void {
     const state = this.states.get(store);
     if (state === undefined) return;
-    // It may have handed the contents to one that has answered already.
-    const isStale = !isOpen && state.answers.get(peer)?.state !== "searching";
-    if (isStale) [state.awaited, state.queue] = [undefined, []];
-    if (isStale) state.answers.clear();
+    const { answers } = state;
+    const mayHaveHad = !isOpen && answers.get(peer)?.state !== "searching";
+    if (mayHaveHad && !this.#parts.replicas.isMember(peer)) noteLoss(state, peer);
+    if (mayHaveHad) askAgain(state);
     state.answers.delete(peer);
     state.unanswered.delete(peer);
     if (isOpen) return;
@@ -205,18 +216,21 @@ export class Searches {
     this.busyUntil = until;
   }
 
-  /** A member was declared dead. */
-  onFailed(now: Instant): void {
-    for (const state of this.states.values()) {
-      state.hasLost = true;
-      if (now < this.busyUntil) state.since = now;
+  /** A member has left, or with `hasFailed` was declared dead. */
+  onGone(peer: PeerId, hasFailed: boolean, context: InputContext): void {
+    for (const [store, state] of this.states) {
+      state.hasLost ||= hasFailed;
+      if (state.awaited?.has(peer) !== true) continue;
+      askAgain(state);
+      this.due.set(store, (state.dueAt = context.now));
     }
   }
 
-  /** The process of a member has ended. */
+  /** The process of a member has exited. */
   onEnded(peer: PeerId, context: InputContext): void {
-    for (const store of this.states.keys()) {
-      this.onSought({ type: "sought", store, state: "closed", rows: 0 }, peer, false, context);
+    for (const [store, state] of this.states) {
+      if (this.#parts.replicas.of(store).includes(peer)) noteLoss(state, peer);
+      this.onSought({ ...CLOSED, store }, peer, false, context);
     }
   }
 
@@ -232,7 +246,6 @@ export class Searches {
 
   #start(store: string, state: SearchState, context: InputContext): void {
     if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsReplicas(store)) return;
-    state.since = context.now;
     this.#try(store, state, context);
   }
 
@@ -242,20 +255,19 @@ export class Searches {
     state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
     this.due.set(store, state.dueAt);
     state.hasCompared = false;
-    if (now < this.busyUntil && state.awaited?.size !== 0) state.since = now;
     if (!search.isOn()) return this.review(store, context);
-    if (search.isFull() || now - state.since > MAX_SEARCH_MS)
-      return this.#end(store, state, context);
+    if (search.isFull()) return this.#end(store, state, "full", context);
     const isReceiving = search.isReceiving(now);
-    if (isReceiving) state.since = now;
     if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
       [state.tries, state.awaited] = [0, undefined];
       return;
     }
     const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
     [state.awaited, state.queue] = [undefined, []];
+    if (state.tries === REPORT_AFTER_TRIES) this.#reportWait(store, state, search, context);
     if (this.#asksAncestor(store, state, isThorough, context)) return;
-    this.#askAll(store, state, isThorough, context);
+    this.#askAll(store, state, this.#parts.replicas.of(store), context);
+    this.#compareUnlisted(store, state, context);
     this.#conclude(store, state, search, context);
   }
 
@@ -272,24 +284,25 @@ export class Searches {
       const answer = state.answers.get(peer)?.state;
       const isSilent = state.unanswered.has(peer);
       const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
-      if (answer === "closed" || isSlow) continue;
+      if (answer === "closed" || answer === "full" || isSlow) continue;
       if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
         this.#ask(store, state, peer, isThorough && answer === "complete", context);
       }
-      if (isSilent) continue;
-      // The ancestor's time limit also ends this search.
-      if (answer === "searching") state.since = context.now;
-      return true;
+      if (!isSilent) return true;
     }
     return false;
   }
 
-  #askAll(store: string, state: SearchState, isThorough: boolean, context: InputContext): void {
-    const { replicas, unlisted, compare } = this.#parts;
-    const awaited = replicas.possible(store).filter((peer) => {
-      const answer = state.answers.get(peer)?.state;
-      return state.unanswered.has(peer) || (answer !== "searching" && answer !== "closed");
-    });
+  /** Asks those of these members that have not confirmed yet that they lack the contents. */
+  #askAll(
+    store: string,
+    state: SearchState,
+    members: readonly PeerId[],
+    context: InputContext,
+  ): void {
+    const { replicas } = this.#parts;
+    const awaited = members.filter((peer) => !lacksContents(state, peer));
+    const isThorough = state.tries % THOROUGH_EVERY === 0 || this.#isReceiving(store, context);
     const rankOf = (peer: PeerId): number =>
       2 * (state.unanswered.get(peer) ?? 0) + Number(!replicas.isNear(peer));
     state.awaited = new Set(awaited);
@@ -298,7 +311,11 @@ export class Searches {
     for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
       this.#ask(store, state, peer, isThorough && i < ASKED.posted, context);
     }
-    // Unlisted members get a comparison instead of a question: each in turn, and more in each try.
+  }
+
+  /** Unlisted members get a comparison instead of a question: each in turn, and more in each try. */
+  #compareUnlisted(store: string, state: SearchState, context: InputContext): void {
+    const { unlisted, compare } = this.#parts;
     if (state.unlisted.length === 0)
       state.unlisted = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const next = state.unlisted.splice(
@@ -315,39 +332,53 @@ export class Searches {
     isPosted: boolean,
     context: InputContext,
   ): void {
-    const seek: Seek = { type: "seek", store, isChosen: false };
+    const seek: Seek = { type: "seek", store, isChosen: false, gap: "" };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
     send(peer, seek, context, isPosted);
   }
 
-  /** If all replicas search, none has more than its snapshot and its first writes. The one with the most goes first. */
+  /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
   #conclude(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
     const { replicas, unlisted } = this.#parts;
     if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
     if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.busyUntil)) return;
+    this.#askAll(store, state, replicas.candidates(), context);
+    if (state.awaited.size > 0) return;
     const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
     const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
     if (search.others() < length && !hasAskedAll) return;
     const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
-    const [richest] = replicas.possible(store).toSorted((a, b) => rowsOf(b) - rowsOf(a));
+    const [richest] = [...state.answers.keys()]
+      .filter((peer) => replicas.isMember(peer))
+      .sort((a, b) => rowsOf(b) - rowsOf(a));
     if (richest === undefined || rowsOf(richest) <= search.rows()) {
-      return this.#end(store, state, context);
+      return this.#end(store, state, gapOf(state, search), context);
     }
     state.awaited.add(richest);
-    send(
-      richest,
-      { type: "seek", store, isChosen: true },
-      context,
-      state.tries % THOROUGH_EVERY === 0,
-    );
+    state.chosen = richest;
+    const seek: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
+    send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
   }
 
-  #end(store: string, state: SearchState, context: InputContext): void {
+  #end(store: string, state: SearchState, gap: SearchGap | undefined, context: InputContext): void {
     this.closed(store);
     const search = this.#searchOf(store) as StoreSearch;
-    const lostRows = search.isFull() ? 0 : Math.max(0, state.mostRows - search.rows());
-    search.end(this.#parts.turn(store, context), lostRows);
+    const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
+    if (search.isOn() || gap !== undefined)
+      search.end(this.#parts.turn(store, context), lostRows, gap);
     this.#answerAskers(store, state, context);
+  }
+
+  #reportWait(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+    const { peers, replicas, turn } = this.#parts;
+    const asked = [...new Set([...state.unanswered.keys(), ...state.answers.keys()])];
+    const awaited = asked.filter((peer) => replicas.isMember(peer) && !lacksContents(state, peer));
+    const names = awaited.map((peer) => peers.nameOf(peer));
+    if (names.length > 0) search.waits?.(turn(store, context), names);
+  }
+
+  #isReceiving(store: string, { now }: InputContext): boolean {
+    return this.#searchOf(store)?.isReceiving(now) === true;
   }
 
   #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
@@ -356,12 +387,46 @@ export class Searches {
   }
 
   #answer(store: string): Sought {
-    const phase = this.states.get(store)?.phase ?? "complete";
-    if (phase === "givenUp" || this.#parts.stores.get(store) === undefined) {
-      return { type: "sought", store, state: "closed", rows: 0 };
-    }
-    return { type: "sought", store, state: phase, rows: this.#searchOf(store)?.rows() ?? 0 };
+    if (this.#parts.stores.get(store) === undefined) return { ...CLOSED, store };
+    const search = this.#searchOf(store);
+    const state = this.states.get(store)?.phase ?? "complete";
+    const ended = search?.gap?.() ?? "";
+    const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
+    return { type: "sought", store, state, rows: search?.rows() ?? 0, gap };
   }
+}
+
+const CLOSED = { type: "sought", state: "closed", rows: 0, gap: "" } as const;
+
+/** Whether the latest answer of a member says that it has no complete copy. */
+function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): boolean {
+  const answer = answers.get(peer)?.state;
+  return (
+    !unanswered.has(peer) && (answer === "searching" || answer === "closed" || answer === "full")
+  );
+}
+
+/** The gap of a copy from a replica that has named this gap. */
+function inherited(gap: string): SearchGap | undefined {
+  if (gap === "") return undefined;
+  return gap === "unreached" ? gap : "lost";
+}
+
+/** A member that has gone may have transferred the contents to a member that has already answered. */
+function askAgain(state: SearchState): void {
+  [state.awaited, state.queue] = [undefined, []];
+  state.answers.clear();
+}
+
+/** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
+function noteLoss(state: SearchState, peer: PeerId): void {
+  const answer = state.answers.get(peer);
+  if (answer === undefined || answer.rows > 0) state.doubt = "lost";
+}
+
+/** What a search lacks that ends without a complete replica. */
+function gapOf({ mostRows, doubt }: SearchState, search: StoreSearch): SearchGap | undefined {
+  return mostRows > search.rows() ? "lost" : doubt;
 }
 
 /** In a datagram, unless the session is asked for or goes round a broken link. */
@@ -379,10 +444,12 @@ function newSearchState(): SearchState {
   return {
     phase: "opening",
     dueAt: NEVER,
-    since: NEVER,
     tries: 0,
     hasLost: false,
     hasCompared: false,
+    doubt: undefined,
+    sourceGap: undefined,
+    chosen: NO_PEER,
     mostRows: 0,
     answers: new Map(),
     unanswered: new Map(),

@@ -144,6 +144,12 @@ export interface StoreSummary {
   agreed(holder: string, wallMs: number, turn: StoreTurn): void;
 }
 
+/**
+ * Why a search has ended with contents that may be incomplete: the store is `full`, a replica was `lost`, or the node has `unreached`
+ * seeds or listed instances.
+ */
+export type SearchGap = "full" | "lost" | "unreached";
+
 /** A store that looks for its contents at other nodes after it was opened. */
 export interface StoreSearch {
   /** Whether it still looks for them. */
@@ -160,8 +166,15 @@ export interface StoreSearch {
   rows(): number;
   /** How many nodes have shown in a comparison that they search too, and have nothing more. */
   others(): number;
-  /** No other node has the contents. `lostRows`: a replica that has gone had so many rows more. */
-  end(turn: StoreTurn, lostRows?: number): void;
+  /**
+   * Ends the search. Without a `gap`, no other member has more. `lostRows`: a replica that has gone had so many rows more. With a
+   * `gap`, it is also called after a comparison has ended the search.
+   */
+  end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
+  /** The gap with which its search has ended. @default none */
+  gap?(): SearchGap | undefined;
+  /** The search has waited a minute for these members, and continues. */
+  waits?(turn: StoreTurn, members: readonly string[]): void;
 }
 
 /** Whether a store may have the only copy of some contents. @internal */
@@ -306,7 +319,13 @@ export type AntiEntropyCommand =
       readonly peer?: PeerId;
     }
   /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
-  | { readonly type: "search"; readonly id: number; readonly store: string }
+  | {
+      readonly type: "search";
+      readonly id: number;
+      readonly store: string;
+      /** Whether there may be instances that this node has not reached. @default false */
+      readonly hasUnreached?: boolean;
+    }
   /**
    * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
    * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.

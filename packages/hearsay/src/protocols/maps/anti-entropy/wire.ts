@@ -12,8 +12,8 @@
  *     08 65 06 [store, delta, reach, ticket]    change      for the replicas within `reach`; with a ticket, answered like an offer
  *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these replicas have it
  *     08 65 08 [id, holders, refusals]          changeEcho
- *     08 65 09 [store, is chosen]               seek        does the receiver have the contents?
- *     08 65 0a [store, state, rows]             sought
+ *     08 65 09 [store, is chosen, gap]          seek        does the receiver have the contents?
+ *     08 65 0a [store, state, rows, gap]        sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
  *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
  *     08 65 0d [store, ticket, state]           handOverAnswer
@@ -207,11 +207,16 @@ const TYPES = [
     holders: uint32(),
     refusals: uint32(),
   }),
-  channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", { store: NAME, isChosen: bool() }),
+  channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", {
+    store: NAME,
+    isChosen: bool(),
+    gap: text(16),
+  }),
   channelMessage<Sought>(ANTI_ENTROPY_CHANNEL, 10, "sought", {
     store: NAME,
     state: text(16),
     rows: COUNT,
+    gap: text(16),
   }),
   channelMessage<Summary>(ANTI_ENTROPY_CHANNEL, 11, "summary", {
     wallMs: COUNT,

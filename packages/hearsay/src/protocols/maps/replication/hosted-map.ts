@@ -3,13 +3,15 @@
  *
  *     open ──▶ read the snapshot ──▶ load ──▶ the node has joined ──▶ search ──▶ take up ──▶ ready
  *
+ * A map that is closed before its search has ended is _abandoned_: its snapshot is still written, but it never becomes ready.
+ *
  * The machine searches for another replica: see `protocols/maps/anti-entropy/searches.ts`.
  *
  * The store takes up its snapshot after a first comparison: it then knows what others have deleted, and deleted keys
  * stay deleted.
  * @module
  */
-import { later, NEVER } from "../../../core/kernel/index.ts";
+import { HearsayError, later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { storeNameOf } from "./kinds/names.ts";
 import type { KindNames } from "./kinds/map-kind.ts";
@@ -24,7 +26,7 @@ import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export const ASK_MS = 200;
 /** The pause between checks grows to one round. Events end it sooner. */
 const LONGEST_PAUSE_MS = 1000;
-/** How long a snapshot waits for a first comparison. Three rounds. */
+/** Without a search, how long a snapshot waits for a first comparison. Three rounds. */
 const SNAPSHOT_WAIT_MS = 3000;
 
 /** @internal */
@@ -40,17 +42,21 @@ export interface HostedMapOptions {
    * comparisons of every interval. @default true
    */
   readonly searches?: boolean;
+  /** Whether there may be instances that the node has not reached. @default there are none */
+  readonly hasUnreached?: () => boolean;
 }
 
 export class HostedMap {
   readonly kind: KindNames;
   /** Its name in the cluster. */
   readonly store: string;
+  readonly #name: string;
   readonly #host: MapHost;
   readonly #options: HostedMapOptions;
   readonly #onReady: (error?: Error) => void;
   #state: "new" | "opening" | "open" | "failed" = "new";
   #isEnding = false;
+  #isAbandoned = false;
   /** Ends the pause between two checks. */
   #hurry: (() => void) | undefined;
   /** Changes of the store that its snapshot has. */
@@ -72,6 +78,7 @@ export class HostedMap {
   ) {
     this.kind = kind;
     this.store = storeNameOf(kind, name);
+    this.#name = name;
     this.#host = host;
     this.#options = options;
     this.#onReady = onReady;
@@ -82,9 +89,9 @@ export class HostedMap {
     return this.#state === "opening";
   }
 
-  /** Whether the map has been opened. */
+  /** Whether the map has been opened, and its search has ended. */
   get isReady(): boolean {
-    return this.#state === "open";
+    return this.#state === "open" && !this.#isAbandoned;
   }
 
   /** Changes of the store that its snapshot has. */
@@ -202,12 +209,12 @@ export class HostedMap {
       this.#when(knowsMembers, () => this.#search());
     };
     const store = this.#host.store(this.store);
-    const { snapshots, isAlone } = this.#host;
+    const { snapshots } = this.#host;
     if (store === undefined || snapshots === undefined) return next();
     snapshots.read(store, (saved) => {
       this.#isUnread = saved === "unreadable";
       if (typeof saved === "string") return next();
-      const patienceMs = isAlone ? 0 : SNAPSHOT_WAIT_MS;
+      const patienceMs = this.#options.searches === false ? SNAPSHOT_WAIT_MS : Infinity;
       this.#mutate({ type: "load", saved, patienceMs }, next);
     });
   }
@@ -230,11 +237,15 @@ export class HostedMap {
     const { store: name } = this;
     const isOver = (): boolean => this.#host.store(name)?.search.isOn !== true;
     const finish = (): void => {
-      if (isOver() && this.#host.store(name)?.isLoading !== true) return this.#settle();
-      this.#mutate({ type: "takeUp" }, () => this.#settle());
+      const store = this.#host.store(name);
+      this.#isAbandoned = store?.search.isOn !== false;
+      if (store?.isLoading !== true) return this.#settle();
+      // An abandoned store keeps searching, so that no other node takes it for a complete copy.
+      this.#mutate({ type: "takeUp", keepsSearching: true }, () => this.#settle());
     };
     if (this.#isEnding) return finish();
-    this.#command({ type: "search", store: name }, () => this.#when(isOver, finish));
+    const hasUnreached = this.#options.hasUnreached?.() === true;
+    this.#command({ type: "search", store: name, hasUnreached }, () => this.#when(isOver, finish));
   }
 
   /** Goes on when the condition holds, or the map ends. */
@@ -251,7 +262,9 @@ export class HostedMap {
 
   #settle(error?: Error): void {
     this.#state = error === undefined ? "open" : "failed";
-    this.#onReady(error);
+    if (error !== undefined || !this.#isAbandoned) return this.#onReady(error);
+    const message = `${JSON.stringify(this.#name)} was closed before it had a complete copy, because its node is shutting down`;
+    this.#onReady(new HearsayError("ERR_STATE", message));
   }
 
   #mutate(mutation: MapMutation, next: () => void): void {

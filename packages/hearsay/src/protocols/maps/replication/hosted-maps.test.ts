@@ -26,8 +26,6 @@ interface Timer {
 /** A host whose time the test moves, and whose other nodes answer a comparison when the test says so. */
 class Host implements MapHost {
   readonly isAlone: boolean;
-  isJoining = false;
-  others: number | undefined;
   snapshots: MapSnapshots | undefined;
   /** As the machine's event of a change. */
   onChange: (store: string) => void = () => {};
@@ -140,16 +138,14 @@ class Disk implements MapSnapshots {
 
 interface Scene extends Partial<HostedMapsOptions> {
   readonly isAlone?: boolean;
-  readonly others?: number;
   readonly refusal?: HearsayError;
   /** Whether there are snapshots, from the beginning or after the start. */
   readonly disk?: "full" | "empty";
 }
 
 /** A node that has begun to open one map. */
-function scene({ isAlone = false, others, refusal, disk: content, ...options }: Scene = {}) {
+function scene({ isAlone = false, refusal, disk: content, ...options }: Scene = {}) {
   const host = new Host(isAlone, refusal);
-  host.others = others;
   const disk = new Disk();
   if (content === "full") host.snapshots = disk;
   const outcomes: (Error | "ready")[] = [];
@@ -180,17 +176,17 @@ describe("a hosted map", () => {
   });
 
   test("is searched for when the node has joined", () => {
-    const { host, maps } = scene({ others: 0 });
-    [host.others, host.isJoining] = [1, true];
-    host.run(1000);
+    let isReady = false;
+    const { host, maps } = scene({ isNodeReady: () => isReady });
+    host.run(60_000);
     expect(host.commands).not.toContain("search");
-    host.isJoining = false;
+    isReady = true;
     maps.joined();
     expect(host.commands).toContain("search");
   });
 
   test("is searched for after three seconds in which the node has found no member", () => {
-    const { host } = scene({ others: 0 });
+    const { host } = scene({ isNodeReady: () => false, maxJoinMs: 3000 });
     host.run(2999);
     expect(host.commands).not.toContain("search");
     host.run(1);
@@ -202,6 +198,14 @@ describe("a hosted map", () => {
     host.run(4000);
     expect(outcomes).toEqual(["ready"]);
     expect(host.commands).toEqual(["clock", "open"]);
+  });
+
+  test("that ends during its search is not ready, and is no source for others", () => {
+    const { host, disk, maps, outcomes } = scene({ disk: "full" });
+    disk.finish();
+    maps.end(() => {});
+    expect(outcomes).toMatchObject([{ code: "ERR_STATE" }]);
+    expect([maps.isReady("map"), host.store("map")?.search.isOn]).toEqual([false, true]);
   });
 
   test("that the machine refuses reports why", () => {
@@ -287,7 +291,7 @@ describe("the snapshot of a map", () => {
     expect(disk.written).toEqual([["a"], ["kept"]]);
   });
 
-  test("is written once more when the node ends, after the map has become ready", () => {
+  test("is written once more when the node ends, after it has been read", () => {
     const { host, disk, maps } = scene({ disk: "full" });
     host.set("a");
     let isOver = false;

@@ -20,8 +20,10 @@ import type { MapHost } from "./map-host.ts";
 export interface HostedMapsOptions extends HostedMapOptions {
   /** Ms between two snapshots of a map that changes. */
   readonly everyMs: number;
-  /** With discovery, only the node knows when it has found its cluster. Call `joined` then. */
+  /** Whether the node knows its cluster. Call `joined` when that changes. @default it does */
   readonly isNodeReady?: () => boolean;
+  /** Ms from the start after which maps no longer wait for that, unless the node is overloaded. @default no limit */
+  readonly maxJoinMs?: number;
 }
 
 /**
@@ -31,11 +33,6 @@ export interface HostedMapsOptions extends HostedMapOptions {
 const CLOCK_MS = 5000;
 /** From a first change to the snapshot: changes that come together are written together. */
 const SOON_MS = 100;
-/**
- * A node with seeds that has found no member counts as alone after this time, unless it is
- * overloaded. A second more than the wait for the first join.
- */
-const ALONE_AFTER_MS = 3000;
 
 export class HostedMaps {
   readonly #host: MapHost;
@@ -85,25 +82,20 @@ export class HostedMaps {
   start(): void {
     this.#isRunning = true;
     this.#tick();
-    this.#aloneAt = later(this.#host.now(), ALONE_AFTER_MS);
+    this.#aloneAt = later(this.#host.now(), this.#options.maxJoinMs ?? Infinity);
     for (const map of this.#maps.values()) map.open(() => this.knowsMembers);
     this.#lag.watch();
   }
 
   /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
   get knowsMembers(): boolean {
-    if (this.#options.isNodeReady !== undefined) return this.#options.isNodeReady();
-    const host = this.#host;
-    this.#hasWaited ||= host.now() >= this.#aloneAt && !this.#lag.isBusy;
-    if (this.#hasWaited || host.isAlone) return true;
-    return host.others !== 0 && host.isJoining !== true;
+    this.#hasWaited ||= this.#host.now() >= this.#aloneAt && !this.#lag.isBusy;
+    return this.#hasWaited || this.#options.isNodeReady?.() !== false;
   }
 
-  /** A member has joined. */
+  /** The node has become ready. */
   joined(): void {
-    const isEarly = !this.#hasWaited && (this.#host.now() < this.#aloneAt || this.#lag.isBusy);
-    if (isEarly || this.#options.isNodeReady !== undefined)
-      for (const map of this.#maps.values()) map.hurry();
+    for (const map of this.#maps.values()) map.hurry();
   }
 
   /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */

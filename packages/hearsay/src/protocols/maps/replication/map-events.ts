@@ -5,6 +5,7 @@
  *
  * @module
  */
+import type { SearchGap } from "../anti-entropy/index.ts";
 import type { Delta } from "../crdt/index.ts";
 import type { Shortage } from "./shortage.ts";
 
@@ -49,8 +50,8 @@ export type MapMutation =
    * were deleted meanwhile; or after `patienceMs` without a comparison.
    */
   | { readonly type: "load"; readonly saved: Delta<unknown>; readonly patienceMs: number }
-  /** Takes up the loaded snapshot now, without waiting for a comparison, and no longer searches. */
-  | { readonly type: "takeUp" }
+  /** Takes up the loaded snapshot now, without waiting for a comparison. It ends the search, unless `keepsSearching` is set. */
+  | { readonly type: "takeUp"; readonly keepsSearching?: boolean }
   /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
@@ -113,8 +114,15 @@ export type MapEvent =
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
   /** No other node has more of the map, or there is no room for it. */
   | { readonly type: "mapSearchEnded"; readonly map: string }
-  /** The search has ended without rows that another replica had. */
-  | { readonly type: "mapPartial"; readonly map: string; readonly lostRows: number }
+  /** The search has ended with contents that may be incomplete. `lostRows` is 0 if the number is unknown. */
+  | {
+      readonly type: "mapPartial";
+      readonly map: string;
+      readonly lostRows: number;
+      readonly gap?: SearchGap;
+    }
+  /** The search has waited a minute for these members. */
+  | { readonly type: "mapWaits"; readonly map: string; readonly members: readonly string[] }
   /** The node knows the stores of all members that answer. */
   | { readonly type: "storesListed" }
   /** This node's clock differs from the others by more than clocks may, or no longer does. */

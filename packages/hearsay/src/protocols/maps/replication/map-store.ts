@@ -110,7 +110,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** A snapshot that waits for the first comparison. */
   private loaded: LoadedSnapshot | undefined;
   /** Whether the application knows that the map is full. */
-  private isReportedFull = false;
+  isReportedFull = false;
   private offMs = 0;
 
   /**
@@ -243,7 +243,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         if (this.isInStep) this.#takeUp(turn);
         return undefined;
       case "takeUp":
-        this.search.end();
+        if (asked.keepsSearching !== true) this.search.end();
         this.#takeUp(turn);
         return undefined;
       case "agreed":
@@ -302,6 +302,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const fitting = room.admit(alive, map);
     const isWhole = fitting.length === alive.length;
     const gained = this.#merge(fitting, isWhole ? context : [], turn);
+    if (!isWhole && this.#pruneSnapshot()) {
+      room.lacked = 0;
+      return this.takeRows(given, turn, context) || gained;
+    }
     if (!isWhole) {
       forgetting.refused();
       for (let i = fitting.length; i < alive.length; i++) turn.drop("tooManyBytes");
@@ -444,6 +448,15 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
     if (gained) this.copies.custody.accept(turn.now);
     turn.notify<MapEvent>({ type: "mapLoaded", map: name });
+  }
+
+  /** Frees the room of the snapshot's rows that other nodes have sent or replaced meanwhile. Returns whether there were any. */
+  #pruneSnapshot(): boolean {
+    if (this.loaded === undefined) return false;
+    const { saved, until } = this.loaded;
+    const rows = saved.rows.filter((row) => !this.map.covers(row));
+    this.#hold({ saved: { ...saved, rows }, until });
+    return rows.length < saved.rows.length;
   }
 
   #hold(loaded: LoadedSnapshot | undefined): void {

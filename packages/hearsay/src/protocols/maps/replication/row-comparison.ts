@@ -258,11 +258,16 @@ function searchOf(store: MapStore): StoreSearch {
     isFull: () => store.map.isFull || store.room.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
     others: () => store.search.others,
-    end(turn, lostRows = 0) {
+    gap: () => store.search.gap,
+    end(turn, lostRows = 0, gap) {
+      store.search.gap = gap;
       store.mutate({ type: "takeUp" } satisfies MapMutation, turn);
+      // A store that has reported `mapFull` has said so already.
+      if (gap !== undefined && (gap !== "full" || !store.isReportedFull))
+        turn.notify<MapEvent>({ type: "mapPartial", map: store.name, lostRows, gap });
       turn.notify<MapEvent>({ type: "mapSearchEnded", map: store.name });
-      if (lostRows > 0) turn.notify<MapEvent>({ type: "mapPartial", map: store.name, lostRows });
     },
+    waits: (turn, members) => turn.notify<MapEvent>({ type: "mapWaits", map: store.name, members }),
   };
 }
 

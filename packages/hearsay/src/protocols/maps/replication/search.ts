@@ -8,10 +8,14 @@
  * @module
  */
 
+import type { SearchGap } from "../anti-entropy/index.ts";
+
 export class Search {
   /** Whether the application waits for the contents at all. */
   readonly isWanted: boolean;
   isOn: boolean;
+  /** Why the first copy may be incomplete. */
+  gap: SearchGap | undefined = undefined;
   /** Nodes that search too, and had nothing more than this one. */
   private readonly searching = new Set<string>();
 

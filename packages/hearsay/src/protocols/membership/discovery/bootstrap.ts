@@ -2,12 +2,13 @@
  * Asks a provider for instances, joins them, and decides when this node knows its cluster.
  *
  *     forming ── has exchanged state with a member that is not forming ───────────────▶ joined
- *        ├────── after 5 s, all listed addresses are tried, and there are members ────▶ joined
+ *        ├────── after 5 s, there are members, and no listed address is silent ───────▶ joined
  *        ├────── nothing but this node is listed for 5 s ─────────────────────────────▶ first
- *        └────── listed ones are silent, or the provider fails ── aloneAfterMs ──▶ alone, and still forming
+ *        └────── listed ones are silent, or the provider fails ── aloneAfterMs ──▶ joined if there are members, else alone
  *
  * Providers lag: instances that start together see empty or partial lists, and meet in small groups. No group may act before the
- * lists are whole, so a member that is forming itself is no proof of a cluster.
+ * lists are whole, so a member that is forming itself is no proof of a cluster. A silent instance may be the only one that has
+ * the data, so a group waits for it as a single node does.
  * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
  * @module
  */
@@ -22,7 +23,13 @@ export type BootstrapInput =
   | { readonly type: "listed"; readonly addresses: readonly Address[]; readonly isWhole: boolean }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
-  | { readonly type: "joinEnded"; readonly address: Address; readonly hasAnswered: boolean }
+  /** `isSilent`: the join has timed out or was cut off, so a process may be there. */
+  | {
+      readonly type: "joinEnded";
+      readonly address: Address;
+      readonly hasAnswered: boolean;
+      readonly isSilent: boolean;
+    }
   /** The program has joined a member by itself. */
   | { readonly type: "joinedByHand" };
 
@@ -34,8 +41,8 @@ export interface BootstrapEffects {
   join(address: Address): void;
   /** The first answer has come, and its first joins are over. */
   tried(): void;
-  /** Only `alone` is followed by another. */
-  ready(by: "joined" | "first" | "alone"): void;
+  /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
+  ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
   /** This node knows no member, and these listed addresses have failed. */
   unanswered(addresses: readonly Address[], retryMs: number): void;
   /** The provider has never listed anything, not even this node. */
@@ -111,12 +118,12 @@ export class Bootstrap {
         return this.#onTimeout(members, now, effects);
       case "listed":
         this.#onListed(input.addresses, input.isWhole, members, now, effects);
-        return this.#advance(members, rng, effects);
+        return this.#advance(members, now, rng, effects);
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
       case "joinEnded":
-        this.#onJoinEnded(input.address, input.hasAnswered, members, now, effects);
-        return this.#advance(members, rng, effects);
+        this.#onJoinEnded(input, members, now, effects);
+        return this.#advance(members, now, rng, effects);
       case "joinedByHand":
         return this.#form("joined", effects);
       default:
@@ -127,8 +134,8 @@ export class Bootstrap {
   #onTimeout(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     if (now >= this.#aloneAt) {
       this.#aloneAt = NEVER;
-      if (members.length > 0) this.#form("joined", effects);
-      else effects.ready((this.#phase = "alone"));
+      if (members.length > 0) this.#form("joined", effects, true);
+      else effects.ready((this.#phase = "alone"), false);
     }
     if (now < this.#dueAt) return;
     if (!this.#isAsking) return this.#ask(members, now, effects);
@@ -172,7 +179,7 @@ export class Bootstrap {
     this.#firstAt = NEVER;
     effects.tried();
     // Others may have found this node.
-    if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects);
+    if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects, true);
     this.#awaitNext(members, now, effects);
   }
 
@@ -195,19 +202,21 @@ export class Bootstrap {
   }
 
   #onJoinEnded(
-    address: Address,
-    hasAnswered: boolean,
+    { address, hasAnswered, isSilent }: Extract<BootstrapInput, { type: "joinEnded" }>,
     members: readonly KnownMember[],
     now: Instant,
     effects: BootstrapEffects,
   ): void {
     const candidates = this.#candidates;
-    candidates.end(address, hasAnswered ? (members.length > 0 ? "alias" : "own") : "failed");
+    const failure = isSilent ? "silent" : "failed";
+    candidates.end(address, hasAnswered ? (members.length > 0 ? "alias" : "own") : failure);
     if (hasAnswered && members.length > 0) {
       effects.tried();
       const partners = members.filter((member) => member.address === address);
-      const isFormed = (partners.length > 0 ? partners : members).some((one) => !one.isForming);
-      if (isFormed) this.#form("joined", effects);
+      // Behind a second address, the partner may be any member.
+      const possible = partners.length > 0 ? partners : members;
+      const isFormed = possible.every((one) => !one.isForming && one.wasForming !== true);
+      if (isFormed) this.#form("joined", effects, candidates.hasSilent);
     } else if (candidates.areTried) {
       effects.tried();
       const isLate = now >= this.#startedAt + MARGIN_MS;
@@ -216,7 +225,12 @@ export class Bootstrap {
     }
   }
 
-  #advance(members: readonly KnownMember[], rng: Rng, effects: BootstrapEffects): void {
+  #advance(
+    members: readonly KnownMember[],
+    now: Instant,
+    rng: Rng,
+    effects: BootstrapEffects,
+  ): void {
     const candidates = this.#candidates;
     const isFormed = this.#phase === "formed";
     candidates.removeMembers(members);
@@ -226,15 +240,20 @@ export class Bootstrap {
     if (members.length === 0) {
       if (this.#listedAt >= this.#firstAt) this.#form("first", effects);
     } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {
-      this.#form("joined", effects);
+      const { hasSilent } = candidates;
+      // With `aloneAfterMs: Infinity`, one dead host in the list must not block a cluster forever.
+      const isOver =
+        this.#phase === "alone" ||
+        (this.#aloneAt === NEVER && now >= this.#startedAt + STARTING_MS);
+      if (!hasSilent || isOver) this.#form("joined", effects, hasSilent);
     }
   }
 
-  #form(by: "joined" | "first", effects: BootstrapEffects): void {
+  #form(by: "joined" | "first", effects: BootstrapEffects, hasUnreached = false): void {
     if (this.#phase === "formed") return;
     this.#phase = "formed";
     this.#aloneAt = NEVER;
-    effects.ready(by);
+    effects.ready(by, hasUnreached);
   }
 }
 

@@ -9,10 +9,16 @@ export interface KnownMember {
   readonly address: Address;
   /** It does not know its cluster yet. */
   readonly isForming: boolean;
+  /** It was forming when it last sent its list of members to this node. */
+  readonly wasForming?: boolean;
 }
 
-/** `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
-type Outcome = "untried" | "failed" | "own" | "alias";
+/** `silent`: a process may be there, unlike with `failed`. `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
+type Outcome = "untried" | "silent" | "failed" | "own" | "alias";
+
+function isFailure(outcome: Outcome): boolean {
+  return outcome === "failed" || outcome === "silent";
+}
 
 export class Candidates {
   #outcomes = new Map<Address, Outcome>();
@@ -30,8 +36,12 @@ export class Candidates {
     return ![...this.#outcomes.values()].includes("untried");
   }
 
+  get hasSilent(): boolean {
+    return [...this.#outcomes.values()].includes("silent");
+  }
+
   get failed(): Address[] {
-    return [...this.#outcomes].filter(([, outcome]) => outcome === "failed").map(([one]) => one);
+    return [...this.#outcomes].filter(([, outcome]) => isFailure(outcome)).map(([one]) => one);
   }
 
   /** Follows a new list. */
@@ -42,7 +52,7 @@ export class Candidates {
     };
     this.#outcomes = new Map(listed.map((address) => [address, outcomeOf(address)]));
     this.#due = [...this.#outcomes]
-      .filter(([, outcome]) => outcome === "untried" || outcome === "failed")
+      .filter(([, outcome]) => outcome === "untried" || isFailure(outcome))
       .map(([address]) => address);
   }
 

@@ -179,6 +179,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   private readonly gossiper: Gossiper;
   private readonly pushPull: PushPull;
   private readonly joins: Joins;
+  /** While this node is forming: the members that were forming too in the state that they last sent. Gossip can overtake that state. */
+  private readonly formingPartners = new Set<Address>();
   private readonly healer: Healer;
   private readonly leaves: WaitingCommands = { ids: [], deadline: NEVER };
   private readonly updates: WaitingCommands = { ids: [], deadline: NEVER };
@@ -369,12 +371,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   }
 
   /** The other living members, for discovery. @internal */
-  livingPeers(): { readonly address: Address; readonly isForming: boolean }[] {
+  livingPeers(): {
+    readonly address: Address;
+    readonly isForming: boolean;
+    readonly wasForming: boolean;
+  }[] {
     const self = this.self.member;
     return this.table
       .all()
       .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
-      .map(({ address, meta }) => ({ address, isForming: (channelsIn(meta) & FORMING) !== 0 }));
+      .map(({ address, meta }) => ({
+        address,
+        isForming: hasFormingTag(meta),
+        wasForming: this.formingPartners.has(address),
+      }));
   }
 
   /** How many of `members()` are in each state. @internal */
@@ -649,11 +659,19 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #handleMerged({ rows, application }: RemoteState, from: Address, joining: boolean): void {
     if (joining) this.claims.handleFirstState(rows, from);
+    if (joining && (this.channels & FORMING) !== 0) this.#notePartner(rows, from);
     const peer = this.table.at(from)?.peer ?? NO_PEER;
     const healing = joining && !this.joins.isContacting(from);
     this.#call.effects.signal({ type: "stateMerged", peer, joining, healing, application });
     // Streams that others have opened come from no member's address.
     if (joining && peer !== NO_PEER) this.claims.announceToSome(from);
+  }
+
+  #notePartner(rows: RemoteState["rows"], from: Address): void {
+    const name = this.table.at(from)?.name;
+    const meta = rows.find((row) => row.name === name)?.meta;
+    if (meta !== undefined && hasFormingTag(meta)) this.formingPartners.add(from);
+    else this.formingPartners.delete(from);
   }
 
   #handleExchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, to: Address): void {
@@ -771,6 +789,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #formed(): void {
     if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
+    this.formingPartners.clear();
     this.channels = (this.channels & ~FORMING) as ChannelSet;
     this.claims.updateSelf(ownMeta(this.tags, this.channels, this.#cluster));
   }
@@ -813,4 +832,8 @@ function refuseTooMany(command: string, waiting: number): void {
   if (waiting < MAX_WAITING_COMMANDS) return;
   const message = `${command}: ${MAX_WAITING_COMMANDS} of them are under way already`;
   throw new HearsayError("ERR_QUEUE_FULL", message);
+}
+
+function hasFormingTag(meta: Uint8Array): boolean {
+  return (channelsIn(meta) & FORMING) !== 0;
 }
