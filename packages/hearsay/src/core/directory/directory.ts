@@ -348,8 +348,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     }
   }
 
-  #onSignal({ type, peer }: NodeSignal, context: DirectoryContext): void {
-    if (type === "peerDown") this.#onDown(peer, context);
+  #onSignal(signal: NodeSignal, context: DirectoryContext): void {
+    const { type, peer } = signal;
+    if (type === "peerDown") this.#onDown(peer, signal.reason !== "left", context);
     else if (type === "peerUp" || type === "channelsLearnt") this.#onUp(peer, context);
   }
 
@@ -357,7 +358,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     const name = this.#peers.nameOf(peer);
     const known = this.ring.named(name);
     if (known === peer && this.#peers.understands(peer, HAS_DIRECTORY)) return;
-    if (known !== undefined) this.#onDown(known, context);
+    if (known !== undefined) this.#onDown(known, false, context);
     this.ring.remove(peer);
     if (name === this.own.member || !this.ring.add(peer)) return;
     // No member knows the names that this node declared while it was alone.
@@ -368,12 +369,12 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (this.roundAt !== NEVER) this.#checkSoon(context.now);
   }
 
-  #onDown(peer: PeerId, context: DirectoryContext): void {
+  #onDown(peer: PeerId, hasFailed: boolean, context: DirectoryContext): void {
     const wasListed = this.ring.has(peer);
     this.ring.remove(peer);
     if (!wasListed) return;
     const name = this.#peers.nameOf(peer);
-    this.table.detach(name, context);
+    this.table.detach(name, hasFailed, context);
     this.missing.review(name);
     this.missing.onAnswered(peer, true, context.now);
     // A neighbour that returns counts as new.

@@ -115,10 +115,10 @@ export class DirectoryTable {
   }
 
   /** The member is gone. */
-  detach(member: string, context: DirectoryContext): void {
+  detach(member: string, hasFailed: boolean, context: DirectoryContext): void {
     const row = this.rows.get(member);
     if (row === undefined) return;
-    this.#unlist(row.peer, [...row.keys], context);
+    this.#unlist(row.peer, [...row.keys], hasFailed, context);
     this.#update(member, row, row.version, NO_PEER);
     this.#setAbsent(member, context.now);
   }
@@ -160,7 +160,7 @@ export class DirectoryTable {
 
   #close(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
     const closed = keys.filter((key) => row.keys.delete(key));
-    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, context);
+    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, false, context);
   }
 
   #list(peer: PeerId, keys: readonly string[], context: DirectoryContext): void {
@@ -171,10 +171,15 @@ export class DirectoryTable {
       if (others === undefined) this.index.set(key, alone);
       else if (!others.includes(peer)) this.index.set(key, others.concat(peer));
     }
-    report(peer, keys, true, context);
+    report(peer, keys, { isOpen: true }, context);
   }
 
-  #unlist(peer: PeerId, keys: readonly string[], context: DirectoryContext): void {
+  #unlist(
+    peer: PeerId,
+    keys: readonly string[],
+    hasFailed: boolean,
+    context: DirectoryContext,
+  ): void {
     for (const key of keys) {
       const members = this.membersWith(key);
       const at = members.indexOf(peer);
@@ -182,7 +187,7 @@ export class DirectoryTable {
       if (members.length === 1) this.index.delete(key);
       else this.index.set(key, members.toSpliced(at, 1));
     }
-    report(peer, keys, false, context);
+    report(peer, keys, { isOpen: false, hasFailed }, context);
   }
 }
 
@@ -194,14 +199,14 @@ export function versionHash({ member, version }: RowVersion): number {
 function report(
   peer: PeerId,
   keys: readonly string[],
-  isOpen: boolean,
+  change: { readonly isOpen: boolean; readonly hasFailed?: boolean },
   context: DirectoryContext,
 ): void {
   if (keys.length === 0) return;
   for (const kind of DIRECTORY_KINDS) {
     const names = [...namesAmong(keys, kind)];
     if (names.length === 0) continue;
-    context.effects.signalDirectory({ type: "changed", kind, peer, names, isOpen });
+    context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change });
   }
 }
 

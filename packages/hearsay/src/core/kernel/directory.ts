@@ -75,6 +75,8 @@ export type DirectoryInput =
       readonly peer: PeerId;
       readonly names: readonly string[];
       readonly isOpen: boolean;
+      /** The member was declared dead. If it is only partitioned, it still has the names open. */
+      readonly hasFailed?: boolean;
     }
   /** `isSettled` may have become true; with `isFirst`, `isComplete` has. */
   | { readonly type: "settled"; readonly isFirst: boolean }

@@ -129,6 +129,12 @@ export class Grafts {
     return Math.max(head, this.gaps.get(name.id)?.history ?? 0);
   }
 
+  /** The end of the gap of a stream that has one. */
+  endOf(id: number, now: Instant): GapEnd {
+    const { head: position, number, publishedAt } = this.gaps.get(id) as Gap;
+    return { position, number, ageMs: now - publishedAt };
+  }
+
   /** The stream has gone on. */
   onProgress({ name: { id }, head }: TopicStream, now: Instant): void {
     const gap = this.gaps.size === 0 ? undefined : this.gaps.get(id);
@@ -211,10 +217,8 @@ export class Grafts {
       const stream = this.#streams.get(id);
       const gap = this.gaps.get(id) as Gap;
       if (stream === undefined) this.forget(id);
-      else if (!this.#askNext(stream, gap, context)) {
-        const { head: position, number, publishedAt } = gap;
-        lost.push([stream, { position, number, ageMs: context.now - publishedAt }]);
-      }
+      else if (!this.#askNext(stream, gap, context))
+        lost.push([stream, this.endOf(id, context.now)]);
     }
     return lost;
   }

@@ -4,7 +4,7 @@
  * A session's acknowledgement does not show that a subscriber has taken a run. It may have dropped
  * it behind a gap, or have closed the topic before it passed the run on. So a wave goes down the
  * tree of each stream for which that is possible. A subscriber echoes when it has the whole stream,
- * and fetches what it lacks while the publisher is still there.
+ * and fetches what it lacks while the publisher is still there. Flow control uses the same wave.
  * @module
  */
 import { NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
@@ -35,6 +35,8 @@ export class StreamHandOvers {
   private readonly awaited = new Map<number, AwaitedHeads>();
   /** How many waves of each command are under way. */
   private readonly tickets = new Map<number, number>();
+  /** The head that each wave of `confirm` asks about, by the id of its stream. */
+  private readonly confirming = new Map<number, number>();
 
   constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
     this.#grafts = grafts;
@@ -48,8 +50,9 @@ export class StreamHandOvers {
         effects.post(peer, { type: "streamWave", stream, head, number, ageMs, id, reach });
       },
       echo: (peer, id, _findings, context) => {
-        if (peer === NO_PEER) this.#countDown(id, context);
-        else context.effects.post(peer, { type: "streamEcho", id });
+        if (peer !== NO_PEER) context.effects.post(peer, { type: "streamEcho", id });
+        else if (id > 0) this.#countDown(id, context);
+        else this.#onConfirmed(Math.abs(id));
       },
     });
   }
@@ -64,6 +67,16 @@ export class StreamHandOvers {
     const source = { peer: NO_PEER, id: ticket, reach: EVERY_ZONE };
     for (const end of ends) this.onWave(source, end, context);
     this.#countDown(ticket, context);
+  }
+
+  /** Raises `stream.confirmed` to the current head, once the subscribers that answer have it. */
+  confirm(stream: TopicStream, context: PubSubContext): void {
+    const { id } = stream.name;
+    if (this.confirming.has(id)) return;
+    this.confirming.set(id, stream.head);
+    // Negated, to tell it from a ticket.
+    const source = { peer: NO_PEER, id: -id, reach: EVERY_ZONE };
+    this.onWave(source, streamEndOf(stream, context.now), context);
   }
 
   onWave(source: WaveSource, end: StreamEnd, context: PubSubContext): void {
@@ -87,6 +100,12 @@ export class StreamHandOvers {
 
   reviewAll(context: PubSubContext): void {
     for (const id of this.awaited.keys()) this.review(id, context);
+  }
+
+  #onConfirmed(id: number): void {
+    const stream = this.#streams.get(id);
+    if (stream !== undefined) stream.confirmed = this.confirming.get(id) as number;
+    this.confirming.delete(id);
   }
 
   #countDown(ticket: number, { effects }: PubSubContext): void {

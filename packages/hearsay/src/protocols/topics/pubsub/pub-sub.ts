@@ -29,12 +29,12 @@ import type {
   Peers,
   Rng,
   Saved,
+  SessionEnd,
   SessionInput,
   Tenant,
   TenantInput,
   TenantWire,
 } from "../../../core/kernel/index.ts";
-import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { EagerPush, feedOf } from "./eager-push.ts";
 import type {
   MessagesLost,
@@ -44,15 +44,18 @@ import type {
   RunReceived,
 } from "./events.ts";
 import { ExpectedMessages } from "./expected-messages.ts";
+import { FlowControl } from "./flow-control.ts";
 import { Grafts } from "./grafts.ts";
 import { StreamHandOvers } from "./hand-overs.ts";
 import { LazyPush } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
 import { unpackPayloads } from "./payloads.ts";
+import { StreamPublishers } from "./publishers.ts";
+import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
 import { headNumber, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
-import { TopicStreams } from "./streams.ts";
+import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { LogLimits, TopicRow } from "./streams.ts";
 import { notKept, PUB_SUB_MESSAGES } from "./wire.ts";
 import type {
@@ -88,12 +91,15 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly #self: string;
   readonly #peers: Peers;
   readonly #directory: DirectoryView;
+  readonly #flow: FlowControl;
   private readonly streams: TopicStreams;
   private readonly queues: TopicSendQueues;
   private readonly eager: EagerPush;
   private readonly lazy: LazyPush;
   private readonly grafts: Grafts;
   private readonly handOvers: StreamHandOvers;
+  private readonly publishers: StreamPublishers;
+  private readonly retention: StreamRetention;
   private readonly expected = new ExpectedMessages();
 
   /** Changes of one instant are applied together. */
@@ -117,6 +123,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.lazy = lazy;
     this.grafts = grafts;
     this.handOvers = new StreamHandOvers(streams, grafts, peers, directory);
+    this.publishers = new StreamPublishers(directory);
+    this.retention = new StreamRetention(streams, grafts, this.publishers, directory);
+    this.#flow = new FlowControl(streams, queues, this.handOvers, directory);
   }
 
   get deadline(): Instant {
@@ -128,22 +137,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     );
   }
 
-  /**
-   * Back-pressure: a publisher waits for a slow subscriber. It waits for a stuck one only if no
-   * other reads.
-   */
+  /** Back-pressure: whether a publication on this topic must wait for `subscribersFree`. */
   mustWait(topic: string): boolean {
-    const stream = this.streams.topic(topic)?.own;
-    if (stream === undefined) return false;
-    let isStuck = false;
-    let isRead = false;
-    for (const { peer, next } of stream.feeds) {
-      const state = this.queues.stateOf(peer);
-      if (state === "slow" && next <= stream.head) return true;
-      if (state === "stuck") isStuck ||= next <= stream.head;
-      else isRead ||= state !== "down";
-    }
-    return isStuck && !isRead;
+    return this.#flow.mustWait(topic);
   }
 
   /** The members to which this node sends its own messages, of one topic or of all. */
@@ -163,15 +159,20 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     switch (input.type) {
       case "message":
         if (input.isPosted !== true) return effects.drop("notLinked");
-        return this.#onMessage(input.message, input.peer, context);
+        this.#onMessage(input.message, input.peer, context);
+        break;
       case "command":
-        return this.#onCommand(input.command, rng, context);
+        this.#onCommand(input.command, rng, context);
+        break;
       case "signal":
-        return this.#onSignal(input.signal, context);
+        this.#onSignal(input.signal, context);
+        break;
       case "timeout":
-        return this.#onTimeout(context);
+        this.#onTimeout(context);
+        break;
       default:
     }
+    this.#trim(context);
   }
 
   handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
@@ -180,18 +181,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.handOvers.waves.onSession(input, context);
     if (input.type === "sessionFull") this.queues.onFull(peer, now);
     if (input.type === "sessionFree") this.#release(peer, context);
-    if (input.type !== "sessionDown") return;
-    const affected: number[] = [];
-    for (const stream of this.streams.all) {
-      const feed = feedOf(stream, peer);
-      if (feed || this.streams.topicOf(stream).successor === peer) affected.push(stream.name.id);
-      if (feed !== undefined && feed.reach > 0) this.lazy.toSubstitutes(stream, 0, context);
-    }
-    this.queues.onDown(peer, input.reason === "replaced", affected, now);
-    this.grafts.onSourceLost(peer, now);
-    if (input.reason === "refused") this.grafts.onEnded(peer, now);
-    this.#onProcessGone(peer, context);
-    effects.notify(FREE);
+    if (input.type === "sessionDown") this.#onSessionDown(peer, input.reason, context);
+    this.#trim(context);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
@@ -217,6 +208,18 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   #begin(now: Instant, effects: Effects): PubSubContext {
     this.queues.nextInput();
     return { now, effects };
+  }
+
+  /** Enforces the limits on memory, after an input has sent what it could. */
+  #trim(context: PubSubContext): void {
+    const { streams, retention } = this;
+    const wasBlocked = streams.holdsTooMuch;
+    streams.trim(this.#flow, context);
+    if (wasBlocked && !streams.holdsTooMuch) context.effects.notify(FREE);
+    if (!retention.isDue) return;
+    retention.sweep((stream) => {
+      this.#onSourceless(stream, this.grafts.endOf(stream.name.id, context.now), context);
+    });
   }
 
   #onCommand(command: PubSubCommand, rng: Rng, context: PubSubContext): void {
@@ -263,7 +266,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     streams.append(stream, run);
     this.eager.pump(stream, context);
     this.lazy.note(stream, context);
-    streams.trim();
   }
 
   #onMessage(message: PubSubMessage, peer: PeerId, context: PubSubContext): void {
@@ -296,9 +298,25 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     context.effects.post(peer, notKept(id));
   }
 
+  #onSessionDown(peer: PeerId, reason: SessionEnd, context: PubSubContext): void {
+    const { now, effects } = context;
+    const affected: number[] = [];
+    for (const stream of this.streams.all) {
+      const feed = feedOf(stream, peer);
+      if (feed || this.streams.topicOf(stream).successor === peer) affected.push(stream.name.id);
+      if (feed !== undefined && feed.reach > 0) this.lazy.toSubstitutes(stream, 0, context);
+    }
+    this.queues.onDown(peer, reason === "replaced", affected, now);
+    this.grafts.onSourceLost(peer, now);
+    if (reason === "refused") this.grafts.onEnded(peer, now);
+    this.#onProcessGone(peer, context);
+    effects.notify(FREE);
+  }
+
   #onSignal(signal: NodeSignal, context: PubSubContext): void {
     if (signal.type !== "peerDown") return;
     this.queues.forget(signal.peer);
+    if (this.#peers.has(signal.peer)) this.publishers.onGone(this.#peers.nameOf(signal.peer));
     if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
     else this.grafts.onSourceLost(signal.peer, context.now);
     this.handOvers.waves.onGone(signal.peer, context);
@@ -327,11 +345,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 
   /** Each stream that has waited for this peer goes on. */
   #release(peer: PeerId, context: PubSubContext): void {
-    for (const id of this.queues.release(peer)) {
+    this.queues.release(peer, (id) => {
       const stream = this.streams.get(id);
       if (stream !== undefined)
         this.eager.announce(stream, peer, this.lazy.waitOf(stream), context);
-    }
+    });
     context.effects.notify(FREE);
   }
 
@@ -351,6 +369,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     // The sender does not know yet that the topic is closed here.
     if (topic?.isSubscribed !== true) return context.effects.drop("notSubscribed");
     const stream = known ?? streams.add(name, false);
+    if (known === undefined) this.publishers.onAdded(stream);
     if (message.type === "run") this.#onRun(topic, stream, message, peer, context);
     else if (message.type === "gone") this.#onGone(topic, stream, message, peer, context);
     else if (message.type === "have") {
@@ -361,7 +380,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       const source = directory.member(name.origin) ?? peer;
       grafts.onAnnounced(stream, message, source, lazy.waitOf(stream), context.now);
     }
-    streams.trim();
   }
 
   /** No node is known to have a gap. History is not skipped, because it may still be announced. */
@@ -374,11 +392,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   /** Goes on behind a gap that cannot be filled, and reports what was due in it. */
   #skip(stream: TopicStream, end: GapEnd, context: PubSubContext): void {
     const { streams, eager, lazy, grafts } = this;
-    const { topic, origin, epoch } = stream.name;
     const count = end.position - grafts.historyOf(stream);
     if (count > 0 && isDue(streams.topicOf(stream), end, context.now)) {
-      const loss = { from: headNumber(stream) + 1, to: end.number, count };
-      context.effects.notify<MessagesLost>({ type: "messagesLost", topic, origin, epoch, ...loss });
+      reportLoss(stream, headNumber(stream) + 1, end.number, count, context);
     }
     streams.skip(stream, end, context.now);
     grafts.onProgress(stream, context.now);
@@ -415,11 +431,17 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (!message.isTree && stream.treeReach + stream.graftReach === 0 && ageMs > 0) {
       lazy.toSuccessor(stream, 0, context);
     }
-    if (publishedAt <= topic.forgottenAt) return;
     const { name } = stream;
+    const isPromised = publishedAt >= topic.readyAt;
     if (payloads === undefined) {
-      return expected.onNamed(name, number, count, publishedAt >= topic.readyAt, now);
+      return expected.onNamed(name, number, count, isPromised, now);
     }
+    if (this.publishers.mayRepeat(stream, number, ageMs, now)) {
+      return isPromised
+        ? reportLoss(stream, number, number + count - 1, count, context)
+        : undefined;
+    }
+    stream.delivered = number + count - 1;
     effects.notify<RunReceived>({
       type: "runReceived",
       topic: name.topic,
@@ -528,6 +550,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       for (const { name } of streams.topics) this.#note(name, context.now);
     }
     if (input.type !== "changed" || input.kind !== "topic") return;
+    if (input.hasFailed === true) this.retention.onSubscriberFailed(input.names);
     for (const name of input.names) {
       const newcomers = this.#note(name, context.now);
       if (input.isOpen) newcomers?.add(input.peer);
@@ -582,9 +605,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const before = topic.successor;
     const subscribers = directory.membersWith("topic", topic.name);
     const successor = topic.isSubscribed ? nearest(subscribers, directory) : undefined;
-    const isFlat =
-      subscribers.length < MAX_DIRECT &&
-      subscribers.every((peer) => directory.zoneOf(peer) === directory.zone);
+    const isFlat = isFlatGroup(subscribers, directory);
     const hasNewSuccessor = successor !== before || newcomers.has(successor ?? NO_PEER);
     const mustAnnounce = hasNewSuccessor || (topic.isFlat && !isFlat);
     topic.successor = successor;
@@ -617,8 +638,18 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 }
 
 /** Whether a message is a loss if it does not come. */
-function isDue({ readyAt, forgottenAt }: TopicRow, { ageMs }: GapEnd, now: Instant): boolean {
-  return now - ageMs >= readyAt && now - ageMs > forgottenAt;
+function isDue({ readyAt }: TopicRow, { ageMs }: GapEnd, now: Instant): boolean {
+  return now - ageMs >= readyAt;
+}
+
+function reportLoss(
+  { name: { topic, origin, epoch } }: TopicStream,
+  from: number,
+  to: number,
+  count: number,
+  { effects }: PubSubContext,
+): void {
+  effects.notify<MessagesLost>({ type: "messagesLost", topic, origin, epoch, from, to, count });
 }
 
 function nearest(members: readonly PeerId[], directory: DirectoryView): PeerId | undefined {

@@ -61,9 +61,7 @@ export class TopicSendQueues {
   hasRoom(peer: PeerId, stream: number): boolean {
     const queue = this.queues.get(peer);
     if (queue === undefined) return this.#peers.has(peer);
-    if (queue.state === "free" && (queue.input !== this.input || queue.bytes < SEND_QUEUE_BYTES)) {
-      return true;
-    }
+    if (this.#isOpen(queue)) return true;
     queue.waiting.add(stream);
     return false;
   }
@@ -92,15 +90,17 @@ export class TopicSendQueues {
     this.timers.set(peer, later(now, isReachable ? 0 : RETRY_MS));
   }
 
-  /** The queue has room again. Returns the streams that have waited. */
-  release(peer: PeerId): readonly number[] {
+  /** The queue has room again. Resumes the waiting streams in turn, while the room lasts. */
+  release(peer: PeerId, resume: (stream: number) => void): void {
     const queue = this.queues.get(peer);
-    if (queue === undefined) return [];
-    const waiting = [...queue.waiting];
-    queue.waiting.clear();
+    if (queue === undefined) return;
     queue.state = "free";
     this.timers.delete(peer);
-    return waiting;
+    for (const id of queue.waiting) {
+      if (!this.#isOpen(queue)) return;
+      queue.waiting.delete(id);
+      resume(id);
+    }
   }
 
   /** The next peer whose timer is due: it is `stuck` now, or `down` and to be released. */
@@ -114,6 +114,10 @@ export class TopicSendQueues {
   forget(peer: PeerId): void {
     this.queues.delete(peer);
     this.timers.delete(peer);
+  }
+
+  #isOpen({ state, input, bytes }: TopicSendQueue): boolean {
+    return state === "free" && (input !== this.input || bytes < SEND_QUEUE_BYTES);
   }
 
   #queueOf(peer: PeerId): TopicSendQueue {

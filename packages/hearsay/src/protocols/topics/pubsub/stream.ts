@@ -50,6 +50,14 @@ export interface TopicStream {
   feeds: StreamFeed[];
   /** Whether a peer was told of positions that it was not sent, and may have a gap. */
   wasAnnounced: boolean;
+  /** At the publisher: all responsive subscribers have the stream up to this position. */
+  confirmed: number;
+  /** At a subscriber: the publisher's number of the last message that was delivered. */
+  delivered: number;
+  /** At a subscriber: messages up to this number may have been delivered in a forgotten stream. */
+  watermark: number;
+  /** Whether `StreamRetention` has the stream in its queue. */
+  isKept: boolean;
 }
 
 export function newStream(name: StreamName, isOwn: boolean): TopicStream {
@@ -68,6 +76,10 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     grafted: NO_PEER,
     feeds: [],
     wasAnnounced: false,
+    confirmed: 0,
+    delivered: 0,
+    watermark: 0,
+    isKept: false,
   };
 }
 

@@ -1,23 +1,16 @@
 /**
  * The topics and streams of a node, and the one log that they share: the oldest run of any stream
- * goes first.
- *
- * A stream whose runs are gone is remembered for longer. Its head keeps a message from coming
- * twice, and shows a returning subscriber what it has lost.
+ * is evicted first. `flow-control.ts` can hold the node's own runs for longer, and `retention.ts`
+ * decides how long a stream without runs is remembered.
  * @module
  */
 import { Fifo, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
-import { MulticastTree } from "../../../core/multicast/index.ts";
+import { MAX_DIRECT, MulticastTree } from "../../../core/multicast/index.ts";
 import { newStream } from "./stream.ts";
 import type { KeptRun, TopicStream } from "./stream.ts";
-import type { GapEnd, StreamName } from "./wire.ts";
+import type { GapEnd, PubSubContext, StreamName } from "./wire.ts";
 
-/**
- * Pairs of a topic and a publisher that a node remembers after their messages have left the log.
- * Beyond it, the oldest is forgotten.
- */
-const MAX_IDLE_STREAMS = 16_384;
 /** What a run costs in memory beside its payloads. An estimate. */
 const RUN_OVERHEAD_BYTES = 256;
 
@@ -31,8 +24,6 @@ export interface TopicRow {
   isSubscribed: boolean;
   /** Since when a message that does not come is a loss; `NEVER` until the subscription is settled. */
   readyAt: Instant;
-  /** Messages that are older may have been delivered, in a stream that is forgotten. */
-  forgottenAt: number;
   /** The next subscriber on the ring, to which all streams were last announced. */
   successor: PeerId | undefined;
   /** Whether the subscribers are so few, and in one zone, that a publisher there sends to each. */
@@ -41,9 +32,16 @@ export interface TopicRow {
   own: TopicStream | undefined;
 }
 
+export interface RunHolder {
+  /** Whether a run of this node must stay available although the log has no room for it. */
+  mustHold(stream: TopicStream, run: KeptRun, context: PubSubContext): boolean;
+}
+
 interface LogEntry {
   readonly stream: TopicStream;
   readonly position: number;
+  readonly count: number;
+  readonly bytes: number;
 }
 
 export class TopicStreams {
@@ -54,10 +52,14 @@ export class TopicStreams {
   private readonly streams = new Map<number, TopicStream>();
   /** Some entries are of runs that a gap has taken out already. */
   private readonly log = new Fifo<LogEntry>();
-  /** Streams without runs, the oldest first. */
-  private readonly idle = new Set<TopicStream>();
   private count = 0;
   private bytes = 0;
+  /** Own runs that have left the log, the oldest first. */
+  private readonly held = new Fifo<LogEntry>();
+  private heldCount = 0;
+  private heldBytes = 0;
+  /** Streams that have recently lost their last run, or never had one, the oldest first. */
+  readonly idle: Set<TopicStream> = new Set();
 
   constructor(directory: DirectoryView, limits: LogLimits) {
     this.#directory = directory;
@@ -70,6 +72,11 @@ export class TopicStreams {
 
   get all(): Iterable<TopicStream> {
     return this.streams.values();
+  }
+
+  /** Whether the held runs would fill a second log. */
+  get holdsTooMuch(): boolean {
+    return this.heldCount >= this.#limits.maxCount || this.heldBytes >= this.#limits.maxBytes;
   }
 
   topic(name: string): TopicRow | undefined {
@@ -104,7 +111,6 @@ export class TopicStreams {
       name,
       isSubscribed: false,
       readyAt: NEVER,
-      forgottenAt: -Infinity,
       successor: undefined,
       isFlat: true,
       streams: undefined,
@@ -122,9 +128,11 @@ export class TopicStreams {
   }
 
   add(name: StreamName, isOwn: boolean): TopicStream {
-    const stream = newStream(name, isOwn);
     const topic = this.openTopic(name.topic);
-    this.streams.set(name.id, stream);
+    // All streams of a topic share one copy of its name.
+    const { id, origin, epoch } = name;
+    const stream = newStream({ id, topic: topic.name, origin, epoch }, isOwn);
+    this.streams.set(id, stream);
     (topic.streams ??= new Set()).add(stream);
     if (isOwn) topic.own = stream;
     this.idle.add(stream);
@@ -135,63 +143,89 @@ export class TopicStreams {
     if (stream.floor === stream.head) this.idle.delete(stream);
     stream.runs.push(run);
     stream.head += run.count;
-    this.log.push({ stream, position: run.position });
+    const bytes = sizeOf(run);
+    this.log.push({ stream, position: run.position, count: run.count, bytes });
     this.count += run.count;
-    this.bytes += sizeOf(run);
+    this.bytes += bytes;
   }
 
   /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
   skip(stream: TopicStream, { position, number, ageMs }: GapEnd, now: Instant): void {
-    while (stream.floor < stream.head) this.#dropFirst(stream);
+    while (stream.floor < stream.head) {
+      const run = this.#dropFirst(stream);
+      this.count -= run.count;
+      this.bytes -= sizeOf(run);
+    }
     stream.head = stream.floor = position;
     stream.floorNumber = number;
     stream.floorAt = now - ageMs;
   }
 
-  /** Keeps the limits. Call it when the latest runs have been sent. */
-  trim(): void {
+  /** Enforces the limits. Call it after the latest runs have been sent. */
+  trim(holder: RunHolder, context: PubSubContext): void {
     const { maxCount, maxBytes } = this.#limits;
     for (let entry = this.log.first; entry !== undefined; entry = this.log.first) {
-      const { stream, position } = entry;
-      if (position > stream.floor) {
-        const { count } = stream.runs[stream.firstRun] as KeptRun;
-        if (this.count - count < maxCount && this.bytes <= maxBytes) break;
-        this.#dropFirst(stream);
+      if (entry.position > entry.stream.floor) {
+        if (this.count - entry.count < maxCount && this.bytes <= maxBytes) break;
+        this.#evict(entry, holder, context);
       }
       this.log.shift();
     }
-    if (this.idle.size <= MAX_IDLE_STREAMS) return;
-    // Many at once: a set is slow to find its first entry after deletions.
-    for (const stream of this.idle) {
-      if (this.idle.size <= MAX_IDLE_STREAMS - 256) return;
-      this.#forget(stream);
+    for (let entry = this.held.first; entry !== undefined; entry = this.held.first) {
+      const { stream, count, bytes } = entry;
+      // After publishers have begun to wait, the rest of the log can still follow.
+      const fits = this.heldCount - count <= 3 * maxCount && this.heldBytes - bytes <= 3 * maxBytes;
+      if (fits && holder.mustHold(stream, stream.runs[stream.firstRun] as KeptRun, context)) break;
+      this.held.shift();
+      this.heldCount -= count;
+      this.heldBytes -= bytes;
+      this.#dropFirst(stream);
     }
   }
 
-  #dropFirst(stream: TopicStream): void {
+  /** Forgets a stream that has no runs. */
+  forget(stream: TopicStream): void {
+    const topic = this.topicOf(stream);
+    this.streams.delete(stream.name.id);
+    topic.streams?.delete(stream);
+    if (topic.own === stream) topic.own = undefined;
+    this.tidy(topic);
+  }
+
+  #evict(entry: LogEntry, holder: RunHolder, context: PubSubContext): void {
+    const { stream, position, count, bytes } = entry;
+    this.count -= count;
+    this.bytes -= bytes;
+    const run = stream.runs[stream.firstRun] as KeptRun;
+    // A stream has no holes, so a run behind a held run is held too.
+    const isHeld =
+      stream.isOwn && (run.position < position || holder.mustHold(stream, run, context));
+    if (!isHeld) return void this.#dropFirst(stream);
+    this.held.push(entry);
+    this.heldCount += count;
+    this.heldBytes += bytes;
+  }
+
+  #dropFirst(stream: TopicStream): KeptRun {
     const run = stream.runs[stream.firstRun] as KeptRun;
     stream.runs[stream.firstRun++] = undefined;
     stream.floor += run.count;
     stream.floorNumber = run.number + run.count - 1;
     stream.floorAt = run.publishedAt;
-    this.count -= run.count;
-    this.bytes -= sizeOf(run);
-    if (2 * stream.firstRun < stream.runs.length) return;
+    if (2 * stream.firstRun < stream.runs.length) return run;
     stream.runs = stream.runs.slice(stream.firstRun);
     stream.firstRun = 0;
     if (stream.runs.length === 0) this.idle.add(stream);
+    return run;
   }
+}
 
-  #forget(stream: TopicStream): void {
-    const topic = this.topicOf(stream);
-    this.idle.delete(stream);
-    this.streams.delete(stream.name.id);
-    topic.streams?.delete(stream);
-    if (topic.own === stream) topic.own = undefined;
-    // A second copy of its last message would seem younger by its travel time. Allow one second.
-    if (stream.head > 0) topic.forgottenAt = Math.max(topic.forgottenAt, stream.floorAt + 1000);
-    this.tidy(topic);
-  }
+/** Whether the other subscribers are so few, and in this zone, that a publisher sends to each. */
+export function isFlatGroup(subscribers: readonly PeerId[], directory: DirectoryView): boolean {
+  return (
+    subscribers.length < MAX_DIRECT &&
+    subscribers.every((peer) => directory.zoneOf(peer) === directory.zone)
+  );
 }
 
 function sizeOf({ payloads }: KeptRun): number {

@@ -1,0 +1,82 @@
+/**
+ * Flow control at a publisher: its messages stay available until each responsive subscriber has
+ * them, and `publish` waits while too many are outstanding.
+ *
+ *     log ── evicted, but a subscriber may lack the run ──▶ held ── sent, or confirmed ──▶ dropped
+ *
+ * A direct receiver lacks what it was not sent yet. Behind a relay the publisher cannot see that,
+ * so it asks with a wave, which bypasses paused members. A stream that takes longer than a repair
+ * to pass through the log needs no wave.
+ * @module
+ */
+import { CONVERGENCE_MS } from "../../../core/kernel/index.ts";
+import type { DirectoryView } from "../../../core/kernel/index.ts";
+import type { StreamHandOvers } from "./hand-overs.ts";
+import type { TopicSendQueues } from "./send-queues.ts";
+import { isRelay } from "./stream.ts";
+import type { KeptRun, TopicStream } from "./stream.ts";
+import { isFlatGroup } from "./streams.ts";
+import type { RunHolder, TopicStreams } from "./streams.ts";
+import type { PubSubContext } from "./wire.ts";
+
+/**
+ * How long after its publication a message is held for subscribers behind relays. That is several
+ * times what it takes to bypass a paused relay.
+ */
+const HOLD_MS = CONVERGENCE_MS;
+
+export class FlowControl implements RunHolder {
+  readonly #streams: TopicStreams;
+  readonly #queues: TopicSendQueues;
+  readonly #handOvers: StreamHandOvers;
+  readonly #directory: DirectoryView;
+
+  constructor(
+    streams: TopicStreams,
+    queues: TopicSendQueues,
+    handOvers: StreamHandOvers,
+    directory: DirectoryView,
+  ) {
+    this.#streams = streams;
+    this.#queues = queues;
+    this.#handOvers = handOvers;
+    this.#directory = directory;
+  }
+
+  /** A publisher waits for a slow subscriber. It waits for a stuck one only if no other reads. */
+  mustWait(topic: string): boolean {
+    if (this.#streams.holdsTooMuch && this.#mayHold(topic)) return true;
+    const stream = this.#streams.topic(topic)?.own;
+    if (stream === undefined) return false;
+    let isStuck = false;
+    let isRead = false;
+    for (const { peer, next } of stream.feeds) {
+      const state = this.#queues.stateOf(peer);
+      if (state === "slow" && next <= stream.head) return true;
+      if (state === "stuck") isStuck ||= next <= stream.head;
+      else isRead ||= state !== "down";
+    }
+    return isStuck && !isRead;
+  }
+
+  mustHold(stream: TopicStream, run: KeptRun, context: PubSubContext): boolean {
+    const isRecent = context.now - run.publishedAt < HOLD_MS;
+    if (isRecent && run.position > stream.confirmed && stream.feeds.some(isRelay)) {
+      this.#handOvers.confirm(stream, context);
+      return true;
+    }
+    for (const { peer, next } of stream.feeds) {
+      if (next > run.position) continue;
+      const state = this.#queues.stateOf(peer);
+      if (state === "free" || state === "slow") return true;
+    }
+    return false;
+  }
+
+  /** Whether a further message on this topic could have to be held. */
+  #mayHold(topic: string): boolean {
+    const subscribers = this.#directory.membersWith("topic", topic);
+    if (subscribers.length > 0 && !isFlatGroup(subscribers, this.#directory)) return true;
+    return subscribers.some((peer) => this.#queues.stateOf(peer) === "slow");
+  }
+}

@@ -1,0 +1,60 @@
+/** A publisher that is as fast as `publish` allows loses nothing at its healthy subscribers. */
+import { expect, test } from "vitest";
+import { seeds } from "../../../../scripts/gate.mjs";
+import { VirtualCluster } from "./virtual-cluster.ts";
+
+const MESSAGES = 3000;
+const LOG = { repair: { maxCount: 200 } };
+
+const SHAPES = [
+  ["few subscribers", 4, 1],
+  ["a tree", 20, 1],
+  ["zones", 9, 3],
+] as const;
+
+/** Pauses each given subscriber in turn, during a burst of many times the log. */
+async function play(seed: number, size: number, zones: number, together: number) {
+  const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
+  await cluster.run(async () => {
+    const names = Array.from({ length: size }, (_, i) => `n${seed}-${i}`);
+    const [publisher, ...nodes] = await cluster.form(names, (name) => {
+      return { topics: LOG, tags: { zone: `${names.indexOf(name) % zones}` } };
+    });
+    const subscribers = nodes.map((node) => {
+      const counts = { node, got: 0, missed: 0 };
+      node.topic("t").subscribe(() => counts.got++, {
+        onMissed: ({ count }) => (counts.missed += count),
+      });
+      return counts;
+    });
+    await Promise.all(nodes.map((node) => node.topic("t").ready()));
+    const topic = publisher!.topic("t");
+    await topic.publish(0);
+    await cluster.sleep("6s");
+    for (const first of subscribers.keys()) {
+      const paused = subscribers.slice(first, first + together);
+      for (const one of subscribers) one.got = one.missed = 0;
+      for (const { node } of paused) cluster.pause(node);
+      const began = cluster.now();
+      for (let i = 0; i < MESSAGES; i++) {
+        await topic.publish("x".repeat(100));
+        if (i % 50 === 0) await cluster.sleep(1);
+      }
+      expect(cluster.now() - began).toBeLessThan(3000);
+      const healthy = subscribers.filter((one) => !paused.includes(one));
+      await cluster.until(() => healthy.every(({ got, missed }) => got + missed === MESSAGES));
+      for (const { node } of paused) cluster.resume(node);
+      await cluster.until(() => paused.every(({ got, missed }) => got + missed === MESSAGES));
+      expect(healthy.filter(({ missed }) => missed > 0).map(({ node }) => node.name)).toEqual([]);
+      await cluster.sleep("6s");
+    }
+  });
+}
+
+test.each(SHAPES)(
+  "a paused subscriber costs the others no message: %s",
+  async (_, size, zones) => {
+    for (const seed of seeds(2, 20)) await play(seed, size, zones, 1 + (seed % 2));
+  },
+  600_000,
+);
