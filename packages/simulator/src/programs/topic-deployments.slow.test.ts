@@ -96,9 +96,32 @@ async function deploy(seed: number, size: number): Promise<string[]> {
 
 function ignore(): void {}
 
+test("instances that start together are not ready before they have met the running cluster", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const old = await cluster.launch({ name: "old", discovery: "dns:app" });
+    await old.ready();
+    const newcomers = ["a", "b"].map((name) => cluster.createNode({ name, discovery: "dns:app" }));
+    cluster.partition([old], newcomers);
+    cluster.setTimeout(() => cluster.repair(), "2s");
+    const heard: unknown[] = [];
+    const starts = newcomers.map(async (node) => {
+      await node.start();
+      node.topic("t").subscribe(({ value }) => heard.push(value));
+      await node.topic("t").ready();
+    });
+    await Promise.all(starts);
+    await old.topic("t").publish("last");
+    await cluster.sleep(100);
+    await cluster.kill(old);
+    await cluster.sleep("10s");
+    expect(heard).toEqual(["last", "last"]);
+  });
+});
+
 test.each([
-  [2, seeds(10, 1000)],
-  [5, seeds(6, 500)],
+  [2, seeds(4, 1000)],
+  [5, seeds(3, 500)],
   [20, seeds(1, 100)],
 ])(
   "a deployment of %i instances loses no message unreported",

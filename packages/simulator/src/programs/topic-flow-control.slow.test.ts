@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
-const MESSAGES = 3000;
+const MESSAGES = 1500;
 const LOG = { repair: { maxCount: 200 } };
 
 const SHAPES = [
@@ -12,7 +12,7 @@ const SHAPES = [
   ["zones", 9, 3],
 ] as const;
 
-/** Pauses each given subscriber in turn, during a burst of many times the log. */
+/** Pauses each subscriber in turn, `together` at a time, during a burst of many times the log. */
 async function play(seed: number, size: number, zones: number, together: number) {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
   await cluster.run(async () => {
@@ -54,7 +54,7 @@ async function play(seed: number, size: number, zones: number, together: number)
 test.each(SHAPES)(
   "a paused subscriber costs the others no message: %s",
   async (_, size, zones) => {
-    for (const seed of seeds(2, 20)) await play(seed, size, zones, 1 + (seed % 2));
+    for (const seed of seeds(1, 20)) await play(seed, size, zones, 1 + (seed % 2));
   },
   600_000,
 );

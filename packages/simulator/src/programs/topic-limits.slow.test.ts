@@ -6,7 +6,7 @@ import { VirtualCluster } from "./virtual-cluster.ts";
 
 /** More than the streams that a node remembers without needing them. */
 const MANY = 17_500;
-/** With a short log, half as many topics push a stream out. */
+/** With the default log, twice as many topics would be needed. */
 const SHORT_LOG = { topics: { repair: { maxCount: 100 } } };
 
 function listen(node: HearsayNode, topic: string): unknown[] {

@@ -71,7 +71,7 @@ export function makeSubsystems(
   if (nodeRequests !== undefined) sharedMaps?.connect({ rings, requests: nodeRequests });
   return {
     ...ownership,
-    topics: topics && new Topics(options, ports, host, undecodable, channels),
+    topics: topics && new Topics(options, ports, host, undecodable, channels, readiness),
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,

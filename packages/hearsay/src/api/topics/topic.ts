@@ -137,8 +137,8 @@ export class Topic<T = unknown> {
   }
 
   /**
-   * Resolves when this node has found others, and all members know that it has the topic open. From
-   * then on its subscribers get everything that is published, or a report of what they have missed.
+   * Resolves when this node has found its cluster, and all members know that it has the topic open.
+   * From then on its subscribers get every message, or a report of what they have missed.
    * With the delivery `flood`, it also waits for a link of the overlay.
    * @throws HearsayError `ERR_STATE` when the node stops first
    */

@@ -13,7 +13,9 @@ import type {
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Clock, Ports } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { Readiness } from "../rings/readiness.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import { Publications, soon } from "./publications.ts";
@@ -37,6 +39,8 @@ const MAX_LISTED_TOPICS = 1024;
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
+type Options = Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics" | "discovery">;
+
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
   readonly clock: Clock;
@@ -44,6 +48,8 @@ export class Topics implements Subsystem, TopicOwner {
   readonly buffer: EventBuffer;
   readonly undecodable: TopicOwner["undecodable"];
   readonly #defaultOrder: "none" | "sender";
+  /** With discovery, the first members that a node meets may be other newcomers only. */
+  readonly #readiness: Readiness | undefined;
   readonly #open = new Map<string, OpenTopic>();
   /** Counts of received messages on topics that are not open here. */
   readonly #unopenedCounts = new Map<string, number>();
@@ -55,11 +61,12 @@ export class Topics implements Subsystem, TopicOwner {
   #ended: Error | undefined;
 
   constructor(
-    { name, eventBuffer, topics }: Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics">,
+    { name, eventBuffer, topics, discovery }: Options,
     ports: Ports,
     host: SubsystemHost,
     undecodable: TopicOwner["undecodable"],
     channels: NodeChannels,
+    readiness: Readiness,
   ) {
     this.publications = new Publications(name, ports, host, channels, (own) => {
       this.#open.get(own.topic)?.deliver(own);
@@ -69,6 +76,7 @@ export class Topics implements Subsystem, TopicOwner {
     this.buffer = eventBuffer;
     this.undecodable = undecodable;
     this.#defaultOrder = topics?.order ?? "none";
+    this.#readiness = discovery === undefined ? undefined : readiness;
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -110,6 +118,7 @@ export class Topics implements Subsystem, TopicOwner {
 
   start(): void {
     for (const topic of this.#open.values()) this.#begin(topic);
+    this.#readiness?.ready({}).then(() => this.#resolveReady(), noop);
   }
 
   deliver(event: NodeEvent): boolean {
@@ -233,6 +242,7 @@ export class Topics implements Subsystem, TopicOwner {
   #isReady(name: string): boolean {
     const node = this.host.running as TopicNode | undefined;
     if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    if (this.#readiness !== undefined && this.#readiness.by === undefined) return false;
     const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
