@@ -8,6 +8,7 @@
 import { option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
+import { stringifyChecked } from "./checked-json.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { TRIGGER_KEY } from "./options.ts";
@@ -34,7 +35,7 @@ export const EVENT_TARGET_OPTIONS: OptionTable<Required<EventTargetOptions>> = o
     serializer: option.rule(
       "an object with the functions stringify and parse",
       (value: any) => typeof value?.stringify === "function" && typeof value.parse === "function",
-      JSON,
+      { stringify: stringifyChecked, parse: JSON.parse },
     ),
   },
   { needsObject: true },

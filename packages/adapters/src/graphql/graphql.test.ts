@@ -229,3 +229,11 @@ test("bad options, patterns and large events are refused", async () => {
     expect(troubles).toEqual(["ERR_MESSAGE_TOO_LARGE"]);
   });
 });
+
+test("a payload that JSON would lose is refused, with its path", async () => {
+  await inVirtualTime(async (cluster) => {
+    const [node] = await cluster.form(["a"]);
+    const published = createPubSub(node).publish("news", { error: new Error("disk full") });
+    await expect(published).rejects.toThrow("value.error is an Error");
+  });
+});

@@ -6,6 +6,7 @@ import { option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { stringifyChecked } from "./checked-json.ts";
 import { EventIterator } from "./event-iterator.ts";
 import { refusedArgument, TRIGGER_KEY } from "./options.ts";
 import type { TriggerOptions } from "./options.ts";
@@ -16,7 +17,7 @@ import type { TriggerListener } from "./triggers.ts";
 
 /** Options of `createPubSub`. Give all instances the same. */
 export interface PubSubOptions extends TriggerOptions {
-  /** Makes the text of a payload. @default JSON.stringify */
+  /** Makes the text of a payload. @default JSON; a value that JSON would lose is refused */
   readonly serializer?: (payload: any) => string;
   /** Makes the payload of a text. `channel` is the trigger. @default JSON.parse */
   readonly deserializer?: (text: string, context: { channel: string }) => unknown;
@@ -63,7 +64,7 @@ export class HearsayPubSub {
     // and takes more memory for each.
     this.#maxQueuedBytes = maxQueuedBytes;
     this.#triggers = new Triggers(programNode(node), key, {
-      stringify: serializer ?? ((payload) => JSON.stringify(payload) ?? "null"),
+      stringify: serializer ?? stringifyChecked,
       parse: (text, channel) =>
         deserializer === undefined ? JSON.parse(text, reviver) : deserializer(text, { channel }),
     });

@@ -237,3 +237,8 @@ test("an old snapshot undoes no logout, and the last one keeps the sessions", ()
     expect(await at("a").get("ended")).toBeNull();
     expect(await at("a").get("kept")).toEqual({ user: "ann" });
   }));
+
+test("a session with a value that JSON would lose is refused, with its path", () =>
+  withThreeStores(async ([a]) => {
+    await expect(a.set("id", { cart: new Map() })).rejects.toThrow("value.cart is a Map");
+  }));

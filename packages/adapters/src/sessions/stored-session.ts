@@ -3,6 +3,10 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { jsonEncoding } from "hearsay";
+
+/** Refuses a session with a value that JSON would lose. */
+const SESSION_JSON = jsonEncoding<object>();
 
 /** A session as JSON. Both frameworks keep its end in its cookie. */
 export interface SessionJson {
@@ -46,7 +50,7 @@ export function storedOf(
   nowMs: number,
   ttlMs: number,
 ): Required<StoredSession> {
-  const session = JSON.parse(JSON.stringify(given)) as SessionJson;
+  const session = SESSION_JSON.decode(SESSION_JSON.encode(given)) as SessionJson;
   // The first generation is the id, which must not be stored. Missing metadata means the same.
   if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
   const expires = session.cookie?.["expires"];

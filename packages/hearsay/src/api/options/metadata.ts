@@ -6,7 +6,8 @@
  * with a newer format causes no exception here.
  * @module
  */
-import { optionError } from "../../core/kernel/index.ts";
+import { describeThrown, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { jsonText } from "../topics/topic-encoding.ts";
 
 /** Two functions between a value and its text. JSON is the default. */
 export interface MetadataCodec<Metadata> {
@@ -22,9 +23,18 @@ export const METADATA_TAG = "md";
 /** A codec that takes the values of `JSON.parse` as they are, unchecked. */
 export function jsonCodec<Metadata>(): MetadataCodec<Metadata> {
   return {
-    encode: (value) => JSON.stringify(value),
+    encode: metadataJson,
     decode: (text) => JSON.parse(text) as Metadata,
   };
+}
+
+function metadataJson(value: unknown): string {
+  try {
+    return jsonText(value);
+  } catch (cause) {
+    const message = `metadata: ${describeThrown(cause).message}`;
+    throw new HearsayError("ERR_OPTION", message, { option: "metadata", cause });
+  }
 }
 
 /**

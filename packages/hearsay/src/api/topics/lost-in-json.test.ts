@@ -1,5 +1,20 @@
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { jsonEncoding } from "./topic-encoding.ts";
+
+class Hidden {
+  readonly #value = 1;
+  get value(): number {
+    return this.#value;
+  }
+}
+
+class Point {
+  readonly x: number;
+  constructor(x: number) {
+    this.x = x;
+  }
+}
 
 describe("JSON as an encoding", () => {
   const json = jsonEncoding<unknown>();
@@ -13,6 +28,22 @@ describe("JSON as an encoding", () => {
     [{ bytes: Uint8Array.of(1) }, "value.bytes is a Uint8Array"],
     [{ late: Promise.resolve(1) }, "value.late is a Promise"],
     [undefined, "value is undefined"],
+    [new Error("disk full"), "value is an Error"],
+    [{ a: [{ cause: Object.assign(new TypeError("x"), { code: 1 }) }] }, "cause is a TypeError"],
+    [[new DOMException("x")], "value[0] is a DOMException"],
+    [runInNewContext("({ e: Object.assign(new Error('x'), { code: 1 }) })"), "value.e is an Error"],
+    [runInNewContext("[new Map()]"), "value[0] is a Map"],
+    [{ at: new Date(Number.NaN) }, "value.at is an invalid Date"],
+    [{ at: Date.now }, "value.at is a function"],
+    [{ kind: Symbol("x") }, "value.kind is a symbol"],
+    [[1, undefined], "value[1] is undefined"],
+    [[Object(Number.NaN)], "value[0] is NaN"],
+    [{ query: new URLSearchParams("a=1") }, "value.query is a URLSearchParams"],
+    [{ headers: new Headers({ a: "1" }) }, "value.headers is a Headers"],
+    [{ keys: [1].keys() }, "value.keys is a"],
+    [{ shared: new SharedArrayBuffer(1) }, "value.shared is a SharedArrayBuffer"],
+    [{ secret: new Hidden() }, "value.secret is a Hidden"],
+    [new Point(Number.NaN), "value.x is NaN"],
   ])("refuses what it would lose, with its path: %o", (value, message) => {
     expect(() => json.encode(value)).toThrow(message);
   });
@@ -26,6 +57,10 @@ describe("JSON as an encoding", () => {
     [{ own: { toJSON: () => "form" } }, { own: "form" }],
     [Buffer.from("a"), { type: "Buffer", data: [97] }],
     [null, null],
+    [new Point(1), { x: 1 }],
+    [runInNewContext("({ a: {}, b: [] })"), { a: {}, b: [] }],
+    [Object.create(null), {}],
+    [Object.assign(new Error("x"), { toJSON: () => "x" }), "x"],
   ])("keeps everything else: %o", (value, read) => {
     expect(json.decode(json.encode(value))).toEqual(read);
   });

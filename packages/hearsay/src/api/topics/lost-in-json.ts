@@ -1,59 +1,95 @@
 /**
- * Finds what JSON would lose silently.
+ * Finds what JSON would silently drop, empty or turn into `null`.
  *
- *     { when: new Date(), seats: new Map() }      when: a text      seats: {}      ─▶ "value.seats is a Map"
+ *     { when: new Date(), seats: new Map() }      when: a string      seats: {}      ─▶ "value.seats is a Map"
  *
- * `undefined`, functions and symbols are left out of objects as always.
+ * An object with `toJSON` chooses its own form, and an instance of a class travels as its fields. A property that is `undefined` is
+ * left out, which reads the same.
  * @module
  */
 
-/** Built-in objects of which JSON keeps nothing, or nothing that could be read back. */
-const LOST = [Map, Set, WeakMap, WeakSet, Promise, RegExp, ArrayBuffer] as const;
+/** Built-in types whose contents JSON loses even if they have fields. Tags, unlike `instanceof`, also match across realms, as in Jest. */
+const LOST_TAG = /^(?:Error|DOMException|(?:Weak)?(?:Map|Set)|Promise|RegExp|\w*ArrayBuffer)$/;
 
-/** The lost value and its path; `undefined` if nothing is lost. */
+interface Loss {
+  /** Such as `a Map`. */
+  readonly what: string;
+  /** Grows while the search returns, so that a value without a loss builds no path. */
+  path: string;
+}
+
+/** The first lost value and its path; `undefined` if nothing is lost. */
 export function lostInJson(value: unknown, path = "value"): string | undefined {
-  return isPlain(value) ? undefined : findLost(value, path);
+  const loss = findLoss(value);
+  return loss && `${path}${loss.path} is ${loss.what}`;
 }
 
-/** Whether it is made of plain objects, arrays, texts and finite numbers alone, as most values are. That needs no paths. */
-function isPlain(value: unknown): boolean {
-  if (typeof value === "number") return Number.isFinite(value);
-  if (typeof value !== "object") return typeof value !== "bigint";
-  if (value === null || hasOwnForm(value)) return true;
-  if (Array.isArray(value)) return value.every(isPlain);
-  return Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every(isPlain);
-}
-
-function findLost(value: unknown, path: string): string | undefined {
-  if (typeof value === "number" && !Number.isFinite(value)) return `${path} is ${value}`;
-  if (typeof value === "bigint") return `${path} is a bigint`;
-  if (typeof value !== "object" || value === null || hasOwnForm(value)) return undefined;
-  const lost = LOST.find((type) => value instanceof type);
-  if (lost !== undefined) return `${path} is a ${lost.name}`;
-  if (ArrayBuffer.isView(value)) return `${path} is a ${value.constructor.name}`;
-  if (Array.isArray(value)) {
-    return firstLost(value.entries(), (i) => `${path}[${i}]`);
+function findLoss(value: unknown): Loss | undefined {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return undefined;
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : lossOf(`${value}`);
+  if (typeof value !== "object")
+    return lossOf(value === undefined ? "undefined" : `a ${typeof value}`);
+  if (typeof (value as { toJSON?: unknown }).toJSON === "function") {
+    return isInvalidDate(value) ? lossOf("an invalid Date") : undefined;
   }
-  return firstLost(Object.entries(value), (key) => pathOf(path, key));
+  if (Array.isArray(value)) return findInArray(value);
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === Object.prototype || prototype === null) return findInFields(value);
+  return findInInstance(value, prototype) ?? findInFields(value);
 }
 
-function firstLost<K>(
-  entries: Iterable<readonly [K, unknown]>,
-  nameOf: (key: K) => string,
-): string | undefined {
-  for (const [key, value] of entries) {
-    if (typeof value === "string" || typeof value === "boolean") continue;
-    const lost = findLost(value, nameOf(key));
-    if (lost !== undefined) return lost;
+function findInArray(items: readonly unknown[]): Loss | undefined {
+  for (let i = 0; i < items.length; i++) {
+    const loss = findLoss(items[i]);
+    if (loss !== undefined) return below(`[${i}]`, loss);
   }
   return undefined;
 }
 
-/** A Date, a Buffer, or an object of the application with its own `toJSON`. */
-function hasOwnForm(value: object): boolean {
-  return "toJSON" in value && typeof value.toJSON === "function";
+function findInFields(fields: object): Loss | undefined {
+  for (const key in fields) {
+    const field = (fields as Record<string, unknown>)[key];
+    const loss = field === undefined ? undefined : findLoss(field);
+    if (loss === undefined || !Object.hasOwn(fields, key)) continue;
+    return below(/^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, loss);
+  }
+  return undefined;
 }
 
-function pathOf(path: string, key: string): string {
-  return /^[A-Za-z_$][\w$]*$/.test(key) ? `${path}.${key}` : `${path}[${JSON.stringify(key)}]`;
+function findInInstance(value: object, prototype: object): Loss | undefined {
+  const tag = tagOf(value);
+  if (tag === "Number" || tag === "String" || tag === "Boolean") return findLoss(value.valueOf());
+  const isLost =
+    value instanceof Error ||
+    ArrayBuffer.isView(value) ||
+    (tag !== "Object" && LOST_TAG.test(tag)) ||
+    (Object.keys(value).length === 0 && hasMembers(prototype));
+  if (!isLost) return undefined;
+  const name = (value.constructor as { name?: string } | undefined)?.name || tag;
+  return lossOf(`${/^(?:[AEIO]|Un)/.test(name) ? "an" : "a"} ${name}`);
+}
+
+/** An instance without fields, but with methods or getters, keeps its state where JSON cannot see it: `Headers`, a generator, `#private`. */
+function hasMembers(prototype: object): boolean {
+  const parent = Object.getPrototypeOf(prototype) as object | null;
+  // The root is `Object.prototype` of some realm.
+  if (parent === null) return false;
+  return Reflect.ownKeys(prototype).some((key) => key !== "constructor") || hasMembers(parent);
+}
+
+function isInvalidDate(value: object): boolean {
+  return "getTime" in value && tagOf(value) === "Date" && Number.isNaN((value as Date).getTime());
+}
+
+function tagOf(value: object): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+
+function lossOf(what: string): Loss {
+  return { what, path: "" };
+}
+
+function below(step: string, loss: Loss): Loss {
+  loss.path = step + loss.path;
+  return loss;
 }
