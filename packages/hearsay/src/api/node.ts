@@ -11,7 +11,7 @@
 import type { HeartbeatDetection, Judgement } from "../protocols/membership/detection/index.ts";
 import { refusalSentence } from "../protocols/membership/diagnosis/index.ts";
 import type { NodeReport, ReportedHalt } from "../protocols/membership/diagnosis/index.ts";
-import { abortable, HearsayError, optionError } from "../core/kernel/index.ts";
+import { checkOptions, abortable, HearsayError, optionError } from "../core/kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../core/kernel/index.ts";
 import {
   explainInWords,
@@ -186,10 +186,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
-    if (typeof options !== "object" || options === null) {
-      throw optionError("options", "an object", options);
-    }
-    const { timeoutMs = this.#options.closeTimeoutMs } = options;
+    const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options);
     NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
     await abortable(() => this.#life.shutdown.close(timeoutMs), options);
   }
@@ -231,7 +228,8 @@ export class HearsayNode<Metadata = unknown> {
    * With `gone`, they are listed for 24 hours (the option
    * `membership.goneMs`). Ordered by name. Empty while the node does not run.
    */
-  members({ gone = false }: { readonly gone?: boolean } = {}): MemberView[] {
+  members(options: { readonly gone?: boolean } = {}): MemberView[] {
+    const { gone = false } = checkOptions(options);
     const now = this.#clock.now();
     const membership = this.#life.running?.membership;
     if (membership === undefined) return [];
@@ -569,9 +567,10 @@ export class HearsayNode<Metadata = unknown> {
    */
   events(
     buffer: Partial<EventBuffer> = {},
-    { isPassive = false }: { readonly isPassive?: boolean } = {},
+    options: { readonly isPassive?: boolean } = {},
   ): AsyncIterableIterator<HearsayEvent | MissedEvents> {
-    const limits = checkEventBuffer({ ...this.#options.eventBuffer, ...buffer });
+    const { isPassive = false } = checkOptions(options);
+    const limits = checkEventBuffer({ ...this.#options.eventBuffer, ...checkOptions(buffer) });
     return isPassive ? this.#life.emitter.observe(limits) : this.#life.emitter.events(limits);
   }
 

@@ -10,7 +10,7 @@
  */
 import { quantileOf } from "../../protocols/state/aggregation/index.ts";
 import type { Aggregated, AggregateResult } from "../../protocols/state/aggregation/index.ts";
-import { Waiters } from "../../core/kernel/index.ts";
+import { checkOptions, Waiters } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -124,7 +124,7 @@ export class Aggregate {
    */
   results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
     this.#begin();
-    return this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => {
+    return this.#emitter.events({ ...this.#ports.buffer, ...checkOptions(buffer) }, () => {
       this.#readers--;
     });
   }

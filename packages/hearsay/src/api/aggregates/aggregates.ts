@@ -15,7 +15,7 @@ import type {
   ValueWanted,
 } from "../../protocols/state/aggregation/index.ts";
 import { utf8Size } from "../../core/codec/index.ts";
-import { HearsayError, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import { HearsayError, option, optionError, callOptionTable } from "../../core/kernel/index.ts";
 import type { NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -45,7 +45,7 @@ export interface AggregateOptions {
   readonly onDemand?: boolean;
 }
 
-export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = optionTable<AggregateOptions>(
+export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<AggregateOptions>(
   {
     bounds: option.rule("two numbers, the lesser first", isRange, undefined),
     onDemand: option.unchecked("true or false", false),

@@ -2,7 +2,7 @@
  * Turns a call with a definition into one with a name.
  * @module
  */
-import { optionError } from "../../core/kernel/index.ts";
+import { checkOptions, optionError } from "../../core/kernel/index.ts";
 import type { RequestHandler } from "../requests/request-options.ts";
 import type { RequestDefinition, ValueDefinition } from "./definitions.ts";
 
@@ -15,7 +15,7 @@ export function nameAndOptions<T, Options extends { readonly encoding?: unknown 
   if (!isDefinition(given, kind)) return [given, options];
   const { name, encoding } = given;
   if (encoding === undefined) return [name, options];
-  if (options?.encoding === undefined) return [name, { ...options, encoding }];
+  if (options?.encoding === undefined) return [name, { ...checkOptions(options), encoding }];
   throw optionError("encoding", "none beside a schema", "an encoding");
 }
 

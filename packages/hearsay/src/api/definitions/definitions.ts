@@ -3,7 +3,7 @@
  * @see docs/guides/types.md
  * @module
  */
-import { option, optionError, optionTable } from "../../core/kernel/index.ts";
+import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { checkOf } from "./schema.ts";
@@ -40,7 +40,7 @@ export interface RequestSchemas<Value, Answer> {
 
 // `checkOf` checks a schema, because its error names the definition.
 const SCHEMA = option.unchecked("a Standard Schema", undefined);
-const SCHEMAS_OPTIONS = optionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
+const SCHEMAS_OPTIONS = callOptionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
 
 /**
  * Defines a request, by type arguments or by schemas.

@@ -2,7 +2,7 @@
  * The options of a job that runs on one member, and what its function gets.
  * @module
  */
-import { HOUR_MS, option, optionTable, SECOND_MS } from "../../core/kernel/index.ts";
+import { HOUR_MS, option, callOptionTable, SECOND_MS } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { POLICY_OPTION, RING_NAME_OPTION, TAGS_OPTION } from "../rings/ring-options.ts";
 import type { Resolved, RingOptions } from "../rings/ring-options.ts";
@@ -50,7 +50,7 @@ export type ResolvedSingleOptions = Resolved<SingleOptions, "stopWithinMs" | "re
 export const STOP_WITHIN_MS: number = 10 * SECOND_MS;
 
 export const SINGLE_OPTIONS: OptionTable<ResolvedSingleOptions> =
-  optionTable<ResolvedSingleOptions>(
+  callOptionTable<ResolvedSingleOptions>(
     {
       ring: option.orNull(RING_NAME_OPTION),
       tags: TAGS_OPTION,

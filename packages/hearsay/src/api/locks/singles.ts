@@ -6,7 +6,7 @@ import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../rings/ring-context.ts";
-import { asObject, checkRingName } from "../rings/ring-options.ts";
+import { checkRingName } from "../rings/ring-options.ts";
 import type { Rings } from "../rings/rings.ts";
 import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
@@ -47,7 +47,7 @@ export class Singles implements Subsystem {
       const message = `${MAX_SINGLES} jobs are here already: stop those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const resolved = SINGLE_OPTIONS.resolve(asObject(options));
+    const resolved = SINGLE_OPTIONS.resolve(options);
     const rings = this.#rings;
     // Other members ask for the halts of jobs by requests.
     if (rings.requests() === undefined) {

@@ -8,7 +8,7 @@ import {
   later,
   MINUTE_MS,
   option,
-  optionTable,
+  callOptionTable,
   SECOND_MS,
   waitFor,
 } from "../../core/kernel/index.ts";
@@ -25,7 +25,7 @@ export interface OnceOptions extends AbortOptions {
   readonly ttlMs?: number;
 }
 
-export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = optionTable<
+export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOptionTable<
   Resolved<OnceOptions, "ttlMs">
 >(
   {

@@ -368,7 +368,7 @@ export class Maps implements Subsystem {
       updates: () => this.#needUpdates().of(store),
       store: () => host.store(store),
       holders: () => host.replicasOf(store),
-      ready: ({ signal }) => open().ready.wait({ signal }),
+      ready: (options) => open().ready.wait(options),
       close: (options: CloseOptions) => this.#closing.close(store, this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,

@@ -2,7 +2,7 @@
  * The options of `node.map`.
  * @module
  */
-import { option, optionError, optionTable } from "../../core/kernel/index.ts";
+import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { POLICY_OPTION } from "../rings/ring-options.ts";
 import type { Resolved, RingPolicy } from "../rings/ring-options.ts";
@@ -32,7 +32,7 @@ export interface MapOptions<V> {
   readonly policy?: RingPolicy;
 }
 
-export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">> = optionTable<
+export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">> = callOptionTable<
   Resolved<MapOptions<unknown>, "conflict">
 >(
   {

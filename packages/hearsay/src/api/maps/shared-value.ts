@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { checkOptions, abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import type {
   KindLabel,
@@ -135,7 +135,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
     this.#watchers++;
-    return this.#emitter.events({ ...this.ports.buffer, ...buffer }, () => {
+    return this.#emitter.events({ ...this.ports.buffer, ...checkOptions(buffer) }, () => {
       this.#watchers--;
     });
   }

@@ -3,7 +3,7 @@
  * @module
  */
 import { checkInteger, CONVERGENCE_MS, DAY_MS, HOUR_MS, option } from "../../core/kernel/index.ts";
-import { optionError, optionTable } from "../../core/kernel/index.ts";
+import { optionError, callOptionTable } from "../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike, OptionTable } from "../../core/kernel/index.ts";
 import { SIGNAL_OPTION } from "../rings/ring-options.ts";
 import type { Resolved } from "../rings/ring-options.ts";
@@ -88,34 +88,36 @@ const copies = option.parsed<number | "all">(
   0,
 );
 
-export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = optionTable<CheckedWriteOptions>(
+export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = callOptionTable<CheckedWriteOptions>(
   { copies, timeoutMs, signal },
   { group: "options" },
 );
 
-export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> = optionTable<
-  Resolved<SetOptions, "copies" | "timeoutMs">
->({ copies, timeoutMs, signal, ttlMs }, { group: "options" });
+export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> =
+  callOptionTable<Resolved<SetOptions, "copies" | "timeoutMs">>(
+    { copies, timeoutMs, signal, ttlMs },
+    { group: "options" },
+  );
 
-export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = optionTable<
+export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = callOptionTable<
   Resolved<ReadOptions, "timeoutMs">
 >({ timeoutMs: option.orNull(timeoutMs), signal }, { group: "options" });
 
-export const UPDATE_OPTIONS: OptionTable<Resolved<UpdateOptions, "timeoutMs">> = optionTable<
+export const UPDATE_OPTIONS: OptionTable<Resolved<UpdateOptions, "timeoutMs">> = callOptionTable<
   Resolved<UpdateOptions, "timeoutMs">
 >({ timeoutMs: option.orNull(timeoutMs), signal, ttlMs }, { group: "options" });
 
-export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = optionTable<Required<KeyOptions>>(
+export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = callOptionTable<Required<KeyOptions>>(
   { prefix },
   { group: "options" },
 );
 
 export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">> =
-  optionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
+  callOptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
     { prefix, copies, timeoutMs, signal },
     { group: "options" },
   );
 
-export const CLOSE_OPTIONS: OptionTable<Resolved<CloseOptions>> = optionTable<
+export const CLOSE_OPTIONS: OptionTable<Resolved<CloseOptions>> = callOptionTable<
   Resolved<CloseOptions>
 >({ keepSnapshot: option.unchecked("true or false", undefined) }, { group: "options" });

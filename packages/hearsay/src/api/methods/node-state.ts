@@ -8,7 +8,13 @@
  * The state ends with its member: see docs/state.md.
  * @module
  */
-import { HearsayError, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import {
+  checkOptions,
+  HearsayError,
+  option,
+  optionError,
+  callOptionTable,
+} from "../../core/kernel/index.ts";
 import type { Instant, NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { utf8Size } from "../../core/codec/index.ts";
 import { resolveStateConfig } from "../../protocols/state/scuttlebutt/index.ts";
@@ -85,7 +91,7 @@ export interface NodeStatePorts {
 /** Time to live of a key of state, in ms. A longer one is refused. */
 const MAX_TTL_MS = 0x100_0000_0000;
 
-export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = optionTable<{
+export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = callOptionTable<{
   ttlMs: number | undefined;
 }>({ ttlMs: option.integer(1, MAX_TTL_MS, undefined) }, { group: "options" });
 
@@ -184,6 +190,7 @@ export class NodeState implements Subsystem {
     handler: (change: StateChange<T>) => void,
     options: StateWatchOptions = {},
   ): Unsubscribe {
+    checkOptions(options);
     const filtered = (change: StateChange<unknown>): void => {
       if (isWatched(change, options)) handler(change as StateChange<T>);
     };
@@ -205,8 +212,8 @@ export class NodeState implements Subsystem {
   changes<T = unknown>(
     options: StateWatchOptions & Partial<EventBuffer> = {},
   ): AsyncIterableIterator<StateChange<T> | MissedEvents> {
+    const { member, key, ...buffer } = checkOptions(options);
     this.#watchers++;
-    const { member, key, ...buffer } = options;
     const all = this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => {
       this.#watchers--;
     });

@@ -8,7 +8,7 @@ import {
   DAY_MS,
   option,
   optionError,
-  optionTable,
+  callOptionTable,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike, OptionTable } from "../../core/kernel/index.ts";
 
@@ -56,7 +56,7 @@ export interface ResolvedRequestOptions {
 }
 
 export const REQUEST_OPTIONS: OptionTable<ResolvedRequestOptions> =
-  optionTable<ResolvedRequestOptions>(
+  callOptionTable<ResolvedRequestOptions>(
     {
       // The default leaves time for a new owner to take over after a crash.
       timeoutMs: option.integer(1, DAY_MS, 2 * CONVERGENCE_MS),

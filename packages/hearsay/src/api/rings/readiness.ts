@@ -66,8 +66,8 @@ export class Readiness implements Subsystem {
     this.#unreachedUntil = this.#ports.clock.now() + OUTAGE_MS;
   }
 
-  async ready({ signal }: AbortOptions): Promise<ReadyBy> {
-    await this.#latch.wait({ signal });
+  async ready(options: AbortOptions): Promise<ReadyBy> {
+    await this.#latch.wait(options);
     return this.#by as ReadyBy;
   }
 

@@ -9,7 +9,7 @@ import {
   HearsayError,
   option,
   optionError,
-  optionTable,
+  callOptionTable,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, Arbiter, OptionRow, OptionTable } from "../../core/kernel/index.ts";
 import type { OwnerRules } from "../../protocols/locks/ownership/index.ts";
@@ -103,7 +103,7 @@ export type Resolved<T, Defaulted extends keyof T = never> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = optionTable<
+export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = callOptionTable<
   Resolved<RingOptions, "policy">
 >(
   {

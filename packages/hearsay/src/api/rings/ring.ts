@@ -8,7 +8,13 @@
  * @module
  */
 import type { Halt } from "../../protocols/locks/agreement/index.ts";
-import { checkInteger, HearsayError, Latch, optionError } from "../../core/kernel/index.ts";
+import {
+  checkOptions,
+  checkInteger,
+  HearsayError,
+  Latch,
+  optionError,
+} from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import {
   hasTags,
@@ -109,7 +115,7 @@ export class Ring {
    * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#ready.wait({ signal: options.signal });
+    return this.#ready.wait(options);
   }
 
   /**
@@ -168,7 +174,7 @@ export class Ring {
    * item `missed` with their number.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
-    return this.#emitter.events({ ...this.#rings.buffer, ...buffer });
+    return this.#emitter.events({ ...this.#rings.buffer, ...checkOptions(buffer) });
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<RingChange | MissedEvents> {

@@ -9,7 +9,7 @@ import {
   MAX_NAME_BYTES,
   option,
   optionError,
-  optionTable,
+  callOptionTable,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionTable } from "../../core/kernel/index.ts";
 import { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "../../protocols/serf/index.ts";
@@ -38,7 +38,7 @@ interface CheckedQueryOptions extends AbortOptions {
 }
 
 export const SERF_QUERY_OPTIONS: OptionTable<CheckedQueryOptions> =
-  optionTable<CheckedQueryOptions>({
+  callOptionTable<CheckedQueryOptions>({
     // `checkFilter` checks its contents.
     filter: option.rule("an object", (value) => value !== null, {}),
     timeoutMs: option.integer(1, DAY_MS, undefined),
@@ -49,13 +49,13 @@ export const SERF_QUERY_OPTIONS: OptionTable<CheckedQueryOptions> =
     signal: option.unchecked("an AbortSignal", undefined),
   });
 
-export const SERF_EVENT_OPTIONS: OptionTable<{ coalesce: boolean }> = optionTable<{
+export const SERF_EVENT_OPTIONS: OptionTable<{ coalesce: boolean }> = callOptionTable<{
   coalesce: boolean;
 }>({
   coalesce: option.boolean(false),
 });
 
-export const SERF_FORCE_LEAVE_OPTIONS: OptionTable<{ prune: boolean }> = optionTable<{
+export const SERF_FORCE_LEAVE_OPTIONS: OptionTable<{ prune: boolean }> = callOptionTable<{
   prune: boolean;
 }>({
   prune: option.boolean(false),

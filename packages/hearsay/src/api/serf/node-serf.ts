@@ -8,7 +8,13 @@
  */
 import type { AgreementCommand } from "../../protocols/locks/agreement/index.ts";
 import { encodeUtf8 } from "../../core/codec/index.ts";
-import { abortable, checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
+import {
+  checkOptions,
+  abortable,
+  checkInteger,
+  HearsayError,
+  optionError,
+} from "../../core/kernel/index.ts";
 import type { AbortOptions, Address, Instant, NodeEvent } from "../../core/kernel/index.ts";
 import {
   CONFLICT_QUERY,
@@ -145,7 +151,7 @@ export class NodeSerf implements Subsystem {
    * @throws HearsayError `ERR_OPTION`; other errors when the result is read
    */
   reach(options: Omit<SerfQueryOptions, "acks"> = {}): SerfQuery {
-    return this.#ask(PING_QUERY, new Uint8Array(0), { ...options, acks: true });
+    return this.#ask(PING_QUERY, new Uint8Array(0), { ...checkOptions(options), acks: true });
   }
 
   /**

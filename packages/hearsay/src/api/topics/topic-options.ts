@@ -9,7 +9,8 @@ import {
   HearsayError,
   option,
   optionError,
-  optionTable,
+  callOptionTable,
+  checkOptions,
 } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import type { Delivery } from "./delivery-options.ts";
@@ -57,7 +58,7 @@ function isEncoding(value: unknown): boolean {
   return typeof encode === "function" && typeof decode === "function";
 }
 
-export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = optionTable<
+export const TOPIC_OPTIONS: OptionTable<ResolvedTopicOptions<unknown>> = callOptionTable<
   ResolvedTopicOptions<unknown>
 >(
   {
@@ -75,7 +76,7 @@ export function resolveTopicOptions<T>(
   options: TopicOptions<T>,
   nodeOrder: "none" | "sender",
 ): ResolvedTopicOptions<T> {
-  const { order = nodeOrder } = options;
+  const { order = nodeOrder } = checkOptions(options);
   return TOPIC_OPTIONS.resolve({ ...options, order }) as ResolvedTopicOptions<T>;
 }
 

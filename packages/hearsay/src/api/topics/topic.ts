@@ -7,7 +7,14 @@
  * @module
  */
 import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
-import { abortable, HearsayError, NEVER, option, optionTable } from "../../core/kernel/index.ts";
+import {
+  checkOptions,
+  abortable,
+  HearsayError,
+  NEVER,
+  option,
+  optionTable,
+} from "../../core/kernel/index.ts";
 import type { AbortOptions, Instant, OptionTable } from "../../core/kernel/index.ts";
 import { unpackPayloads } from "../../protocols/topics/pubsub/index.ts";
 import type { RunReceived } from "../../protocols/topics/pubsub/index.ts";
@@ -132,7 +139,6 @@ export class Topic<T = unknown> {
    * encoding does not take, `ERR_STATE`
    */
   publish(value: T, options: AbortOptions = {}): Promise<void> {
-    if (options.signal === undefined) return this.#publish(value);
     return abortable(() => this.#publish(value), options);
   }
 
@@ -193,7 +199,9 @@ export class Topic<T = unknown> {
     buffer: Partial<EventBuffer> = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
     this.#count(1);
-    return this.#emitter.events({ ...this.#owner.buffer, ...buffer }, () => this.#count(-1));
+    return this.#emitter.events({ ...this.#owner.buffer, ...checkOptions(buffer) }, () =>
+      this.#count(-1),
+    );
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {

@@ -175,10 +175,10 @@ export class Topics implements Subsystem, TopicOwner {
     for (const topic of this.#open.values()) topic.end(error.message);
   }
 
-  ready(name: string, { signal }: AbortOptions): Promise<void> {
+  ready(name: string, options: AbortOptions): Promise<void> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const waiters = this.#unready.get(name) ?? new Waiters();
-    const ready = waiters.wait({ signal });
+    const ready = waiters.wait(options);
     if (this.#isReady(name)) waiters.resolve();
     else this.#unready.set(name, waiters);
     return ready;

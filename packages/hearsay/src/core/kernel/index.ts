@@ -38,3 +38,4 @@ export { describeThrown } from "./thrown.ts";
 export type { Thrown } from "./thrown.ts";
 export { cutText } from "./cut-text.ts";
 export * from "./waiting.ts";
+export { callOptionTable, checkOptions } from "./call-options.ts";

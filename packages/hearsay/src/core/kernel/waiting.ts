@@ -3,6 +3,7 @@
  * writes and requests, which share their timers because a timer for each call costs too much.
  * @module
  */
+import { checkOptions } from "./call-options.ts";
 import { optionError } from "./errors.ts";
 import type { Instant } from "./time.ts";
 
@@ -56,9 +57,10 @@ export interface WaitLimits<T> extends AbortOptions {
  */
 export function waitFor<T>(
   start: (wait: PendingWait<T>) => (() => void) | void,
-  { signal, deadline }: WaitLimits<T> = {},
+  limits: WaitLimits<T> = {},
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
+    const { signal, deadline } = checkOptions(limits);
     checkSignal(signal);
     if (signal?.aborted) throw signal.reason;
     const wait = new Wait(resolve, reject, signal);
@@ -122,10 +124,9 @@ class Wait<T> implements PendingWait<T> {
 /** Settles as `promise` does, unless the signal aborts or the deadline passes first. */
 export function within<T>(promise: Promise<T>, options: WaitLimits<T>): Promise<T> {
   if (options.signal === undefined && options.deadline === undefined) return promise;
-  // V8 follows `race` and `finally` in async stack traces, which `close()` uses to find its caller.
-  let cancel: Waiter<T>["reject"] | undefined;
-  const limit = waitFor<T>(({ reject }) => void (cancel = reject), options);
-  return Promise.race([limit, promise]).finally(() => cancel?.(undefined));
+  // If the signal has already aborted, nothing else handles a rejection of the promise.
+  promise.catch(() => {});
+  return waitFor<T>(({ resolve, reject }) => void promise.then(resolve, reject), options);
 }
 
 /** Settles as `promise` does, or rejects with the reason of the signal if that comes first. */
@@ -135,9 +136,15 @@ export function untilAborted<T>(promise: Promise<T>, { signal }: AbortOptions): 
 
 /**
  * Makes an abortable call. If the signal has already aborted, nothing is called.
- * @throws HearsayError `ERR_OPTION` if `signal` is not an `AbortSignal`
+ * @throws HearsayError `ERR_OPTION` if `options` is not an object, or `signal` is not an `AbortSignal`
  */
-export function abortable<T>(call: () => Promise<T>, { signal }: AbortOptions): Promise<T> {
+export function abortable<T>(call: () => Promise<T>, options: AbortOptions): Promise<T> {
+  try {
+    checkOptions(options);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+  const { signal } = options;
   return signal === undefined ? call() : unlessAborted(call, signal);
 }
 
