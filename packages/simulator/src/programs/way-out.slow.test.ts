@@ -193,22 +193,6 @@ describe("a function that awaits the end of its own node", () => {
       await pause();
       await node.close();
     },
-    "long after the call": async (node, pause) => {
-      const closed = node.close();
-      await pause();
-      await closed;
-    },
-    "through then, finally, all and race": async (node, pause) => {
-      await pause();
-      const closed = node.close({ signal: new AbortController().signal }).then(() => 1);
-      await Promise.race([Promise.all([closed.finally(() => {}), pause()]), never()]);
-    },
-    "thirty functions deep": (node, pause) => {
-      const down = async (depth: number): Promise<void> => {
-        await (depth === 0 ? pause().then(() => node.close()) : down(depth - 1));
-      };
-      return down(30);
-    },
     "by leave and stop": async (node, pause) => {
       await pause();
       await node.leave();
@@ -217,27 +201,33 @@ describe("a function that awaits the end of its own node", () => {
   };
 
   describe.each(["handler", "stream", "job", "part"])("a %s", (kind) => {
-    test.each(Object.keys(ways))("is not waited for: %s", (way) =>
-      withTrio(async ({ cluster, a, b, troubles }) => {
-        let [began, ended] = [NaN, NaN];
-        const end = async (): Promise<void> => {
-          began = cluster.now();
-          await ways[way]?.(a, () => cluster.sleep(30));
-          ended = cluster.now();
-        };
-        a.handle("handler", end);
-        a.handle("stream", async function* () {
-          yield await end();
-        });
-        if (kind === "job") a.single("job", end);
-        if (kind === "handler") b.requestTo("a", kind).catch(() => {});
-        if (kind === "stream") b.streamFrom("a", kind).next().then(never, never);
-        if (kind === "part") void [a.onClose("part", end), a.close()];
-        await cluster.until(() => ended > 0);
-        expect(ended - began).toBeLessThan(1000);
-        expect(b.member("a")?.state).toBe("left");
-        expect(troubles).toEqual([]);
-      }),
+    test.each(Object.keys(ways))(
+      "is abandoned at the limit and reported, and the call completes: %s",
+      (way) =>
+        withTrio(async ({ cluster, a, b, troubles }) => {
+          let [began, ended] = [NaN, NaN];
+          const end = async (): Promise<void> => {
+            began = cluster.now();
+            await ways[way]?.(a, () => cluster.sleep(30));
+            ended = cluster.now();
+          };
+          a.handle("handler", end);
+          a.handle("stream", async function* () {
+            yield await end();
+          });
+          if (kind === "job") a.single("job", end);
+          if (kind === "handler") b.requestTo("a", kind, 0, LONG).catch(() => {});
+          if (kind === "stream") b.streamFrom("a", kind, 0, LONG).next().then(never, never);
+          if (kind === "part") void [a.onClose("part", end), a.close()];
+          await cluster.until(() => ended > 0, { within: "1m" });
+          expect(ended - began).toBeLessThan(
+            way === "by leave and stop" && kind !== "part" ? 12_000 : 6000,
+          );
+          expect(b.member("a")?.state).toBe("left");
+          expect(troubles).toMatchObject([
+            { code: "ERR_TIMEOUT", message: expect.stringContaining(kind) },
+          ]);
+        }),
     );
   });
 
@@ -269,18 +259,6 @@ describe("a function that awaits the end of its own node", () => {
       await cluster.sleep(100);
       await a.close();
       expect(await answer).toBe("c is gone");
-    }));
-
-  test("is waited for until the limit if it shares the promise with another waiter", () =>
-    withTrio(async ({ cluster, a, troubles, msOf }) => {
-      let closed: Promise<void> | undefined;
-      a.single("job", () => {
-        closed = a.close();
-        return Promise.all([closed, closed.then(() => {})]);
-      });
-      await cluster.until(() => closed !== undefined);
-      expect(await msOf(closed as Promise<void>)).toBeLessThan(6000);
-      expect(troubles.map(({ received }) => received)).toEqual([['job "job"']]);
     }));
 });
 

@@ -5,7 +5,7 @@
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { noop } from "../noop.ts";
-import { Work } from "./work.ts";
+import type { Work } from "./work.ts";
 
 interface CloseHook {
   readonly name: string;
@@ -51,21 +51,13 @@ export class CloseHooks {
   #end(hook: CloseHook): Work {
     this.#hooks.delete(hook);
     const { name, end } = hook;
-    let call: Promise<void> | undefined;
-    const run = async (done: () => void): Promise<void> => {
+    const run = async (): Promise<void> => {
       try {
         await end();
       } catch (error) {
         this.#threw(`the end of ${name}`, error);
       }
-      done();
     };
-    const ended = new Promise<void>((resolve) => void (call = run(resolve)));
-    return new Work({
-      name: `part ${JSON.stringify(name)}`,
-      ended,
-      call: () => call,
-      giveUp: noop,
-    });
+    return { name: `part ${JSON.stringify(name)}`, ended: run(), giveUp: noop };
   }
 }

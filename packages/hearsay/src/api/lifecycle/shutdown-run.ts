@@ -1,115 +1,61 @@
 /**
- * One run of `close`, `leave` or `stop`: the callers that wait for it, the work that it waits for, and what it has cut short.
- *
- * It detects work that awaits the run itself, and does not wait for that.
+ * One run of `close`, `leave` or `stop`: its outcome, the work that it waits for, and what timed out.
  * @module
  */
-import { HearsayError, later, Waiters } from "../../core/kernel/index.ts";
-import type { Clock } from "../host/clock.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
 import type { Deadline, Limit } from "./deadline.ts";
-import { Work } from "./work.ts";
+import type { Work } from "./work.ts";
 
-// Each poll takes a stack trace.
-/** Ms between two checks for a deadlock: work that the run waits for, and that waits for the run. */
-const POLL_MS = 100;
 // A line of log that can still be read.
 /** Things that the `trouble` of an ending node names in its message. `received` has all. */
 const MAX_NAMED = 20;
 
 export class ShutdownRun {
+  /** Resolves with whether another member has received the leave. */
+  readonly outcome: Promise<boolean>;
   readonly #method: "close" | "leave" | "stop";
-  readonly #clock: Clock;
   readonly #deadline: Deadline;
   readonly #cut = new Set<string>();
-  /** The work that it waits for, and what ends each wait. */
-  readonly #awaited = new Map<Work, () => void>();
-  readonly #callers = new Waiters();
-  #cancelPoll: (() => void) | undefined;
-  #outcome: Promise<boolean> | undefined;
+  #settle!: (steps: Promise<boolean>) => void;
 
-  constructor(method: "close" | "leave" | "stop", clock: Clock, deadline: Deadline) {
+  constructor(method: "close" | "leave" | "stop", deadline: Deadline) {
     this.#method = method;
-    this.#clock = clock;
     this.#deadline = deadline;
+    this.outcome = new Promise((resolve) => (this.#settle = resolve));
   }
 
-  /** Its callers get the outcome of the steps. */
+  /** The outcome exists before the steps start, because they call the program, which may call `close` again. */
   start(steps: Promise<boolean>): void {
-    const end = (): void => {
-      this.#outcome = steps;
-      this.#cancelPoll?.();
-      this.#callers.resolve();
-    };
-    steps.then(end, end);
+    this.#settle(steps);
   }
 
-  /** A promise for one caller. A stack trace from inside this function lists the functions that await it. */
-  async follow(): Promise<boolean> {
-    while (this.#outcome === undefined) {
-      await this.#callers.wait();
-      if (this.#awaited.size === 0) continue;
-      for (const work of Work.awaitingCaller([...this.#awaited.keys()]))
-        this.#awaited.get(work)?.();
-    }
-    return this.#outcome;
-  }
-
-  /**
-   * Waits until all have ended, or wait for this run themselves.
-   * @param excused is called for each that waits for this run
-   * @returns those that have not ended at the limit
-   */
-  async work(all: readonly Work[], limit: Limit, excused?: (work: Work) => void): Promise<Work[]> {
+  /** Waits for the work, and returns what is still running at the limit. */
+  async work(all: readonly Work[], limit: Limit): Promise<Work[]> {
     if (all.length === 0) return [];
-    const ends = all.map((work) => {
-      return new Promise<void>((resolve) => {
-        const end = (): void => {
-          if (this.#awaited.get(work) === excuse) this.#awaited.delete(work);
-          resolve();
-        };
-        const excuse = (): void => {
-          end();
-          excused?.(work);
-        };
-        this.#awaited.set(work, excuse);
-        void work.ended.then(end);
-      });
-    });
-    this.#pollIn(0);
-    try {
-      await this.#deadline.wait(Promise.all(ends), limit);
-      return all.filter((work) => this.#awaited.has(work));
-    } finally {
-      for (const work of all) this.#awaited.delete(work);
-    }
+    const running = new Set(all);
+    const ends = all.map((work) => work.ended.then(() => running.delete(work)));
+    await this.#deadline.wait(Promise.all(ends), limit);
+    return [...running];
   }
 
-  /** Notes what a limit has cut short. */
+  /** Records what timed out. */
   cut(names: readonly string[]): void {
     for (const name of names) this.#cut.add(name);
   }
 
-  /** Names all that was cut short; `undefined` if nothing was. */
+  /** Names everything that timed out; `undefined` if nothing did. */
   get trouble(): HearsayError | undefined {
     const all = [...this.#cut];
     if (all.length === 0) return undefined;
     const more = all.length > MAX_NAMED ? `, and ${all.length - MAX_NAMED} more` : "";
     const what = `${all.slice(0, MAX_NAMED).join(", ")}${more}`;
     const { timeoutMs } = this.#deadline;
-    const [limit, cure] =
+    const [limit, remedy] =
       timeoutMs === undefined
-        ? ["its limits", "Call close(), which waits longer"]
-        : [`its ${timeoutMs} ms`, "End long work sooner, or raise closeTimeoutMs"];
-    const message = `${this.#method}() has cut short, to keep ${limit}: ${what}. ${cure}`;
+        ? ["", "Call close(), which waits longer"]
+        : [` (closeTimeoutMs is ${timeoutMs})`, "Finish long work sooner, or raise closeTimeoutMs"];
+    const advice = `${remedy}; inside a handler, job or hook, call ${this.#method}() without await`;
+    const message = `${this.#method}() timed out${limit} while waiting for ${what}. ${advice}`;
     return new HearsayError("ERR_TIMEOUT", message, { received: all });
-  }
-
-  #pollIn(ms: number): void {
-    this.#cancelPoll?.();
-    this.#cancelPoll = this.#clock.wake(later(this.#clock.now(), ms), () => {
-      if (this.#awaited.size === 0) return;
-      this.#callers.resolve();
-      this.#pollIn(POLL_MS);
-    });
   }
 }

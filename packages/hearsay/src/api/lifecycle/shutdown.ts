@@ -101,19 +101,19 @@ export class Shutdown {
       const isKnown = await this.#closeSteps(run);
       await this.#lastSteps(run);
       return isKnown;
-    }).follow();
+    }).outcome;
   }
 
   async leave(): Promise<boolean> {
     this.#node.need();
     const closing = (): ShutdownRun | undefined => (this.#isClosing ? this.#final : undefined);
     try {
-      return await (closing() ?? this.#beginLeave()).follow();
+      return await (closing() ?? this.#beginLeave()).outcome;
     } catch (error) {
       // A `close` has overtaken it, and has announced the leave.
       const overtaker = closing();
       if (overtaker === undefined) throw error;
-      return overtaker.follow();
+      return overtaker.outcome;
     }
   }
 
@@ -127,7 +127,7 @@ export class Shutdown {
       if (isRunning) await this.#lastSteps(run);
       return false;
     };
-    await (this.#final ?? this.#end("stop", steps)).follow();
+    await (this.#final ?? this.#end("stop", steps)).outcome;
   }
 
   /** Steps 1 to 5. */
@@ -200,7 +200,7 @@ export class Shutdown {
   /** Runs steps, and then closes the sockets, whatever has happened. */
   #end(method: "close" | "stop", steps: (run: ShutdownRun) => Promise<boolean>): ShutdownRun {
     // The steps call the program, which may call `close` again.
-    const run = (this.#final = new ShutdownRun(method, this.#clock, this.#deadline));
+    const run = (this.#final = new ShutdownRun(method, this.#deadline));
     const all = async (): Promise<boolean> => {
       try {
         return !this.#isKilled && (await steps(run));
@@ -216,7 +216,7 @@ export class Shutdown {
   }
 
   #beginLeave(): ShutdownRun {
-    const run = new ShutdownRun("leave", this.#clock, this.#deadline);
+    const run = new ShutdownRun("leave", this.#deadline);
     run.start(this.#leaveSteps(run));
     return run;
   }
@@ -225,8 +225,7 @@ export class Shutdown {
     const { subsystems } = this.#node;
     const jobs = [...subsystems.need("singles").endAll(), ...subsystems.need("locks").endAll()];
     if (jobs.length === 0) return undefined;
-    // A job that waits for this run must not keep the others from starting it.
-    return this.#endWork(run, jobs, this.#limit("work"), (job) => job.giveUp());
+    return this.#endWork(run, jobs, this.#limit("work"));
   }
 
   /** The node takes part in its own removal, so that it costs the others no vote. */
@@ -263,13 +262,8 @@ export class Shutdown {
     await this.#endWork(run, late, limit);
   }
 
-  async #endWork(
-    run: ShutdownRun,
-    all: readonly Work[],
-    limit: Limit,
-    excused?: (work: Work) => void,
-  ): Promise<void> {
-    const stuck = await run.work(all, limit, excused);
+  async #endWork(run: ShutdownRun, all: readonly Work[], limit: Limit): Promise<void> {
+    const stuck = await run.work(all, limit);
     run.cut(stuck.map(({ name }) => name));
     for (const work of stuck) work.giveUp();
   }

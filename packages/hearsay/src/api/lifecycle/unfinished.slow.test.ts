@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import { troublesOf } from "../test/troubles.ts";
 
-const cutShort = (what: string) => expect.stringMatching(`^ERR_TIMEOUT: .* has cut short.*${what}`);
+const cutShort = (what: string) => expect.stringMatching(`^ERR_TIMEOUT: .* timed out.*${what}`);
 
 test("a channel whose last value is not confirmed", async () => {
   const cluster = new VirtualCluster();

@@ -9,8 +9,6 @@ import type { Rings } from "../rings/rings.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
 
 export class JobCall {
-  /** Awaits the function, and has no other waiter: see `Work`. */
-  promise: Promise<void> | undefined;
   readonly #name: string;
   readonly #stopWithinMs: number;
   readonly #rings: Rings;
@@ -35,7 +33,7 @@ export class JobCall {
       this.#end = wait.resolve;
       // Listen before the call, because the function may close the node at once.
       signal.addEventListener("abort", onAbort);
-      this.promise = this.#call(fn, run);
+      void this.#call(fn, run);
       return () => signal.removeEventListener("abort", onAbort);
     });
   }

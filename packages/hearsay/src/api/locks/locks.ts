@@ -11,15 +11,14 @@ import {
   later,
   option,
   optionError,
-  optionTable,
+  callOptionTable,
   waitFor,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionRow, OptionTable } from "../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
-import { Work } from "../lifecycle/work.ts";
+import type { Work } from "../lifecycle/work.ts";
 import {
-  asObject,
   POLICY_OPTION,
   RING_NAME_OPTION,
   SIGNAL_OPTION,
@@ -43,7 +42,7 @@ export interface LockOptions extends AbortOptions, Pick<RingOptions, "tags" | "p
 
 type ResolvedLockOptions = Resolved<LockOptions, "ring">;
 
-export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = optionTable<ResolvedLockOptions>(
+export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<ResolvedLockOptions>(
   {
     policy: POLICY_OPTION,
     tags: TAGS_OPTION,
@@ -76,7 +75,7 @@ export class Locks implements Subsystem {
   ): Promise<Result> {
     checkShortText("name", name, MAX_CLAIM_KEY_BYTES);
     if (typeof fn !== "function") throw optionError("fn", "a function", fn);
-    const options = LOCK_OPTIONS.resolve(asObject(given));
+    const options = LOCK_OPTIONS.resolve(given);
     if (this.#isOver) throw closingError();
     if (options.signal?.aborted === true) throw options.signal.reason;
     const group = this.#groupFor(options);
@@ -157,12 +156,11 @@ export class Locks implements Subsystem {
     const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, this.#rings);
     return new Promise((resolve, reject) => {
       let end = noop;
-      lockCall.work = new Work({
+      lockCall.work = {
         name: `lock ${JSON.stringify(name)}`,
         ended: new Promise((done) => (end = done)),
-        call: () => call.promise,
         giveUp: () => call.giveUp(),
-      });
+      };
       const settle = async (): Promise<void> => {
         try {
           resolve(await fn(run));

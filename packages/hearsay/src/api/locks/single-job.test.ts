@@ -41,3 +41,15 @@ test("a node without requests refuses a job, and names the option", () => {
     }),
   );
 });
+
+test("a job that awaits its own stop() continues after stopWithinMs", async () => {
+  const cluster = new VirtualCluster();
+  const a = await cluster.launch({ name: "a" });
+  const troubles: Error[] = [];
+  a.on("trouble", ({ error }) => troubles.push(error));
+  let isStopped = false;
+  const stopsItself = (): Promise<unknown> => job.stop().then(() => (isStopped = true));
+  const job = a.single("report", stopsItself, { stopWithinMs: 500 });
+  await cluster.until(() => isStopped);
+  expect([a.jobs(), troubles]).toMatchObject([[], [{ code: "ERR_TIMEOUT" }]]);
+});

@@ -8,17 +8,18 @@
  * @module
  */
 import {
-  abortable,
+  checkOptions,
   HearsayError,
   later,
   MINUTE_MS,
   SECOND_MS,
+  untilAborted,
   Waiters,
   waitFor,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike } from "../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
-import { Work } from "../lifecycle/work.ts";
+import type { Work } from "../lifecycle/work.ts";
 import { HaltWatch } from "../rings/halt-watch.ts";
 import type { OwnHalt } from "../rings/ring-context.ts";
 import type { RingHalt } from "../rings/ring-view.ts";
@@ -86,7 +87,6 @@ export class SingleJob {
   #attempt: Attempt | undefined;
   #isOver = false;
   #call: JobCall | undefined;
-  #work: Work | undefined;
 
   constructor(
     name: string,
@@ -115,14 +115,13 @@ export class SingleJob {
   }
 
   /**
-   * Ends the job on this node, and resolves when its function has ended; if that function is the caller, at once. Another member
-   * then starts it. This one does not take it again.
+   * Stops the job on this node for good, and resolves when its function has returned or `stopWithinMs` has passed. Another member
+   * then starts the job. The job's own function should call it without `await`, and return.
    * @param options a `signal` ends the wait; the job ends here all the same
    */
   async stop(options: AbortOptions = {}): Promise<void> {
-    const work = this.endAsWork();
-    await Promise.resolve();
-    if (Work.awaitingCaller([work]).length === 0) await abortable(() => work.ended, options);
+    checkOptions(options);
+    await untilAborted(this.endAsWork().ended, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -157,12 +156,11 @@ export class SingleJob {
       new HearsayError("ERR_STATE", `job ${this.name} was stopped on this node`),
     );
     this.#changed.resolve();
-    return (this.#work ??= new Work({
+    return {
       name: `job ${JSON.stringify(this.name)}`,
       ended: this.#ended,
-      call: () => this.#call?.promise,
       giveUp: () => this.#call?.giveUp(),
-    }));
+    };
   }
 
   /** @internal @deprecated Does nothing: the job follows its ring by itself. */

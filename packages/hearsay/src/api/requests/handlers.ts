@@ -14,7 +14,7 @@ import type { ErrorCode, Thrown } from "../../core/kernel/index.ts";
 import { MAX_HANDLER_BYTES } from "../../protocols/messages/requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../protocols/messages/requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import { Work } from "../lifecycle/work.ts";
+import type { Work } from "../lifecycle/work.ts";
 import { noop } from "../noop.ts";
 import { checkShortText } from "./request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
@@ -101,7 +101,7 @@ export class Handlers {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
     // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
-    this.#ports.whenRead(() => running.begin(this.#run(event, running)));
+    this.#ports.whenRead(() => void this.#run(event, running));
   }
 
   cancel(handling: number): void {
@@ -142,7 +142,7 @@ export class Handlers {
       this.#refuse(handling, "ERR_UNANSWERED", `the node closed before its ${name} ended`, true);
       running.cancel();
     };
-    const work = new Work({ name, ended, call: () => running.call, giveUp });
+    const work = { name, ended, giveUp };
     this.#awaited.set(handling, { work, end });
     return work;
   }
@@ -265,7 +265,6 @@ class RunningRequest implements ReceivedRequest {
   #controller: AbortController | undefined;
   #resume: (() => void) | undefined;
   readonly #handler: string;
-  #call: Promise<void> | undefined;
 
   constructor({ from, key, isRetry, handler }: RequestReceived) {
     this.#handler = handler;
@@ -284,15 +283,6 @@ class RunningRequest implements ReceivedRequest {
 
   get handler(): string {
     return this.#handler;
-  }
-
-  /** Awaits the handler, and has no other waiter: see `Work`. */
-  get call(): Promise<void> | undefined {
-    return this.#call;
-  }
-
-  begin(call: Promise<void>): void {
-    this.#call = call;
   }
 
   cancel(): void {
