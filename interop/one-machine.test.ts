@@ -15,7 +15,7 @@ const START_MS = 20_000;
 /** Says how many live members it has, whenever that may have changed. */
 const MEMBER = `
 import { createNode } from "hearsay";
-const node = createNode({ closeOnSignals: true });
+const node = createNode();
 const alive = () => node.members().filter(({ state }) => state === "alive").length;
 node.on("join", ({ member }) => console.log(node.name, "met", member.name, "of", alive()));
 await node.start();

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 
 const count = Number(process.argv[2]);
-const node = createNode({ closeOnSignals: true });
+const node = createNode();
 const [answered, heard] = [new Set(), new Set()];
 node.handle("name", () => node.name);
 await node.start();

@@ -11,8 +11,9 @@ type Send = (signal: NodeJS.Signals) => void;
 async function run(
   traits: readonly string[],
   onLine: (line: string, send: Send) => void,
+  file = "signalled.mjs",
 ): Promise<{ lines: string[]; end: unknown }> {
-  const program = join(import.meta.dirname, "test", "signalled.mjs");
+  const program = join(import.meta.dirname, "test", file);
   const child = spawn(process.execPath, [program, ...traits], {
     stdio: ["ignore", "pipe", "inherit"],
     timeout: 120_000,
@@ -64,5 +65,77 @@ describe.skipIf(process.platform === "win32").concurrent("closeOnSignals", () =>
     const { lines, end } = await run(["no-signal"], () => {});
     expect(lines).toContain("listeners: 0");
     expect(end).toBe(0);
+  });
+});
+
+describe.skipIf(process.platform === "win32")("a node with discovery and default options", () => {
+  const program = "signalled-by-default.mjs";
+  const BY_PROGRAM = ["the node has 1 member", "a closed"];
+
+  test.each<[claim: string, traits: string, lines: string[], end: unknown]>([
+    ["closes, and the signal terminates the process", "", ["a closed"], "SIGTERM"],
+    ["stays open with closeOnSignals: false", "off", [], "SIGTERM"],
+    [
+      "closes together with the node of a second copy",
+      "two-copies",
+      ["a closed", "b closed"],
+      "SIGTERM",
+    ],
+    ["closes in the main thread beside one in a worker", "worker", ["a closed"], "SIGTERM"],
+    ["keeps the status when ready() rejects unhandled", "not-ready", ["a closed"], "SIGTERM"],
+    [
+      "keeps the status when the program exits for that",
+      "not-ready exits",
+      ["a closed"],
+      "SIGTERM",
+    ],
+    ["exits although a listener is added meanwhile", "late-listener", ["a closed"], 143],
+    ["leaves the signal to a listener", "on", BY_PROGRAM, 7],
+    ["leaves the signal to a once listener", "once", BY_PROGRAM, 7],
+    ["leaves the signal to a once listener that runs first", "prependOnceListener", BY_PROGRAM, 7],
+    ["closes when a listener raises the signal again", "raises-once", ["a closed"], "SIGTERM"],
+    [
+      "closes beside a library that acts only as the sole listener",
+      "only-listener",
+      ["a closed"],
+      "SIGTERM",
+    ],
+    ...[
+      "",
+      "awaits-close",
+      "explicit",
+      "explicit slow",
+      "explicit slow late",
+      "explicit awaits-close",
+    ].map((traits): [string, string, string[], unknown] => {
+      return [
+        "closes when a framework raises the signal again",
+        `framework ${traits}`,
+        ["a closed"],
+        "SIGTERM",
+      ];
+    }),
+  ])("%s (%s)", async (_, traits, lines, end) => {
+    expect(await run(traits.split(" "), whenReady("SIGTERM"), program)).toEqual({
+      lines: ["ready", ...lines],
+      end,
+    });
+  });
+
+  test("closes at SIGINT although the program listens for SIGTERM", async () => {
+    expect(await run(["on"], whenReady("SIGINT"), program)).toEqual({
+      lines: ["ready", "a closed"],
+      end: "SIGINT",
+    });
+  });
+
+  test("is terminated by a second signal while it closes", async () => {
+    let again: NodeJS.Timeout | undefined;
+    const onLine = (line: string, send: Send): void => {
+      if (line === "ready") again = setInterval(send, 100, "SIGTERM");
+    };
+    const result = await run(["stuck"], onLine, program);
+    clearInterval(again);
+    expect(result).toEqual({ lines: ["ready", "stuck"], end: "SIGTERM" });
   });
 });

@@ -24,6 +24,8 @@ beforeEach(() => {
     prependListener: (_: string, listener: () => void) => listeners.add(listener),
     off: (_: string, listener: () => void) => listeners.delete(listener),
     listenerCount: () => listeners.size,
+    listeners: () => [...listeners],
+    on: () => {},
     kill: (_: number, signal: string) => acts.push(`raises ${signal}`),
     exit: (status: number) => acts.push(`exits ${status}`),
   };
@@ -42,7 +44,7 @@ afterEach(() => {
 const node = (name: string) => closeOnSignals(() => acts.push(`closes ${name}`));
 
 function send(signal: string): void {
-  for (const listener of listeners) listener(signal);
+  for (const listener of Array.from(listeners)) listener(signal);
 }
 
 test("a signal closes all nodes, and ends the process a moment after the last one", () => {

@@ -80,8 +80,11 @@ export interface Ports {
   readonly unheard?: (error: HearsayError) => void;
   /** The same for a node that fails to join, and for each trouble of a node with `discovery`. @default it is dropped */
   readonly warn?: (error: HearsayError) => void;
-  /** Calls back when the process is asked to end, until the returned function is called. @default it never is */
-  readonly onSignal?: (close: () => void) => () => void;
+  /**
+   * Calls `close` at a termination signal, until the returned function is called. With `isByDefault`, it does not if the program
+   * handles the signal. @default there are no signals
+   */
+  readonly onSignal?: (close: () => void, isByDefault: boolean) => () => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;
   /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */

@@ -213,18 +213,21 @@ export class Lifecycle implements ShutdownNode {
     if (doubt !== undefined) this.trouble(doubt);
     const { withdraw } = seeds;
     if (withdraw !== undefined) this.shutdown.onClose("discovery", () => withdraw.call(seeds));
+    // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
+    if (!this.#isStopped()) this.#closeOnSignals();
     seeds.start();
     this.subsystems.start();
     this.#hasRun = true;
-    if (this.#options.closeOnSignals && !this.#isStopped()) this.#closeOnSignals();
   }
 
   #closeOnSignals(): void {
-    const { name, logger, closeTimeoutMs } = this.#options;
-    this.#removeSignalHandlers = this.#ports.onSignal?.(() => {
+    const { name, logger, closeOnSignals, closeTimeoutMs, discovery } = this.#options;
+    if (!(closeOnSignals ?? discovery !== undefined)) return;
+    const close = (): void => {
       logger.info({ name }, "node closes at a signal");
       this.shutdown.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
-    });
+    };
+    this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined);
   }
 
   #makeDriver(engine: Engine): Driver {

@@ -188,8 +188,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly closeTimeoutMs?: number;
   /**
-   * Whether SIGTERM and SIGINT close the running node, and then end the process. A program that
-   * listens for the signal itself ends its process itself. @default false
+   * Whether SIGTERM and SIGINT close the node before they terminate the process. With `true`, the node also closes if the program
+   * has its own listener, which then exits the process. @default with `discovery`, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;
 }
@@ -203,7 +203,6 @@ type Defaulted =
   | "seedRetryMs"
   | "aloneAfterMs"
   | "closeTimeoutMs"
-  | "closeOnSignals"
   | "skipInboundLabelCheck"
   | "compression";
 
@@ -258,7 +257,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     // A shorter wait risks a split brain, and a longer one delays the first node.
     aloneAfterMs: option.orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
     closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
-    closeOnSignals: option.boolean(false),
+    closeOnSignals: option.boolean(undefined),
     ...WIRE_OPTIONS.rows,
     admit: option.function(undefined),
     admitMerge: option.function(undefined),

@@ -97,7 +97,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly zoneTag: string | false | undefined;
   readonly aloneAfterMs: number;
   readonly closeTimeoutMs: number;
-  readonly closeOnSignals: boolean;
+  readonly closeOnSignals: boolean | undefined;
 }
 
 /** The default of the option `eventBuffer`. */
