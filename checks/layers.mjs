@@ -85,7 +85,7 @@ export const library = {
 export const simulator = {
   sources: "packages/simulator/src",
   layers: [
-    ["time", "research"],
+    ["time", "research", "option-names.ts"],
     ["network", "crowd"],
     ["world"],
     ["secrets"],

@@ -31,6 +31,7 @@ test.each([
 
 test.each([
   `while (!isSo()) ${SLEEP}`,
+  `// Virtual timers: they run on simulated machines.\nstart();\n${SLEEP}`,
   `for (;;) { if (isSo()) break; ${SLEEP} }`,
   `// Real time: the pause is the fault,\n// and may be longer.\n${SLEEP}`,
   'await cluster.sleep("5s"); platform.setTimeout(look, 5); await cluster.until(look, 5);',

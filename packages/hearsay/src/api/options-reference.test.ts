@@ -229,6 +229,10 @@ const GROUPS: readonly Group[] = [
     defaults: resolveTreeConfig(),
   },
   {
+    title: "VirtualCluster",
+    from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualClusterOptions"]],
+  },
+  {
     title: "Trial",
     intro:
       "What `runCampaign` and `runTrial` of `hearsay/sim` [test](testing.md#find-faults-that-you-did-not-think-of).",

@@ -2,7 +2,8 @@
  * One seed of a campaign: planned, run under all checkers, and summed up in a report.
  * @module
  */
-import { planOf } from "./plan.ts";
+import { optionNames, pickOptions } from "../option-names.ts";
+import { PLAN_OPTIONS, planOf } from "./plan.ts";
 import type { Plan, PlanOptions } from "./plan.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";
 import { runSeeds } from "./runner.ts";
@@ -20,6 +21,17 @@ export interface CampaignOptions extends Pick<
   /** Runs that look for a smaller scenario after a violation. @default 0 */
   readonly maxTries?: number;
 }
+
+const CAMPAIGN_OPTIONS = optionNames<CampaignOptions>({
+  nodes: "[least, most]",
+  wire: "objects, bytes or sealed",
+  maxTries: "a whole number",
+  topics: "true or false",
+  maps: "true or false",
+  state: "true or false",
+  detector: "true or false",
+  aggregates: "true or false",
+});
 
 /** What one seed of a campaign has found. */
 export interface SeedReport extends StoryReport {
@@ -43,9 +55,11 @@ export interface SeedPlan extends Plan {
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function planSeed(seed: number, { nodes, wire, ...parts }: CampaignOptions = {}): SeedPlan {
+export function planSeed(seed: number, options: CampaignOptions = {}): SeedPlan {
+  CAMPAIGN_OPTIONS.resolve(options);
+  const { wire } = options;
   const sealed = wire === undefined ? undefined : wire === "sealed";
-  const plan = planOf(seed, { ...(nodes !== undefined && { nodes }), sealed, ...parts });
+  const plan = planOf(seed, { ...pickOptions(PLAN_OPTIONS, options), sealed });
   const otherwise = seed % BYTES_EVERY === 0 ? "bytes" : "objects";
   return { ...plan, wire: plan.isSealed ? "sealed" : (wire ?? otherwise) };
 }

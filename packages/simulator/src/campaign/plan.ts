@@ -14,6 +14,8 @@ import { agreementBoundMs } from "../checkers/liveness.ts";
 import { DETECTORS } from "../hosted/detectors.ts";
 import { mapsWord } from "../hosted/map-kinds.ts";
 
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import { FAULTS } from "./faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
@@ -37,6 +39,16 @@ export interface PlanOptions {
   /** Whether nodes have an aggregate. @default in one seed of eight */
   readonly aggregates?: boolean | undefined;
 }
+
+export const PLAN_OPTIONS: OptionNames<PlanOptions> = optionNames<PlanOptions>({
+  nodes: "[least, most]",
+  sealed: "true or false",
+  topics: "true or false",
+  maps: "true or false",
+  state: "true or false",
+  detector: "true or false",
+  aggregates: "true or false",
+});
 
 export interface Plan {
   /** The scenario, without results. */
@@ -95,6 +107,7 @@ const PACE: Pace = {
 
 /** @throws HearsayError `ERR_OPTION` */
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
+  PLAN_OPTIONS.resolve(options);
   const [least, most] = options.nodes ?? [2, 64];
   checkNodeRange([least, most], 2, MAX_NODES);
   const rng = new Sfc32(seed);

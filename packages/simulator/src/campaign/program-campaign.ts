@@ -7,10 +7,12 @@
  * @module
  */
 import { checkInteger, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
+import { optionNames, pickOptions } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import { runSeeds } from "./runner.ts";
 import type { CampaignSubject } from "./runner.ts";
 import { runAsync } from "./steps.ts";
-import { planTrial } from "./trial-plan.ts";
+import { planTrial, TRIAL_PLAN_OPTIONS } from "./trial-plan.ts";
 import type { TrialPlanOptions } from "./trial-plan.ts";
 import { runTrial } from "./trial.ts";
 import type { Trial, TrialReport } from "./trial.ts";
@@ -26,6 +28,16 @@ export interface ProgramCampaignOptions extends TrialPlanOptions {
   /** Writes the faults of a seed, in place of `nodes` and `faults`. @default `planTrial` */
   readonly plan?: (seed: number) => string;
 }
+
+export const PROGRAM_CAMPAIGN_OPTIONS: OptionNames<ProgramCampaignOptions> =
+  optionNames<ProgramCampaignOptions>({
+    seeds: "a whole number in 1..4294967295",
+    firstSeed: "a whole number",
+    maxTries: "a whole number",
+    plan: "a function",
+    nodes: "[least, most]",
+    faults: "names of faults",
+  });
 
 /** What a campaign has run. */
 export interface ProgramCampaignReport {
@@ -72,6 +84,7 @@ export async function runCampaign(
   make: (seed: number) => Trial,
   options: ProgramCampaignOptions = {},
 ): Promise<ProgramCampaignReport> {
+  PROGRAM_CAMPAIGN_OPTIONS.resolve(options);
   // More seeds find rarer faults, and more tries a smaller scenario, but each is a whole run.
   const { seeds = 100, firstSeed = 1, maxTries = 100 } = options;
   checkInteger("seeds", seeds, 1, 0xffff_ffff);
@@ -80,7 +93,8 @@ export async function runCampaign(
   const faults: Record<string, number> = {};
   let virtualMs = 0;
   const subject: CampaignSubject<TrialReport> = {
-    plan: (seed) => options.plan?.(seed) ?? planTrial(seed, options),
+    plan: (seed) =>
+      options.plan?.(seed) ?? planTrial(seed, pickOptions(TRIAL_PLAN_OPTIONS, options)),
     run: (plan, seed) => runTrial(make(seed), plan),
     failureOf: (report) => ("error" in report ? report.phase : undefined),
     onPassed: (report, plan) => {

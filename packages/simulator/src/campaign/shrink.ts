@@ -10,6 +10,7 @@
  * @module
  */
 import { ScenarioError } from "../scenario/scenario-text.ts";
+import { optionNames } from "../option-names.ts";
 import { awaited, runSync } from "./steps.ts";
 import type { Steps } from "./steps.ts";
 
@@ -22,13 +23,19 @@ export interface ShrinkOptions {
   readonly maxTries?: number;
 }
 
+const SHRINK_OPTIONS = optionNames<ShrinkOptions>({
+  maxTries: "a whole number",
+});
+
 /** A smaller scenario that fails, or the same if none was found. Deterministic if `stillFails` is. */
 export function shrinkScenario(
   text: string,
   stillFails: StillFails,
-  // More tries may find a smaller scenario, but each is a whole run.
-  { maxTries = 300 }: ShrinkOptions = {},
+  options: ShrinkOptions = {},
 ): string {
+  SHRINK_OPTIONS.resolve(options);
+  // More tries may find a smaller scenario, but each is a whole run.
+  const { maxTries = 300 } = options;
   return runSync(shrink(text, maxTries, (tried) => awaited(stillFails(tried))));
 }
 

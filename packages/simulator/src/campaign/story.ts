@@ -10,6 +10,7 @@ import { allCheckers, Violated, Watch } from "../checkers/watch.ts";
 import type { Checker, Violation } from "../checkers/checker.ts";
 import { runScenario } from "../scenario/scenario.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";
+import { optionNames } from "../option-names.ts";
 
 /** Options of one run of a scenario under checkers. */
 export interface StoryOptions {
@@ -18,6 +19,11 @@ export interface StoryOptions {
   /** Checkers that watch every step. @default new ones of every kind */
   readonly checkers?: readonly Checker[];
 }
+
+const STORY_OPTIONS = optionNames<StoryOptions>({
+  wire: "objects, bytes or sealed",
+  checkers: "an array of checkers",
+});
 
 /** The result of one run of a scenario under checkers. */
 export interface StoryReport {
@@ -38,6 +44,7 @@ export interface StoryReport {
  * @throws ScenarioError for a command that cannot be read or carried out
  */
 export function checkStory(text: string, options: StoryOptions = {}): StoryReport {
+  STORY_OPTIONS.resolve(options);
   const { wire = "objects", checkers = checkersOf(text, wire) } = options;
   const watch = new Watch(checkers);
   let violation: Violation | undefined;

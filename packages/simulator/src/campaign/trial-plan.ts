@@ -11,6 +11,8 @@
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
 import { PlannedNodes } from "./planned-nodes.ts";
@@ -26,6 +28,11 @@ export interface TrialPlanOptions {
   readonly faults?: readonly string[];
 }
 
+export const TRIAL_PLAN_OPTIONS: OptionNames<TrialPlanOptions> = optionNames<TrialPlanOptions>({
+  nodes: "[least, most]",
+  faults: "names of faults",
+});
+
 /** Whole nodes are slow, and a campaign has hundreds of trials. */
 const MAX_NODES = 64;
 /** Waits from less than a probe to longer than a suspicion. */
@@ -37,6 +44,7 @@ const PACE: Pace = {
 
 /** The faults of a seed, as the text that `runTrial` takes. @throws HearsayError `ERR_OPTION` */
 export function planTrial(seed: number, options: TrialPlanOptions = {}): string {
+  TRIAL_PLAN_OPTIONS.resolve(options);
   const [least, most] = options.nodes ?? [2, 5];
   checkNodeRange([least, most], 1, MAX_NODES);
   const faults = trialFaults(options.faults);

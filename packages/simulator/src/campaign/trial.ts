@@ -13,6 +13,8 @@ import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import { isCommand, ScenarioError } from "../scenario/scenario-text.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
 
@@ -28,6 +30,8 @@ export interface Trial {
   readonly network?: NetworkOptions;
   /** Makes nodes of other releases of hearsay. @default all are of this one */
   readonly makeNode?: MakeNode;
+  /** Whether the global timers, clocks and `Math.random` are virtual in programs, as in `VirtualCluster`. @default false */
+  readonly globals?: boolean;
   /**
    * Gets each line of the faults, for commands of your own. `usual` carries out one that trials know.
    * @default calls `usual`
@@ -40,6 +44,19 @@ export interface Trial {
   /** Throws if something is wrong when the faults are over. It can wait: `await cluster.until(…)`. */
   readonly check?: (cluster: VirtualCluster) => unknown;
 }
+
+export const TRIAL_OPTIONS: OptionNames<Trial> = optionNames<Trial>({
+  options: "an object or a function",
+  network: "an object",
+  globals: "true or false",
+  revives: "true or false",
+  begin: "a function",
+  program: "a function",
+  makeNode: "a function",
+  obey: "a function",
+  always: "a function",
+  check: "a function",
+});
 
 /** The result of one trial. */
 export interface TrialReport {
@@ -69,10 +86,12 @@ const WITHIN = "24h";
  * @throws ScenarioError for a command that cannot be read or carried out
  */
 export async function runTrial(trial: Trial, faults: string): Promise<TrialReport> {
+  TRIAL_OPTIONS.resolve(trial);
   const { names, seed, lines } = readFaults(faults);
-  const { network, makeNode } = trial;
+  const { network, makeNode, globals = false } = trial;
   const cluster = new VirtualCluster({
     seed,
+    globals,
     ...(network !== undefined && { network }),
     ...(makeNode !== undefined && { makeNode }),
   });
@@ -106,11 +125,13 @@ export async function runTrial(trial: Trial, faults: string): Promise<TrialRepor
       { within: WITHIN },
     );
   } catch (error) {
-    if (error instanceof ScenarioError) throw error;
     failure = { error };
   }
   const { story, fingerprint } = cluster;
-  return { ...failure, phase, virtualMs: cluster.now(), story, fingerprint };
+  const report = { ...failure, phase, virtualMs: cluster.now(), story, fingerprint };
+  if (globals) await cluster.close();
+  if (failure?.error instanceof ScenarioError) throw failure.error;
+  return report;
 }
 
 function haveMet(nodes: readonly HearsayNode[]): boolean {

@@ -4,7 +4,7 @@
  */
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
 import type { CompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
-import { HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
+import { HearsayError, invariant, optionTable } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
   Command,
@@ -26,6 +26,8 @@ import type {
   Tags,
 } from "../../../hearsay/src/protocols/membership/swim/index.ts";
 import type { StateCommand } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import { optionNames, pickOptions } from "../option-names.ts";
+import { WORLD_OPTIONS } from "../world/world-options.ts";
 import { MemberViews } from "./member-views.ts";
 import type { Disagreement } from "./member-views.ts";
 import type { NodeContext } from "../world/node-spec.ts";
@@ -61,6 +63,17 @@ export interface ClusterWorldOptions extends WorldOptions {
   /** Keys and labels that can change; replaces `envelopes`. @default nothing */
   readonly secrets?: Secrets;
 }
+
+const CLUSTER_OPTIONS = optionNames<Omit<ClusterWorldOptions, keyof WorldOptions>>({
+  membership: "an object",
+  seeds: "names of nodes",
+  secrets: "an object",
+  tenants: "a function",
+  composition: "a function",
+  onStart: "a function",
+  keep: "a function",
+  tear: "a function",
+});
 
 /** What an application finds on its disk. */
 interface StoredData {
@@ -107,10 +120,11 @@ export class Cluster {
   #stateChanges = 0;
 
   constructor(options: ClusterWorldOptions) {
+    optionTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
     const { secrets } = options;
     this.#secrets = secrets;
     this.world = new World({
-      ...options,
+      ...pickOptions(WORLD_OPTIONS, options),
       ...(secrets !== undefined && { envelopes: (name: string) => secrets.envelopesOf(name) }),
       onEvent: (event) => {
         if (event.event.type === "seedsWanted") this.#nameSeeds(event.node);

@@ -36,6 +36,7 @@ import type {
 import { EventQueue } from "../time/event-queue.ts";
 import { PassageReporter } from "../time/passage.ts";
 import { rngOfSeed } from "../time/seed.ts";
+import { optionNames } from "../option-names.ts";
 import type { Arrival } from "./crowd-arrivals.ts";
 import { CrowdEffects } from "./crowd-effects.ts";
 import type { CrowdMachine, CrowdMachineContext } from "./crowd-machine.ts";
@@ -69,6 +70,19 @@ export interface CrowdOptions extends CrowdNetworkOptions {
   /** Called for every event of every node. A crowd stores none. */
   readonly onEvent?: (node: PeerId, event: NodeEvent) => void;
 }
+
+const CROWD_OPTIONS = optionNames<CrowdOptions>({
+  seed: "a whole number in 0..4294967295",
+  size: "a whole number",
+  latencyMs: "ms, or [least, most]",
+  loss: "a number in 0..1",
+  brokenLinks: "atOnce or whenUsed",
+  brokenAfterMs: "ms",
+  tenants: "a function",
+  machines: "a function",
+  onEvent: "a function",
+  onMessage: "a function",
+});
 
 const TIMEOUT: TenantInput = { type: "timeout" };
 /**
@@ -111,6 +125,7 @@ export class Crowd {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: CrowdOptions) {
+    CROWD_OPTIONS.resolve(options);
     const { seed, size } = options;
     const root = rngOfSeed(seed);
     if (!Number.isInteger(size) || size < 1 || size > MAX_CROWD) {

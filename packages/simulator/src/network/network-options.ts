@@ -2,6 +2,8 @@
  * Options of a network.
  * @module
  */
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import type { Latency } from "./distributions.ts";
 
 export interface NetworkOptions {
@@ -25,3 +27,17 @@ export interface NetworkOptions {
   /** Probability that bytes of a datagram are flipped. @default 0 */
   readonly corrupt?: number;
 }
+
+export const NETWORK_OPTIONS: OptionNames<NetworkOptions> = optionNames<NetworkOptions>(
+  {
+    latencyMs: "a latency",
+    latencyMatrixMs: "rows of latencies",
+    jitterMs: "ms",
+    loss: "a number in 0..1",
+    bandwidth: "a number",
+    duplicate: "a number in 0..1",
+    replay: "a number in 0..1",
+    corrupt: "a number in 0..1",
+  },
+  "network",
+);

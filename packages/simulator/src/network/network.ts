@@ -24,6 +24,7 @@ import type { NetworkOptions } from "./network-options.ts";
 import { Obstacles } from "./obstacles.ts";
 import { ANY_HOST, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
+import { NETWORK_OPTIONS } from "./network-options.ts";
 
 /** Result for a datagram that does not arrive. Otherwise the result is its latency in ms. */
 export const LOST = -1;
@@ -67,6 +68,7 @@ export class Network {
     options: NetworkOptions = {},
     clock: { readonly now: number } = { now: 0 },
   ) {
+    NETWORK_OPTIONS.resolve(options);
     this.#clock = clock;
     this.#latencyRng = rng.fork();
     this.#lossRng = rng.fork();

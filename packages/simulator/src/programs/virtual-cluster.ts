@@ -16,13 +16,8 @@
  * @see docs/testing.md
  * @module
  */
-import {
-  HearsayError,
-  option,
-  optionError,
-  optionTable,
-} from "../../../hearsay/src/core/kernel/index.ts";
-import type { Discovery, OptionTable, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Discovery, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
 import type {
   NodeOptions,
@@ -36,6 +31,8 @@ import { rngOfSeed } from "../time/seed.ts";
 import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
 import { EventLoop } from "../world/event-loop.ts";
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import { bindTo } from "./globals/bound-node.ts";
 import { installGlobals, runIn } from "./globals/virtual-globals.ts";
 import { HostedProgram } from "./hosted-program.ts";
@@ -68,15 +65,14 @@ export interface VirtualClusterOptions {
   readonly globals?: boolean;
 }
 
-export const VIRTUAL_CLUSTER_OPTIONS: OptionTable<
-  Partial<Record<keyof VirtualClusterOptions, unknown>>
-> = optionTable<Partial<Record<keyof VirtualClusterOptions, unknown>>>({
-  seed: option.unchecked("a whole number in 0..4294967295", 1),
-  network: option.unchecked("an object", undefined),
-  wallMs: option.unchecked("ms since 1970", undefined),
-  makeNode: option.unchecked("a function", undefined),
-  globals: option.boolean(false),
-});
+export const VIRTUAL_CLUSTER_OPTIONS: OptionNames<VirtualClusterOptions> =
+  optionNames<VirtualClusterOptions>({
+    seed: "a whole number in 0..4294967295",
+    network: "an object",
+    wallMs: "ms since 1970",
+    makeNode: "a function",
+    globals: "true or false",
+  });
 
 /**
  * Makes a node from its options, and from the platform on which it will run. Returns `undefined`
@@ -99,9 +95,7 @@ export interface WaitOptions {
   readonly within?: number | string;
 }
 
-const WAIT_OPTIONS = /* @__PURE__ */ optionTable<{ within: unknown }>({
-  within: option.unchecked('ms, or a string such as "30s"', undefined),
-});
+const WAIT_OPTIONS = optionNames<WaitOptions>({ within: 'ms, or a string such as "30s"' });
 
 /** How the latest process of a machine was started. */
 type Launch =
@@ -143,6 +137,7 @@ export class VirtualCluster {
   constructor(options: VirtualClusterOptions = {}) {
     VIRTUAL_CLUSTER_OPTIONS.resolve(options);
     const { seed = 1, network, wallMs, makeNode, globals = false } = options;
+    if (typeof globals !== "boolean") throw optionError("globals", "true or false", globals);
     this.#makeNode = makeNode;
     this.#rng = rngOfSeed(seed);
     const fleet = new Fleet({

@@ -18,6 +18,7 @@ import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Protocol } from "../network/place.ts";
+import { optionNames } from "../option-names.ts";
 import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-arguments.ts";
 import type { Names, Share, Time } from "./scenario-arguments.ts";
 import type { ScenarioCommand } from "./scenario-command.ts";
@@ -36,6 +37,9 @@ export interface ClusterSettings {
   readonly seeds?: Names;
   readonly [option: string]: unknown;
 }
+
+const ADD_OPTIONS = optionNames({ at: "an address", as: "a name" });
+const RESTART_OPTIONS = optionNames({ at: "an address", memory: "true, false, old or torn" });
 
 /** The result of a scenario. */
 export interface ScenarioStory {
@@ -91,10 +95,9 @@ export class Scenario {
   /**
    * Adds nodes that have not joined. One of them can have an address, or the name of another node.
    */
-  add(
-    names: Names,
-    { at, as }: { readonly at?: Address | string; readonly as?: string } = {},
-  ): this {
+  add(names: Names, options: { readonly at?: Address | string; readonly as?: string } = {}): this {
+    ADD_OPTIONS.resolve(options);
+    const { at, as } = options;
     return this.#append("add", namesText(names), as && `as ${as}`, at && `at ${at}`);
   }
 
@@ -122,11 +125,10 @@ export class Scenario {
   /** Starts killed nodes again, with the memory of their application or without. */
   restart(
     names: Names,
-    {
-      at,
-      memory = false,
-    }: { readonly at?: Address | string; readonly memory?: boolean | "old" | "torn" } = {},
+    options: { readonly at?: Address | string; readonly memory?: boolean | "old" | "torn" } = {},
   ): this {
+    RESTART_OPTIONS.resolve(options);
+    const { at, memory = false } = options;
     const kept = memory === true ? "with memory" : memory && `with ${memory}-memory`;
     return this.#append("restart", namesText(names), at && `at ${at}`, kept);
   }

@@ -18,6 +18,7 @@ import type { PartChecker } from "../checkers/checker.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { NodeEnvelopes } from "../world/node-spec.ts";
 import { Secrets } from "../secrets/secrets.ts";
+import { optionNames } from "../option-names.ts";
 import type { ClusterCommand, LookCommand, ScenarioCommand } from "./scenario-command.ts";
 import { parseCommand } from "./scenario-parser.ts";
 import { isCommand, ScenarioError } from "./scenario-text.ts";
@@ -46,6 +47,14 @@ export interface ScenarioOptions {
   /** Watches everything from before the first node starts. @default no observer */
   readonly watch?: ScenarioWatch;
 }
+
+const SCENARIO_OPTIONS = optionNames<ScenarioOptions>({
+  wire: "objects, bytes or sealed",
+  envelopes: "a function",
+  trace: "an object",
+  peers: "shared or each",
+  watch: "an object",
+});
 
 /** An observer, such as `Watch`. An error that it throws ends the scenario. */
 export interface ScenarioWatch {
@@ -82,6 +91,7 @@ export class ScenarioRunner {
   #reportedEvents = 0;
 
   constructor(options: ScenarioOptions = {}) {
+    SCENARIO_OPTIONS.resolve(options);
     this.#options = options;
   }
 

@@ -10,6 +10,8 @@ import type {
   PeerTable,
 } from "../../../hearsay/src/core/composition/index.ts";
 import type { Address, Instant, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 
 /** What the maker of tenants receives at every start of the node. */
 export interface NodeContext {
@@ -61,6 +63,16 @@ export interface NodeSpec {
   /** Bytes that can wait for a paused process, as Linux counts them. @default 212992 */
   readonly socketBufferBytes?: number;
 }
+
+export const NODE_SPEC_OPTIONS: OptionNames<NodeSpec> = optionNames<NodeSpec>({
+  tenants: "a function",
+  remember: "a function",
+  tear: "a function",
+  name: "a string",
+  address: "an address",
+  config: "an object",
+  socketBufferBytes: "a whole number",
+});
 
 /** What a host has dropped before its machine could count it, since the last start. */
 export interface HostCounts {

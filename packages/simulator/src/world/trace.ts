@@ -26,6 +26,7 @@ import {
   Outputs,
   stateOf,
 } from "../../../hearsay/src/core/recording/index.ts";
+import { optionNames } from "../option-names.ts";
 
 /** Options of a trace. */
 export interface TraceOptions {
@@ -37,6 +38,15 @@ export interface TraceOptions {
   readonly about?: Readonly<Record<string, string>>;
 }
 
+const TRACE_OPTIONS = optionNames<TraceOptions>(
+  {
+    write: "a function",
+    payloads: "true or false",
+    about: "an object",
+  },
+  "trace",
+);
+
 export class Trace {
   readonly #write: (text: string) => void;
   readonly #outputs: Outputs;
@@ -44,6 +54,7 @@ export class Trace {
   readonly #answers = new Answers();
 
   constructor(options: TraceOptions, config: Saved) {
+    TRACE_OPTIONS.resolve(options);
     this.#write = options.write;
     this.#outputs = new Outputs(options.payloads ?? false);
     this.#write(lineOf(headOf("world", config, options.about)));

@@ -5,6 +5,8 @@
 import type { NodeInput, Packet } from "../../../hearsay/src/core/composition/index.ts";
 import type { Address, Instant, NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
+import { optionNames } from "../option-names.ts";
+import type { OptionNames } from "../option-names.ts";
 import type { NodeEnvelopes } from "./node-spec.ts";
 import type { TraceOptions } from "./trace.ts";
 import type { WireMode } from "../network/udp.ts";
@@ -43,6 +45,20 @@ export interface WorldOptions {
    */
   readonly envelopes?: (node: string) => NodeEnvelopes;
 }
+
+export const WORLD_OPTIONS: OptionNames<WorldOptions> = optionNames<WorldOptions>({
+  seed: "a whole number in 0..4294967295",
+  network: "an object",
+  wire: "bytes or objects",
+  peers: "shared or each",
+  keepEvents: "true or false",
+  trace: "an object",
+  epochSeconds: "seconds since 1970",
+  onEvent: "a function",
+  onStep: "a function",
+  onSend: "a function",
+  envelopes: "a function",
+});
 
 /** A packet without its envelope, or the dial of a stream. */
 export interface WorldSend {

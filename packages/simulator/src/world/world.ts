@@ -31,6 +31,8 @@ import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts
 import { Trace } from "./trace.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
+import { NODE_SPEC_OPTIONS } from "./node-spec.ts";
+import { WORLD_OPTIONS } from "./world-options.ts";
 
 /** Counters of one node since its last start. */
 export interface WorldNodeStats extends NodeStats, HostCounts {}
@@ -50,6 +52,7 @@ export class World {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: WorldOptions) {
+    WORLD_OPTIONS.resolve(options);
     const { seed, network, wire, epochSeconds, keepEvents = true, onEvent, onStep } = options;
     const originMs = epochSeconds === undefined ? undefined : 1000 * epochSeconds;
     const fleet = new Fleet({ rng: rngOfSeed(seed), network, wire, originMs });
@@ -104,6 +107,7 @@ export class World {
 
   /** Adds a node and starts it. */
   add(name: string, spec: NodeSpec): void {
+    NODE_SPEC_OPTIONS.resolve(spec);
     if (this.#nodes.has(name)) throw optionError("name", "a name that no other node has", name);
     const address = spec.address ?? this.#fleet.nextAddress;
     this.#fleet.claim(address);

@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { Sfc32 } from "../../hearsay/src/core/kernel/index.ts";
+import * as sim from "./index.ts";
+
+/** Each call gets its options with one further, unknown name. */
+const CALLS: Record<string, (unknown: object) => unknown> = {
+  VirtualCluster: (unknown) => new sim.VirtualCluster(unknown),
+  "VirtualCluster.network": (network) => new sim.VirtualCluster({ network }),
+  "VirtualCluster.run": (unknown) => new sim.VirtualCluster().run(() => {}, unknown),
+  "VirtualCluster.until": (unknown) => new sim.VirtualCluster().until(() => true, unknown),
+  "VirtualCluster.form": (unknown) => new sim.VirtualCluster().form(["a"], unknown),
+  World: (unknown) => new sim.World({ seed: 1, ...unknown }),
+  "World.trace": (unknown) => new sim.World({ seed: 1, trace: { write() {}, ...unknown } }),
+  "World.add": (unknown) => new sim.World({ seed: 1 }).add("a", { tenants: () => [], ...unknown }),
+  Cluster: (unknown) => new sim.Cluster({ seed: 1, ...unknown }),
+  Crowd: (unknown) => new sim.Crowd({ seed: 1, size: 1, tenants: () => [], ...unknown }),
+  Network: (unknown) => new sim.Network(new Sfc32(1), unknown),
+  runScenario: (unknown) => sim.runScenario("", unknown),
+  "Scenario.add": (unknown) => sim.scenario().cluster("a").add("b", unknown),
+  "Scenario.restart": (unknown) => sim.scenario().cluster("a").restart("a", unknown),
+  "Scenario.play": (unknown) => sim.scenario().cluster("a").play(unknown),
+  runTrial: (unknown) => sim.runTrial(unknown, "cluster a"),
+  runCampaign: (unknown) => sim.runCampaign(() => ({}), unknown),
+  planTrial: (unknown) => sim.planTrial(1, unknown),
+  planOf: (unknown) => sim.planOf(1, unknown),
+  planSeed: (unknown) => sim.planSeed(1, unknown),
+  runCampaignSeed: (unknown) => sim.runCampaignSeed(1, unknown),
+  checkStory: (unknown) => sim.checkStory("", unknown),
+  shrinkScenario: (unknown) => sim.shrinkScenario("", () => true, unknown),
+};
+
+test.each(Object.entries(CALLS))("%s reports an unknown option", async (_, call) => {
+  await expect((async () => call({ colour: 1 }))()).rejects.toMatchObject({
+    code: "ERR_OPTION",
+    message: expect.stringContaining("colour: there is no such option"),
+  });
+});
+
+test("the error suggests the nearest name", () => {
+  const create = (): unknown => new sim.VirtualCluster({ network: { latency: 5 } as object });
+  expect(create).toThrow("network.latency: there is no such option; did you mean latencyMs?");
+});
+
+test("the settings of a scenario's cluster are checked with its command", () => {
+  expect(() => sim.scenario().cluster("a", { colour: 1 }).play()).toThrow("colour");
+});
