@@ -44,3 +44,24 @@ test("the error suggests the nearest name", () => {
 test("the settings of a scenario's cluster are checked with its command", () => {
   expect(() => sim.scenario().cluster("a", { colour: 1 }).play()).toThrow("colour");
 });
+
+test("a trial of a class may have other fields", async () => {
+  class Counted {
+    checks = 0;
+    check(): void {
+      this.checks++;
+    }
+  }
+  const trial = new Counted();
+  await sim.runTrial(trial, "cluster a");
+  expect(trial.checks).toBe(1);
+});
+
+test("a trial with the option globals runs its programs in virtual time", async () => {
+  const real = Date;
+  const years: number[] = [];
+  const program = (): number => years.push(new Date().getUTCFullYear());
+  await sim.runTrial({ globals: true, program }, "cluster a b");
+  expect(years).toEqual([2023, 2023]);
+  expect(Date).toBe(real);
+});

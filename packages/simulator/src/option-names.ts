@@ -25,3 +25,9 @@ export function optionNames<T>(expected: Record<keyof T, string>, group?: string
 export function pickOptions<T>({ rows }: OptionNames<T>, options: NoInfer<T> & object): T {
   return Object.fromEntries(Object.entries(options).filter(([name]) => name in rows)) as T;
 }
+
+/** Checks an object literal. An instance of a class that implements the interface has fields of its own. */
+export function checkLiteral<T>(table: OptionNames<T>, given: NoInfer<T> & object): void {
+  const prototype: unknown = Object.getPrototypeOf(given);
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) table.resolve(given);
+}

@@ -13,7 +13,7 @@ import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import { isCommand, ScenarioError } from "../scenario/scenario-text.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
-import { optionNames } from "../option-names.ts";
+import { checkLiteral, optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
 import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
@@ -86,7 +86,7 @@ const WITHIN = "24h";
  * @throws ScenarioError for a command that cannot be read or carried out
  */
 export async function runTrial(trial: Trial, faults: string): Promise<TrialReport> {
-  TRIAL_OPTIONS.resolve(trial);
+  checkLiteral(TRIAL_OPTIONS, trial);
   const { names, seed, lines } = readFaults(faults);
   const { network, makeNode, globals = false } = trial;
   const cluster = new VirtualCluster({

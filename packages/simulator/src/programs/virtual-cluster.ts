@@ -35,6 +35,7 @@ import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
 import { bindTo } from "./globals/bound-node.ts";
 import { installGlobals, runIn } from "./globals/virtual-globals.ts";
+import type { ProcessGlobals } from "./globals/virtual-globals.ts";
 import { HostedProgram } from "./hosted-program.ts";
 import { LatestNode } from "./latest-node.ts";
 import { virtualPorts } from "./ports.ts";
@@ -472,14 +473,26 @@ export class VirtualCluster {
       // What a handler throws ends the test, unless the application listens for it.
       unheard: ({ cause }) => this.#runs.fail(cause),
     };
-    const make = (): HearsayNode => new HearsayNode(resolved, ports);
-    const node = runIn(globals, () => this.#makeNode?.(options, ports) ?? make());
-    if (globals !== undefined) bindTo(globals, node);
-    const latest = new LatestNode(node, make);
+    const node = this.#construct(globals, options, resolved, ports);
+    const latest = new LatestNode(node, () => new HearsayNode(this.#resolve(options), ports));
     hosted.latest = latest;
     this.#machines.set(node, host.name);
     this.#story.follow(node);
     return node;
+  }
+
+  /** Separate from `#nodeOn`, whose closures outlive the node and would keep the resolved options. */
+  #construct(
+    globals: ProcessGlobals | undefined,
+    options: NodeOptions,
+    resolved: ResolvedNodeOptions,
+    ports: Ports,
+  ): HearsayNode {
+    return runIn(globals, () => {
+      const node = this.#makeNode?.(options, ports) ?? new HearsayNode(resolved, ports);
+      if (globals !== undefined) bindTo(globals, node);
+      return node;
+    });
   }
 
   /** Runs the code of an application until it returns or its process is killed. */

@@ -31,6 +31,7 @@ import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts
 import { Trace } from "./trace.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
+import { checkLiteral } from "../option-names.ts";
 import { NODE_SPEC_OPTIONS } from "./node-spec.ts";
 import { WORLD_OPTIONS } from "./world-options.ts";
 
@@ -107,7 +108,7 @@ export class World {
 
   /** Adds a node and starts it. */
   add(name: string, spec: NodeSpec): void {
-    NODE_SPEC_OPTIONS.resolve(spec);
+    checkLiteral(NODE_SPEC_OPTIONS, spec);
     if (this.#nodes.has(name)) throw optionError("name", "a name that no other node has", name);
     const address = spec.address ?? this.#fleet.nextAddress;
     this.#fleet.claim(address);
