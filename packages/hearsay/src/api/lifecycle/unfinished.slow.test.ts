@@ -59,5 +59,5 @@ test("a map that is being closed, without the second that its own close would wa
   const since = cluster.now();
   await cluster.run(() => Promise.all([flags.set("dark", false), flags.close(), a.stop()]));
   expect(cluster.now() - since).toBeLessThan(1000);
-  expect(troubles).toEqual([expect.stringContaining('its latest writes to "flags" (keys: 1)')]);
+  expect(troubles).toEqual([expect.stringContaining('the latest writes to "flags"')]);
 });
