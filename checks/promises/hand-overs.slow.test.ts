@@ -1,5 +1,5 @@
 /**
- * Promise: maps are handed over between nodes of the previous version and today's, in both directions. All run in today's simulator.
+ * Promise: maps are handed over between nodes of the previous version and today's, in both directions, and old relays hide no unconfirmed write. All run in today's simulator.
  */
 import { VirtualCluster } from "hearsay/sim";
 import type { MakeNode } from "hearsay/sim";
@@ -40,6 +40,20 @@ describe.each([
       for (const node of others) await node.map("m").set(node.name, 1);
       await Promise.all(others.map((node) => node.close()));
       expect([keeper.map("m").size, troubles]).toEqual([KEYS + count, []]);
+    });
+  });
+});
+
+test("a write for all replicas names the paused ones behind old relays", async () => {
+  const cluster = new VirtualCluster({ seed: 1, makeNode });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(["new", ...Array.from({ length: 16 }, (_, i) => `old-${i}`)]);
+    await Promise.all(nodes.map((node) => node.map("m").ready()));
+    const unconfirmed = ["old-1", "old-2", "old-3", "old-4"];
+    for (const name of unconfirmed) cluster.pause(name);
+    expect(await nodes[0].map("m").set("k", 1, { copies: "all" })).toEqual({
+      copies: 12,
+      unconfirmed,
     });
   });
 });

@@ -57,7 +57,7 @@ const FIELDS: Readonly<Record<string, object>> = {
   declined: { store: "m", ticket: 7, isEnding: true },
   change: { store: "m", delta: Uint8Array.of(1, 2), reach: 1 << 30, ticket: 7 },
   changeWave: { store: "m", delta: Uint8Array.of(1, 2), reach: 1 << 30, id: 1 },
-  changeEcho: { id: 1, holders: 3, refusals: 0 },
+  changeEcho: { id: 1, holders: 3, refusals: 0, answers: 2, silent: ["b"] },
   seek: { store: "m", isChosen: true },
   sought: { store: "m", state: "searching", rows: 2 },
   handOver: { store: "m", ticket: 1, high: 7, low: 9 },

@@ -68,6 +68,7 @@ export const isWritten = object<z.output<typeof writtenSchema>>({
   map: text,
   key: text,
   copies,
+  unconfirmed: optional(list(text)),
 });
 
 const change = { at: instant, map: text, key: text, local: boolean };
@@ -91,4 +92,5 @@ export const isElement = object<z.output<typeof elementSchema>>({
   set: text,
   element: text,
   copies,
+  unconfirmed: optional(list(text)),
 });

@@ -27,7 +27,15 @@ export function ttlOf(flags: Flags): number | undefined {
 }
 
 /** The end of the sentence that confirms a write. */
-export function copiesText(copies: number | "all"): string {
+export function copiesText({
+  copies,
+  unconfirmed = [],
+}: {
+  copies: number | "all";
+  unconfirmed?: string[] | undefined;
+}): string {
+  if (unconfirmed.length > 0)
+    return `, but not confirmed by ${unconfirmed.map((name) => JSON.stringify(name)).join(", ")}`;
   if (copies === "all") return ", and all holders that answer have it";
   if (copies === 0) return "";
   return copies === 1 ? ", and another node has it" : `, and ${copies} other nodes have it`;

@@ -81,7 +81,7 @@ const addWrites: AddCommand = (kv, context) => {
         conditionsOf(flags),
       );
       const done = `${printable(map)} ${printable(key)} is set`;
-      context.show(flags, result, `${done}${copiesText(result.copies)}`);
+      context.show(flags, result, `${done}${copiesText(result)}`);
     });
 
   clientCommand(kv, "add", "add a whole number to that of a key, and print the result")
@@ -117,7 +117,7 @@ const addWrites: AddCommand = (kv, context) => {
       await context.showEach(flags, keys, async (key) => {
         const result = await agent.writeKey(map, key, undefined, how, conditions);
         const done = `${printable(map)} ${printable(key)} is deleted`;
-        return [result, `${done}${copiesText(result.copies)}`];
+        return [result, `${done}${copiesText(result)}`];
       });
     });
 };

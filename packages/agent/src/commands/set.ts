@@ -43,7 +43,7 @@ export const addSet: AddCommand = (program, context) => {
         await context.showEach(flags, elements, async (element) => {
           const result = await agent.element(verb, name, element, how);
           const what = `${printable(name)} ${printable(element)} ${done}`;
-          return [result, `${what}${copiesText(result.copies)}`];
+          return [result, `${what}${copiesText(result)}`];
         });
       });
   }

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ReplicatedMap } from "hearsay";
+import type { WriteResult } from "hearsay";
 import * as z from "zod";
 import { KeyPage, nextSchema } from "./key-pages.ts";
 import type { PageQuery } from "./key-pages.ts";
@@ -51,7 +52,25 @@ export const valueSchema = z.object({
 
 export const copiesSchema = z.union([z.number(), z.literal("all")]);
 
-export const writtenSchema = z.object({ map: z.string(), key: z.string(), copies: copiesSchema });
+export const unconfirmedSchema = z
+  .array(z.string())
+  .optional()
+  .describe("with copies=all: the replicas that have not confirmed the write");
+
+export const writtenSchema = z.object({
+  map: z.string(),
+  key: z.string(),
+  copies: copiesSchema,
+  unconfirmed: unconfirmedSchema,
+});
+
+/** The part of an answer that comes from the result of a write. Only `copies=all` has a result. */
+export async function outcomeOf(
+  write: Promise<WriteResult | void>,
+): Promise<{ unconfirmed?: string[] }> {
+  const result = await write;
+  return result === undefined ? {} : { unconfirmed: [...result.unconfirmed] };
+}
 
 export const amountSchema = z.object({ amount: z.number().int().default(1) });
 

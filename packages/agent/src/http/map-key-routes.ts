@@ -17,7 +17,14 @@ import { entityTagOf, hasConditions, requireConditions } from "./conditions.ts";
 import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
 import { jsonValue } from "./json-value.ts";
-import { addedSchema, amountSchema, severalOf, valueSchema, writtenSchema } from "./map-json.ts";
+import {
+  addedSchema,
+  amountSchema,
+  severalOf,
+  valueSchema,
+  writtenSchema,
+  outcomeOf,
+} from "./map-json.ts";
 import {
   copiesQuery,
   kindQuery,
@@ -120,9 +127,10 @@ function writingRoutes(node: MapNode): readonly Route[] {
         answerHeaders["etag"] = entityTagOf(value);
         if (isTurnOver()) await nextTurn();
         const open = mapOf(node, map, conflict, policy);
-        if (hasConditions(request)) await swap(open, key, value, how, request);
-        else await open.set(key, value, how);
-        return { map, key, copies: how.copies };
+        const write = hasConditions(request)
+          ? swap(open, key, value, how, request)
+          : open.set(key, value, how);
+        return { map, key, copies: how.copies, ...(await outcomeOf(write)) };
       },
     }),
     actionRoute({
@@ -137,9 +145,10 @@ function writingRoutes(node: MapNode): readonly Route[] {
       handle: async ({ params: { map, key }, query: { conflict, copies, policy }, request }) => {
         checkPolicy(policy, hasConditions(request), CONDITIONS);
         const open = mapOf(node, map, conflict, policy);
-        if (hasConditions(request)) await swap(open, key, undefined, { copies }, request);
-        else await open.delete(key, { copies });
-        return { map, key, copies };
+        const write = hasConditions(request)
+          ? swap(open, key, undefined, { copies }, request)
+          : open.delete(key, { copies });
+        return { map, key, copies, ...(await outcomeOf(write)) };
       },
     }),
   ];

@@ -14,7 +14,7 @@
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { KeyPage, nextSchema, pageQuery } from "./key-pages.ts";
-import { amountSchema, copiesSchema } from "./map-json.ts";
+import { amountSchema, copiesSchema, outcomeOf, unconfirmedSchema } from "./map-json.ts";
 import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
 import { mapExists } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
@@ -36,6 +36,7 @@ export const elementSchema = z.object({
   set: z.string(),
   element: z.string(),
   copies: copiesSchema,
+  unconfirmed: unconfirmedSchema,
 });
 
 export function setRoutes(node: SetNode): readonly Route[] {
@@ -101,8 +102,8 @@ export function setRoutes(node: SetNode): readonly Route[] {
       errors: WRITE_ERRORS,
       query: { ...copiesQuery, ...ttlQuery },
       handle: async ({ params: { set, element }, query: how }) => {
-        await node.set(set).add(element, how);
-        return { set, element, copies: how.copies };
+        const outcome = await outcomeOf(node.set(set).add(element, how));
+        return { set, element, copies: how.copies, ...outcome };
       },
     }),
     actionRoute({
@@ -114,8 +115,8 @@ export function setRoutes(node: SetNode): readonly Route[] {
       errors: WRITE_ERRORS,
       query: copiesQuery,
       handle: async ({ params: { set, element }, query: { copies } }) => {
-        await node.set(set).delete(element, { copies });
-        return { set, element, copies };
+        const outcome = await outcomeOf(node.set(set).delete(element, { copies }));
+        return { set, element, copies, ...outcome };
       },
     }),
   ];

@@ -169,6 +169,7 @@ export type {
   ReadOptions,
   UpdateOptions,
   WriteOptions,
+  WriteResult,
   StateChange,
   StateOptions,
   StateSetOptions,

@@ -12,7 +12,7 @@ import { decodeUtf8 } from "../../core/codec/index.ts";
 import { checkInteger } from "../../core/kernel/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
 import { WRITE_OPTIONS } from "./write-options.ts";
-import type { WriteOptions } from "./write-options.ts";
+import type { WriteOptions, WriteResult } from "./write-options.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 
@@ -36,14 +36,20 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
     return numberOf(this.store?.values("") ?? []);
   }
 
+  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  add(
+    amount: number,
+    options: WriteOptions & { readonly copies: "all" },
+  ): Promise<WriteResult & void>;
   /**
    * Adds a whole number, which may be negative.
    * @throws HearsayError `ERR_OPTION` if `amount` is no whole number; `ERR_TIMEOUT` if there are not enough copies in time;
    *   `ERR_STATE` if the node does not run, or if its own sum would be too large
    */
-  async add(amount = 1, options?: WriteOptions): Promise<void> {
+  add(amount?: number, options?: WriteOptions): Promise<void>;
+  async add(amount = 1, options?: WriteOptions): Promise<WriteResult | void> {
     checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    await this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
+    return this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
   }
 
   protected told({ values }: MapRowChange, isLocal: boolean): CounterChange {

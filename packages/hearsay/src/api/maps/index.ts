@@ -8,7 +8,7 @@ export { resolveMaps, withinHeap } from "./map-options.ts";
 export { ReplicatedCounter } from "./counter.ts";
 export type { CounterChange } from "./counter.ts";
 export type { ReadOptions, UpdateOptions } from "./write-options.ts";
-export type { SetOptions, WriteOptions } from "./write-options.ts";
+export type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 export { ReplicatedMap } from "./map.ts";
 export type { MapChange, MergeValues } from "./map.ts";
 export { ReplicatedSet } from "./set.ts";

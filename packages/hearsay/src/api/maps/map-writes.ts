@@ -11,7 +11,14 @@
  *
  * @module
  */
-import { assertNever, earlier, HearsayError, later, NEVER } from "../../core/kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  HearsayError,
+  later,
+  NEVER,
+  optionError,
+} from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { MANY_WRITES, mutationOf } from "../../protocols/maps/replication/index.ts";
 import type {
@@ -21,7 +28,10 @@ import type {
   NodeMapHost,
 } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
-import type { CheckedWriteOptions } from "./write-options.ts";
+import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
+
+/** Only a write with `copies: "all"` has a result. */
+export type PendingWrite = Promise<WriteResult | void>;
 
 /** A write without its copies. */
 export type AskedWrite = OmitAwaited<MapWrite>;
@@ -42,7 +52,8 @@ const LONE_MS = 50;
 /** A write that waits for copies. */
 interface Awaited {
   readonly store: string;
-  readonly resolve: () => void;
+  readonly options: CheckedWriteOptions;
+  readonly resolve: (result?: WriteResult) => void;
   readonly reject: (error: Error) => void;
   readonly endsAt: Instant;
   /** Why it has failed when its time is over. */
@@ -77,8 +88,10 @@ export class MapWrites {
    * Returns a promise if there is something to wait for.
    * @throws HearsayError `ERR_STATE`, and the error of a write that the machine refuses
    */
-  write(store: string, asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
+  write(store: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     const { copies } = options;
+    if (options.strict === true && copies !== "all")
+      throw optionError("copies", '"all", because `strict` is set', copies);
     const pace = this.#paceOf(store);
     const isOnlyOne = pace !== "gathered" && this.#inTurn + this.#awaited.size === 0;
     const isDone =
@@ -121,11 +134,17 @@ export class MapWrites {
   };
 
   /** Enough nodes have confirmed the write. */
-  kept(ticket: number): void {
+  kept({ ticket, copies = 0, unconfirmed = [] }: { ticket: number } & Partial<WriteResult>): void {
     const awaited = this.#awaited.get(ticket);
     if (awaited === undefined) return;
     this.#awaited.delete(ticket);
-    awaited.resolve();
+    const { options } = awaited;
+    if (options.strict === true && unconfirmed.length > 0) {
+      const message = `copies: the write was not confirmed by ${unconfirmed.join(", ")}. It stays set on this node and ${copies} others: repeat it when all replicas are reachable`;
+      awaited.reject(
+        new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: unconfirmed }),
+      );
+    } else awaited.resolve(options.copies === "all" ? { copies, unconfirmed } : undefined);
   }
 
   /** A map was closed here: its writes wait no longer. */
@@ -143,19 +162,20 @@ export class MapWrites {
   /** Resolves when there are enough copies. */
   #keep(
     store: string,
-    { copies, timeoutMs }: Pick<CheckedWriteOptions, "copies" | "timeoutMs">,
+    options: CheckedWriteOptions,
     command: (awaited: NonNullable<MapWrite["awaited"]>) => MapCommand,
-  ): Promise<void> {
+  ): PendingWrite {
+    const { copies, timeoutMs } = options;
     const ticket = ++this.#tickets;
     const late = (): Error => {
       const holders = this.#host.replicasOf(store).length;
-      const lacking = copies === "all" ? "not all holders" : `fewer than ${copies} other nodes`;
+      const lacking = copies === "all" ? "not all replicas" : `fewer than ${copies} other nodes`;
       const message = `copies: ${lacking} confirmed the write within ${timeoutMs} ms; ${holders} are known to have this name open. The write stays set on this node`;
       return new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: copies });
     };
-    const kept = new Promise<void>((resolve, reject) => {
+    const kept = new Promise<WriteResult | void>((resolve, reject) => {
       const endsAt = later(this.#host.now(), timeoutMs);
-      this.#awaited.set(ticket, { store, resolve, reject, endsAt, late });
+      this.#awaited.set(ticket, { store, options, resolve, reject, endsAt, late });
       this.#checkAt(endsAt);
     });
     const wanted = copies === "all" ? { ticket, copies: 0, isForAll: true } : { ticket, copies };
@@ -236,6 +256,6 @@ function writeOf(
   }
 }
 
-async function both(first: Promise<void>, second: Promise<void>): Promise<void> {
-  await Promise.all([first, second]);
+async function both(write: PendingWrite, turn: Promise<void>): PendingWrite {
+  return (await Promise.all([write, turn]))[0];
 }

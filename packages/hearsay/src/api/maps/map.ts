@@ -17,7 +17,7 @@ import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
 import type { ReadOptions, UpdateOptions } from "./write-options.ts";
 import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
-import type { SetOptions, WriteOptions } from "./write-options.ts";
+import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
@@ -100,6 +100,12 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     return (this.store?.values(key).length ?? 0) > 0;
   }
 
+  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  set(
+    key: string,
+    value: V,
+    options: SetOptions & { readonly copies: "all" },
+  ): Promise<WriteResult & void>;
   /**
    * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
    * have confirmed it.
@@ -107,21 +113,28 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
    *   not enough copies in time; `ERR_STATE` if the node does not run
    */
-  async set(key: string, value: V, asked?: SetOptions): Promise<void> {
+  set(key: string, value: V, asked?: SetOptions): Promise<void>;
+  async set(key: string, value: V, asked?: SetOptions): Promise<WriteResult | void> {
     checkText("key", key);
     const options = SET_OPTIONS.resolve(asked);
     const { ttlMs } = options;
-    await this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
+    return this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
   }
 
+  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  delete(
+    key: string,
+    options: WriteOptions & { readonly copies: "all" },
+  ): Promise<WriteResult & void>;
   /**
    * Deletes a key. Where the last writer wins, this deletes all values that any node has set until now, even if this node does
    * not know the key. Otherwise it deletes the values that this node knows, and concurrent writes stay.
    * @throws HearsayError as `set` does
    */
-  async delete(key: string, options?: WriteOptions): Promise<void> {
+  delete(key: string, options?: WriteOptions): Promise<void>;
+  async delete(key: string, options?: WriteOptions): Promise<WriteResult | void> {
     checkText("key", key);
-    await this.write({ type: "delete", key }, WRITE_OPTIONS.resolve(options));
+    return this.write({ type: "delete", key }, WRITE_OPTIONS.resolve(options));
   }
 
   /**

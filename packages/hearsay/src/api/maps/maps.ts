@@ -208,7 +208,7 @@ export class Maps implements Subsystem {
         this.#hosted.changed(event.map);
         return true;
       case "mapKept":
-        this.#writes.kept(event.ticket);
+        this.#writes.kept(event);
         return true;
       case "storeUnknown":
         this.#heardOf(event.store);
@@ -275,7 +275,9 @@ export class Maps implements Subsystem {
       write: (key, value, ttlMs) => {
         const write: AskedWrite =
           value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
-        return this.#writes.write(store, write, WRITE_OPTIONS.defaults);
+        return this.#writes.write(store, write, WRITE_OPTIONS.defaults) as
+          | Promise<void>
+          | undefined;
       },
       save: (isUrgent) => hosted.changed(store, isUrgent),
       savedChanges: () => hosted.savedChanges(store),

@@ -9,7 +9,7 @@
  */
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
 import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
-import type { SetOptions, WriteOptions } from "./write-options.ts";
+import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import type { ClearOptions, KeyOptions } from "./write-options.ts";
 import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
@@ -42,25 +42,37 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     return (this.store?.values(element).length ?? 0) > 0;
   }
 
+  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  add(
+    element: string,
+    options: SetOptions & { readonly copies: "all" },
+  ): Promise<WriteResult & void>;
   /**
    * Adds an element. Adding it again protects it from removals by nodes that have not seen this addition.
    * @throws HearsayError `ERR_OPTION` if the element is no text or too long; `ERR_QUEUE_FULL` if there are too many elements or bytes;
    *   `ERR_TIMEOUT` if there are not enough copies in time; `ERR_STATE` if the node does not run
    */
-  async add(element: string, asked?: SetOptions): Promise<void> {
+  add(element: string, asked?: SetOptions): Promise<void>;
+  async add(element: string, asked?: SetOptions): Promise<WriteResult | void> {
     checkText("element", element);
     const options = SET_OPTIONS.resolve(asked);
     const { ttlMs } = options;
-    await this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
+    return this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
   }
 
+  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  delete(
+    element: string,
+    options: WriteOptions & { readonly copies: "all" },
+  ): Promise<WriteResult & void>;
   /**
    * Removes an element. Additions that this node has not seen stay.
    * @throws HearsayError as `add` does
    */
-  async delete(element: string, options?: WriteOptions): Promise<void> {
+  delete(element: string, options?: WriteOptions): Promise<void>;
+  async delete(element: string, options?: WriteOptions): Promise<WriteResult | void> {
     checkText("element", element);
-    await this.write({ type: "delete", key: element }, WRITE_OPTIONS.resolve(options));
+    return this.write({ type: "delete", key: element }, WRITE_OPTIONS.resolve(options));
   }
 
   /**

@@ -22,7 +22,7 @@ import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { partialError } from "./map-reports.ts";
 import type { OwnUpdates } from "./own-updates.ts";
-import type { AskedWrite } from "./map-writes.ts";
+import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
 /** A map, set or counter that a node has open. */
@@ -63,7 +63,7 @@ export interface SharedPorts {
    * Returns a promise if there is something to wait for.
    * @throws HearsayError if the machine refuses the write
    */
-  write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined;
+  write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): OwnUpdates;
   store(): MapStore | undefined;
@@ -205,7 +205,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /** Returns a promise if there is something to wait for. */
-  protected write(asked: AskedWrite, options: CheckedWriteOptions): Promise<void> | undefined {
+  protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     this.checkOpen();
     const pending =
       options.signal === undefined
@@ -256,8 +256,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     for (const key of this.store?.keys() ?? []) if (key.startsWith(prefix)) yield key;
   }
 
-  async #counted(pending: Promise<void>): Promise<void> {
-    await pending;
+  async #counted(pending: PendingWrite): PendingWrite {
+    const result = await pending;
     this.#writes++;
+    return result;
   }
 }

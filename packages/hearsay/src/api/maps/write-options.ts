@@ -12,16 +12,33 @@ import type { Resolved } from "../rings/ring-options.ts";
 export interface WriteOptions extends AbortOptions {
   /**
    * Other nodes that must have the write before the promise resolves. With 1, the write survives
-   * the crash of any one node; a node in another zone is preferred. With `"all"`, every replica can read the write afterwards; a
-   * replica that is silent for 0.75 s is passed over, and a node that is alone does not wait. @default 0: resolves when the write is
-   * set on this node and on its way
+   * the crash of any one node; a node in another zone is preferred. With `"all"`, the write waits for every replica
+   * that answers within 0.75 s, and its result names the others. @default 0: resolves when the write is set on this node and on its way
    */
   readonly copies?: number | "all";
+  /**
+   * With `copies: "all"`, rejects with `ERR_TIMEOUT` if a replica has not confirmed the write. The write is not undone. @default false
+   */
+  readonly strict?: boolean;
   /**
    * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays.
    * @default 10000
    */
   readonly timeoutMs?: number;
+}
+
+/**
+ * What a write with `copies: "all"` resolves with. Methods declare it as `WriteResult & void`, so that their promise is still a
+ * `Promise<void>`, as in 0.3.
+ */
+export interface WriteResult {
+  /** How many other replicas have confirmed the write. */
+  readonly copies: number;
+  /**
+   * The names of the live replicas that have not confirmed it. If no replica has confirmed, it also names those that were declared
+   * dead, because this node may be isolated.
+   */
+  readonly unconfirmed: readonly string[];
 }
 
 /** Options of a value that is set. */
@@ -77,6 +94,11 @@ const signal = SIGNAL_OPTION;
 const timeoutMs = option.integer<number>(1, HOUR_MS, 2 * CONVERGENCE_MS);
 const ttlMs = option.integer<number | undefined>(1, MAX_TTL_MS, undefined);
 const prefix = option.rule<string>("text", (value) => typeof value === "string", "");
+const strict = option.rule<boolean | undefined>(
+  "true or false",
+  (value) => typeof value === "boolean",
+  undefined,
+);
 const copies = option.parsed<number | "all">(
   'a whole number in 0..4096, or "all"',
   (name, value) => {
@@ -89,13 +111,13 @@ const copies = option.parsed<number | "all">(
 );
 
 export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = callOptionTable<CheckedWriteOptions>(
-  { copies, timeoutMs, signal },
+  { copies, strict, timeoutMs, signal },
   { group: "options" },
 );
 
 export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> =
   callOptionTable<Resolved<SetOptions, "copies" | "timeoutMs">>(
-    { copies, timeoutMs, signal, ttlMs },
+    { copies, strict, timeoutMs, signal, ttlMs },
     { group: "options" },
   );
 
@@ -114,7 +136,7 @@ export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = callOptionTable<Re
 
 export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">> =
   callOptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
-    { prefix, copies, timeoutMs, signal },
+    { prefix, copies, strict, timeoutMs, signal },
     { group: "options" },
   );
 

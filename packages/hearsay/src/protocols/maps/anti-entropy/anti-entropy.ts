@@ -59,6 +59,7 @@ import { HostedStores } from "./hosted-stores.ts";
 import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas } from "./listed-replicas.ts";
+import { LostReplicas } from "./lost-replicas.ts";
 import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
@@ -115,6 +116,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   readonly #epoch: number;
   private readonly hosted: HostedStores;
   private readonly throttled: ThrottledSender;
+  private readonly lost = new LostReplicas();
   private readonly searches: Searches;
   private readonly changes: Changes;
   private readonly summaries: Summaries;
@@ -147,6 +149,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       config,
       peers,
       replicas: this.#replicas,
+      lost: this.lost,
       unlisted: this.#unlisted,
       stores: this.hosted,
       throttled: this.throttled,
@@ -267,6 +270,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { peer, names, isOpen } = input;
     for (const store of names) {
       if (this.hosted.get(store) !== undefined) {
+        this.lost.onReplica(store, this.#peers.nameOf(peer), isOpen, now);
         this.changes.onListedReplica(store, peer, isOpen, context);
         this.searches.onReplica(store, peer, isOpen);
         this.handOvers.onReplica(store, peer, isOpen, context);
@@ -405,6 +409,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#replicas.declare(store, false, context);
     this.changes.closed(store);
     this.searches.closed(store);
+    this.lost.closed(store);
     this.#reviewHandOvers(store, context);
     notifyApplication(context, { type: "storeClosed", id, store });
     if (this.hosted.size === 0) this.roundAt = NEVER;

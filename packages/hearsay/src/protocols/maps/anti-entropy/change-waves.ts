@@ -4,7 +4,8 @@
  *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
  *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
  *
- * If the second echo still counts too few, a relay does not know all replicas of its part, and this node sends to each itself. A
+ * The echo names the silent replicas. If the second echo still counts too few, or a relay of 0.3 has left out those names, this node
+ * sends to each replica itself. A
  * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
  *
  * A machine without a directory has no tree. It offers the change to every member, and waits for
@@ -19,10 +20,10 @@ import type { InputContext } from "./input-context.ts";
 import type { ChangeEcho, ChangeWave } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
-import { bytesOf } from "./wire.ts";
+import { bytesOf, MAX_SILENT_NAMES } from "./wire.ts";
 
 /** What has become of a change at the replicas of a part of the tree. */
-export type Reached = Pick<ChangeEcho, "holders" | "refusals">;
+type Reached = Pick<ChangeEcho, "holders" | "refusals" | "answers" | "silent">;
 
 interface Payload {
   readonly store: string;
@@ -47,7 +48,7 @@ interface UnlistedWait {
  * that they do not fill a session.
  */
 const MAX_WAVE_BYTES: number = 2 << 20;
-const PASSED_OVER: readonly Reached[] = [{ holders: 1, refusals: 0 }];
+const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };
 
 export class ChangeWaves {
   readonly #parts: AntiEntropyParts;
@@ -78,9 +79,13 @@ export class ChangeWaves {
       echo: (peer, id, findings, context) => {
         const reached = sumOf(findings);
         if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
-        else context.effects.post(peer, { type: "changeEcho", id, ...reached });
+        else {
+          const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
+          context.effects.post(peer, { type: "changeEcho", id, ...reached, silent });
+        }
       },
-      passedOver: () => PASSED_OVER,
+      passedOver: (peer) =>
+        peers.has(peer) ? [{ ...UNKNOWN, holders: 1, silent: [peers.nameOf(peer)] }] : [],
     });
   }
 
@@ -114,19 +119,33 @@ export class ChangeWaves {
     }
   }
 
-  /** Passes a wave on. `take` merges its change here. */
+  /** Passes a wave on. `take` merges its change here, and returns whether the store has refused it. */
   onWave(
     { store, delta, reach, id }: ChangeWave,
     peer: PeerId,
-    take: () => Reached,
+    take: () => boolean,
     context: InputContext,
   ): void {
     const wave = this.waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
-    this.waves.finish(wave, [take()], context);
+    this.waves.finish(
+      wave,
+      [{ holders: 1, refusals: Number(take()), answers: 1, silent: [] }],
+      context,
+    );
   }
 
-  onEcho({ id, holders, refusals }: ChangeEcho, peer: PeerId, context: InputContext): void {
-    this.waves.onEcho(peer, id, [{ holders, refusals }], context);
+  onEcho(
+    { id, holders, refusals, answers, silent }: ChangeEcho,
+    peer: PeerId,
+    context: InputContext,
+  ): void {
+    // The echo of a node of 0.3 proves only that this node has answered.
+    this.waves.onEcho(
+      peer,
+      id,
+      [{ holders, refusals, answers: Math.max(1, answers), silent }],
+      context,
+    );
     this.resume(context);
   }
 
@@ -162,7 +181,7 @@ export class ChangeWaves {
       if (until > context.now) break;
       const { store } = this.own.get(id) as OwnWave;
       this.silent.set(store, new Set([...(this.silent.get(store) ?? []), ...peers]));
-      this.#end(id, false, context);
+      this.#end(id, UNKNOWN, context);
     }
     this.resume(context);
   }
@@ -190,40 +209,51 @@ export class ChangeWaves {
     this.waves.finish(wave, [], context);
   }
 
-  #onOwnEcho(id: number, { holders, refusals }: Reached, context: InputContext): void {
+  #onOwnEcho(id: number, reached: Reached, context: InputContext): void {
+    const { holders, answers, silent } = reached;
+    const isNamed = answers + silent.length >= holders;
     const wave = this.own.get(id) as OwnWave;
     const { store, delta, first } = wave;
     const present = this.#parts.replicas.of(store);
     const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
-    if (isAll || wave.isDirect) return this.#end(id, refusals > 0, context);
-    wave.isDirect = first === undefined;
+    if ((isAll && isNamed) || wave.isDirect) return this.#end(id, reached, context);
+    wave.isDirect = first === undefined || !isNamed;
     wave.first = undefined;
     this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
   #release(id: number, peer: PeerId, context: InputContext): void {
     const { peers } = this.waits.get(id) as UnlistedWait;
-    if (peers.delete(peer) && peers.size === 0) this.#end(id, false, context);
+    if (peers.delete(peer) && peers.size === 0) this.#end(id, UNKNOWN, context);
   }
 
-  #end(id: number, isRefused: boolean, context: InputContext): void {
+  #end(id: number, { refusals, silent }: Reached, context: InputContext): void {
     const { store, delta, ticket } = this.own.get(id) as OwnWave;
-    const { stores, turn } = this.#parts;
+    const { lost, peers, replicas, stores, turn } = this.#parts;
     this.own.delete(id);
     this.waits.delete(id);
     this.bytes -= delta.length;
-    if (isRefused) return;
-    stores.get(store)?.store.copies?.offering?.everywhere?.(ticket, turn(store, context));
+    if (refusals > 0) return;
+    const present = replicas.of(store);
+    const names = silent.length === 0 ? [] : present.map((peer) => peers.nameOf(peer));
+    const unconfirmed = names.filter((name) => silent.includes(name));
+    const copies = present.length - unconfirmed.length;
+    if (copies === 0) unconfirmed.push(...lost.namesOf(store, context.now));
+    const offering = stores.get(store)?.store.copies?.offering;
+    offering?.everywhere?.(ticket, turn(store, context), copies, unconfirmed.sort());
   }
 }
 
 function sumOf(findings: readonly Reached[]): Reached {
-  let [holders, refusals] = [0, 0];
+  let [holders, refusals, answers] = [0, 0, 0];
+  const silent: string[] = [];
   for (const one of findings) {
     holders += one.holders;
     refusals += one.refusals;
+    answers += one.answers;
+    silent.push(...one.silent);
   }
-  return { holders, refusals };
+  return { holders, refusals, answers, silent };
 }
 
 function isAmong(some: readonly PeerId[], all: readonly PeerId[]): boolean {

@@ -16,7 +16,6 @@ import type { Instant, NodeSignal, PeerId, SessionInput } from "../../../core/ke
 import { ChangeSender, isPeerGone } from "./change-sender.ts";
 import { ChangeTree } from "./change-tree.ts";
 import { ChangeWaves } from "./change-waves.ts";
-import type { Reached } from "./change-waves.ts";
 import { guarded, reportUnknown } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Change, ChangeWave, Confirmed, Declined, News, Offer } from "./messages.ts";
@@ -127,13 +126,13 @@ export class Changes {
 
   onWave(wave: ChangeWave, from: PeerId, context: InputContext): void {
     const { store, delta } = wave;
-    const take = (): Reached => {
+    const isRefused = (): boolean => {
       this.#merge(store, delta, context);
-      if (this.#parts.stores.get(store) === undefined) return { holders: 1, refusals: 0 };
+      if (this.#parts.stores.get(store) === undefined) return false;
       const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, context);
-      return { holders: 1, refusals: Number(answer.type === "declined" && !answer.isEnding) };
+      return answer.type === "declined" && !answer.isEnding;
     };
-    this.waves.onWave(wave, from, take, context);
+    this.waves.onWave(wave, from, isRefused, context);
   }
 
   /** Merges a change, and relays it if it was new and has hops left. */

@@ -16,7 +16,6 @@
  * @module
  */
 import {
-  DAY_MS,
   Deadlines,
   earlier,
   later,
@@ -71,8 +70,6 @@ const UNLISTED_MS = 2 * ROUND_TRIP_MS;
  * for up to 2 s.
  */
 const NEWCOMERS = { count: 4, ms: 3000 } as const;
-/** A dead replica is missed for this time. The default of `forgetAfterMs`. */
-const MISSED_MS = DAY_MS;
 /**
  * A replica may have been cut off for so long when it is declared dead. Longer than that takes with
  * the preset `lan`.
@@ -87,9 +84,6 @@ export class HandOvers {
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
   /** Members that have left or failed, and that others may still list; the earliest first. */
   private readonly gone = new Map<string, Instant>();
-  private failedAt = -Infinity;
-  /** When a store lost a replica by a failure, unless it has gained one since. That replica may only be partitioned. */
-  private readonly lost = new Map<string, Instant>();
   private tickets = 0;
 
   constructor(parts: AntiEntropyParts) {
@@ -129,7 +123,6 @@ export class HandOvers {
 
   /** Ends the hand-over of a store that is closed, or that stays after all. */
   review(store: string, context: InputContext): void {
-    if (this.#parts.stores.get(store) === undefined) this.lost.delete(store);
     const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
     const custody = this.#successionOf(store)?.custody;
@@ -150,10 +143,6 @@ export class HandOvers {
 
   /** A member has opened or closed a store, or has come or gone with it. */
   onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
-    // The directory reports the stores of a dead member in the same input as its death.
-    if (isOpen) this.lost.delete(store);
-    else if (context.now === this.failedAt && !this.lost.has(store))
-      this.lost.set(store, context.now);
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }
 
@@ -161,7 +150,7 @@ export class HandOvers {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const others = this.joined.filter(([peer]) => peer !== signal.peer);
     if (signal.type === "peerUp") others.push([signal.peer, now]);
-    else if (signal.reason === "failed") this.failedAt = now;
+    else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
     this.joined = others.slice(-NEWCOMERS.count);
     const member = this.#parts.peers.nameOf(signal.peer);
     this.gone.delete(member);
@@ -324,9 +313,9 @@ export class HandOvers {
 
   /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
   #hasLostReplica(store: string, now: Instant): boolean {
-    const at = this.lost.get(store);
+    const at = this.#parts.lost.since(store, now);
     const wroteAt = this.#successionOf(store)?.custody.wroteAt ?? -Infinity;
-    return at !== undefined && now - at < MISSED_MS && wroteAt > at - DETECTION_MS;
+    return at !== undefined && wroteAt > at - DETECTION_MS;
   }
 
   /** Whether the news that this member has joined is still on its way. */

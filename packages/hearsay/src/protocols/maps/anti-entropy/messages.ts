@@ -82,6 +82,10 @@ export interface ChangeEcho extends Message {
   readonly holders: number;
   /** How many of them have refused the write. */
   readonly refusals: number;
+  /** How many of them have answered, with the refusals. Nodes of 0.3 send neither this nor `silent`. */
+  readonly answers: number;
+  /** The names of those that were passed over. */
+  readonly silent: readonly string[];
 }
 
 /** A node that has opened a store asks whether the receiver has its contents. */

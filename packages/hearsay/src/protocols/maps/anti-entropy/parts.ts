@@ -8,6 +8,7 @@ import type { AntiEntropyConfig } from "./config.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { InputContext } from "./input-context.ts";
 import type { ListedReplicas } from "./listed-replicas.ts";
+import type { LostReplicas } from "./lost-replicas.ts";
 import type { StoreTurn } from "./store.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 
@@ -17,6 +18,7 @@ export interface AntiEntropyParts {
   readonly config: AntiEntropyConfig;
   readonly peers: Peers;
   readonly replicas: ListedReplicas;
+  readonly lost: LostReplicas;
   /** The members that may hold any store: all in a machine without a directory, otherwise none. */
   readonly unlisted: PeerSampler;
   readonly stores: HostedStores;

@@ -130,8 +130,13 @@ export interface StoreOffering {
    * none is silent. As long as the store waits, members that join or open the store get the offer.
    */
   unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
-  /** Every replica that answers has the change with this ticket. */
-  everywhere?(ticket: number, turn: StoreTurn): void;
+  /** Every replica that answers has the change with this ticket: so many `copies`. `unconfirmed` names the others. */
+  everywhere?(
+    ticket: number,
+    turn: StoreTurn,
+    copies?: number,
+    unconfirmed?: readonly string[],
+  ): void;
 }
 
 /** A store in a few bytes, so that one fingerprint can stand for many stores. */

@@ -11,7 +11,7 @@
  *
  *     08 65 06 [store, delta, reach, ticket]    change      for the replicas within `reach`; with a ticket, answered like an offer
  *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these replicas have it
- *     08 65 08 [id, holders, refusals]          changeEcho
+ *     08 65 08 [id, holders, refusals, answers, [silent, …]]    changeEcho
  *     08 65 09 [store, is chosen, gap]          seek        does the receiver have the contents?
  *     08 65 0a [store, state, rows, gap]        sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
@@ -87,6 +87,8 @@ export const MAX_TALKS = 256;
 export const MAX_BYTES: number = 16 << 20;
 /** Lanes of the sums in a summary. One with more is invalid (`tooMany`). Four times what `MAX_BUCKETS` needs. */
 const MAX_SUMMARY_LANES = 2048;
+/** Silent replicas that one echo names. If there are more, the writer asks each replica itself. */
+export const MAX_SILENT_NAMES = 256;
 /** The ticket of a change that is not to be answered. */
 export const NO_TICKET = 0;
 /** Bytes of a message around its stores' own. Prefix and headers, rounded up. */
@@ -206,6 +208,8 @@ const TYPES = [
     id: COUNT,
     holders: uint32(),
     refusals: uint32(),
+    answers: uint32(),
+    silent: list(HOLDER, MAX_SILENT_NAMES),
   }),
   channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", {
     store: NAME,

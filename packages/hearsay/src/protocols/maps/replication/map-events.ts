@@ -103,7 +103,14 @@ export type MapEvent =
       /** Whether the write was made on this node. */
       readonly isLocal: boolean;
     }
-  | { readonly type: "mapKept"; readonly map: string; readonly ticket: number }
+  /** A write that has waited for all replicas also has the number of its `copies`, and the names of the `unconfirmed` replicas. */
+  | {
+      readonly type: "mapKept";
+      readonly map: string;
+      readonly ticket: number;
+      readonly copies?: number;
+      readonly unconfirmed?: readonly string[];
+    }
   /** The hand-over that the mutation `handOn` started has ended. */
   | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
   /** The store has taken up its snapshot. */

@@ -174,8 +174,16 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     for (const kept of this.awaited.settle(number, ending)) this.#notifyKept(kept, turn);
   }
 
-  everywhere(number: number, turn: StoreTurn): void {
-    for (const kept of this.awaited.everywhere(number)) this.#notifyKept(kept, turn);
+  everywhere(
+    number: number,
+    turn: StoreTurn,
+    copies = 0,
+    unconfirmed: readonly string[] = [],
+  ): void {
+    const map = this.#store.name;
+    for (const ticket of this.awaited.everywhere(number)) {
+      turn.notify<MapEvent>({ type: "mapKept", map, ticket, copies, unconfirmed });
+    }
   }
 
   /** The hand-over has ended, with or without a successor. */
@@ -196,6 +204,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     this.#checkRoom(asked);
     const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
     const [row] = delta.rows;
+    if (row === undefined && awaited?.isForAll === true) {
+      // The program may be repeating a deletion that some replicas have not confirmed.
+      const offered = asked.type === "add" ? OWN_SUMS : asked.key;
+      this.awaited.add(awaited, offered);
+      this.wanted = awaited;
+      return this.#deltaOf(map.rowsAt(offered));
+    }
     if (row === undefined) {
       if (awaited !== undefined) this.#notifyKept(awaited.ticket, turn);
       return undefined;

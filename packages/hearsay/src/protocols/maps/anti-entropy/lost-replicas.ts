@@ -1,0 +1,46 @@
+/**
+ * The replicas of each store that were declared dead. They may only be partitioned, so a node that has no other replica left names them
+ * as lacking its writes. They are forgotten when the store gains a replica.
+ * @module
+ */
+import { DAY_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+
+/** A dead replica is remembered for this time. The default of `forgetAfterMs`. */
+const MISSED_MS = DAY_MS;
+
+export class LostReplicas {
+  /** By store and name, the earliest first. */
+  private readonly stores = new Map<string, Map<string, Instant>>();
+  private failedAt = -Infinity;
+
+  /** A member was declared dead. The directory reports its stores in the same input. */
+  onFailed(now: Instant): void {
+    this.failedAt = now;
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
+    if (isOpen) this.stores.delete(store);
+    else if (now === this.failedAt) {
+      this.stores.set(store, (this.stores.get(store) ?? new Map<string, Instant>()).set(name, now));
+    }
+  }
+
+  closed(store: string): void {
+    this.stores.delete(store);
+  }
+
+  namesOf(store: string, now: Instant): string[] {
+    return this.#recent(store, now).map(([name]) => name);
+  }
+
+  /** When the first of them was declared dead. */
+  since(store: string, now: Instant): Instant | undefined {
+    return this.#recent(store, now)[0]?.[1];
+  }
+
+  #recent(store: string, now: Instant): [string, Instant][] {
+    return [...(this.stores.get(store) ?? [])].filter(([, at]) => now - at < MISSED_MS);
+  }
+}
