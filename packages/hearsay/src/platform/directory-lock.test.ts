@@ -1,5 +1,13 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -59,6 +67,32 @@ test.skipIf(isWindows)("a process that was killed leaves a socket, but no lock",
   expect(readdirSync(directory)).toEqual([".lock-000000000000"]);
   expect(await lockOf().acquire()).toBe("held");
   expect(readdirSync(directory)).toHaveLength(1);
+});
+
+test.skipIf(isWindows)("a competitor that never answers does not hang a start", async () => {
+  const competitor = createServer((socket) => socket.destroy());
+  await new Promise<void>((resolve) => {
+    competitor.listen(join(directory, ".lock-000000000000"), resolve);
+  });
+  expect(await lockOf().acquire()).toBe("taken");
+  competitor.close();
+});
+
+test.skipIf(isWindows)("other users may ask the socket of a lock", async () => {
+  await lockOf().acquire();
+  const [socket = ""] = readdirSync(directory);
+  expect(statSync(join(directory, socket)).mode & 0o002).toBe(0o002);
+});
+
+test.skipIf(isWindows)("a stale socket that this user may not open is no lock", () => {
+  const socket = join(directory, ".lock-000000000000");
+  const program = `require("node:net").createServer().listen(${JSON.stringify(socket)}, () => process.kill(process.pid, "SIGKILL"))`;
+  spawnSync(process.execPath, ["-e", program]);
+  chmodSync(socket, 0o500);
+  chmodSync(directory, 0o1777);
+  const writer = join(import.meta.dirname, "test", "lock-of-another-user.mjs");
+  const { stdout } = spawnSync(process.execPath, [writer, directory], { encoding: "utf8" });
+  expect(stdout).toBe("written\n");
 });
 
 test.runIf(process.platform === "linux")("a directory with a long path has a lock", async () => {

@@ -35,6 +35,12 @@ const ANSWER_MS = RESPONSE_MS;
  */
 const RETRY_MS = 20;
 
+/**
+ * Questions to one competitor. If it has not decided by then, it counts as holding the lock, and
+ * the caller tries again later. About two seconds.
+ */
+const MAX_QUESTIONS = 100;
+
 export class DirectoryLock {
   readonly #directory: string;
   readonly #name = `${PREFIX}${crypto().randomBytes(6).toString("hex")}`;
@@ -97,7 +103,8 @@ export class DirectoryLock {
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
       // In a worker of `node:cluster`, the primary process would otherwise listen.
-      server.listen({ path: this.#path(this.#name), exclusive: true }, resolve);
+      // A process of another user needs write permission to find out whether the lock is stale.
+      server.listen({ path: this.#path(this.#name), exclusive: true, writableAll: true }, resolve);
     });
     // The lock alone keeps no process alive.
     server.unref();
@@ -110,12 +117,13 @@ export class DirectoryLock {
 
   /** Whether another process has the lock, or gets it. Of two that compete, the lower name does. */
   async #yieldsTo(other: string): Promise<boolean> {
-    for (;;) {
+    for (let asked = 0; asked < MAX_QUESTIONS; asked++) {
       const state = await this.#ask(other);
       if (state === "gone") return false;
       if (state === "held" || (state === "choosing" && other < this.#name)) return true;
       await timers().setTimeout(RETRY_MS);
     }
+    return true;
   }
 
   /** `silent`: it was just closing its socket, so ask again. */
@@ -132,9 +140,11 @@ export class DirectoryLock {
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") return "gone";
+      // Another user's socket of 0.3 or earlier cannot be asked. It is almost always left over from a run under that user.
+      if (code === "EACCES" || code === "EPERM") return "gone";
       if (code === "ECONNREFUSED") {
-        // Its process has ended without closing it. No other socket ever has this name.
-        await disk().rm(join(this.#directory, other), { force: true });
+        // Its process has exited without closing it. No other socket ever has this name, so it does no harm if it cannot be removed.
+        await disk().rm(join(this.#directory, other), { force: true }).catch(noop);
         return "gone";
       }
     }

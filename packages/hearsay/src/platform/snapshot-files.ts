@@ -146,7 +146,7 @@ export class SnapshotFiles implements SnapshotStore {
     for (const file of await disk().readdir(this.directory)) {
       const path = join(this.directory, file);
       if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)
-        await disk().rm(path, { force: true });
+        await disk().rm(path, { force: true }).catch(noop);
       else if (this.#foldsCase) await escapeCapitals(this.directory, file);
     }
   }

@@ -3,7 +3,7 @@
  *
  *     open ───▶ read ──▶ whole ──▶ the map
  *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
- *                └──▶ unreadable, or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
+ *                └──▶ unreadable, too slow or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
  *     change ─▶ write ─▶ failed ──▶ reported once, tried again
  *     close ──▶ delete
  *
@@ -29,7 +29,12 @@ export interface SnapshotsPorts {
   readonly trouble: (error: HearsayError) => void;
   readonly wallMs: () => number;
   readonly crc32: Crc32 | undefined;
+  /** Starts a timer, and returns the function that cancels it. @default reads have no time limit */
+  readonly after?: (ms: number, callback: () => void) => () => void;
 }
+
+/** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
+const READ_TIMEOUT_MS = 10_000;
 
 /** Of one node, since it was made. */
 export interface SnapshotStats {
@@ -51,6 +56,8 @@ export class Snapshots implements MapSnapshots {
   /** By map. Each was reported. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
+  /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
+  readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
   #written = 0;
   #failures = 0;
   #damaged = 0;
@@ -73,7 +80,7 @@ export class Snapshots implements MapSnapshots {
   /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
   async maps(): Promise<readonly string[] | undefined> {
     try {
-      const maps = await this.#ports.store.maps();
+      const maps = await this.#inTime(this.#ports.store.maps());
       this.#troubles.delete(ALL);
       return maps;
     } catch (error) {
@@ -130,7 +137,7 @@ export class Snapshots implements MapSnapshots {
     const map = store.name;
     let bytes: Uint8Array | undefined;
     try {
-      bytes = await this.#ports.store.read(map);
+      bytes = await this.#readBytes(map);
     } catch (error) {
       this.#failed(map, "read", error);
       return "unreadable";
@@ -160,10 +167,26 @@ export class Snapshots implements MapSnapshots {
     return older === undefined ? saved : joinSaved(older, saved);
   }
 
+  #readBytes(map: string): Promise<Uint8Array | undefined> {
+    const read = this.#lateReads.get(map) ?? this.#ports.store.read(map);
+    this.#lateReads.delete(map);
+    return this.#inTime(read, () => this.#lateReads.set(map, read));
+  }
+
+  #inTime<T>(call: T | Promise<T>, onLate?: () => void): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const cancel = this.#ports.after?.(READ_TIMEOUT_MS, () => {
+        onLate?.();
+        reject(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`));
+      });
+      void Promise.resolve(call).then(resolve, reject).then(cancel);
+    });
+  }
+
   /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
   async #previous(store: MapStore): Promise<Delta<unknown> | undefined> {
     try {
-      const bytes = await this.#ports.store.readPrevious?.(store.name);
+      const bytes = await this.#inTime(this.#ports.store.readPrevious?.(store.name));
       if (bytes === undefined) return undefined;
       const { head, saved } = this.#decoder.decode(store, bytes);
       return head === undefined || head.of === store.name ? saved : undefined;
@@ -208,7 +231,7 @@ export class Snapshots implements MapSnapshots {
     this.#damaged++;
     let kept = "";
     try {
-      const where = await this.#ports.store.setAside?.(map);
+      const where = await this.#inTime(this.#ports.store.setAside?.(map));
       if (where !== undefined) kept = `; it is kept at ${where}`;
     } catch {
       // The damage is reported, and the next snapshot replaces the file.

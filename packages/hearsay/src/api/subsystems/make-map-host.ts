@@ -37,5 +37,8 @@ export function makeMapHost(
     isJoining: () => host.firstJoin() !== undefined,
   };
   const trouble = (error: Error): void => host.trouble(error);
-  return new NodeMapHost(node, store && new Snapshots({ store, trouble, crc32, wallMs }));
+  return new NodeMapHost(
+    node,
+    store && new Snapshots({ store, trouble, crc32, wallMs, after: node.after }),
+  );
 }

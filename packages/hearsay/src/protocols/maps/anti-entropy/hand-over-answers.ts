@@ -128,7 +128,7 @@ export class HandOverAnswers {
     { now }: InputContext,
   ): HandOverAnswer["state"] {
     const row = this.#parts.stores.get(question.store);
-    const { search, succession } = row?.comparison ?? {};
+    const { search, succession, summary } = row?.comparison ?? {};
     if (succession === undefined || row?.store.copies?.isEnding === true || now > until)
       return "refused";
     const isEqual = sameFingerprint(question, succession.fingerprint());
@@ -136,7 +136,7 @@ export class HandOverAnswers {
     if (hasPulled && !succession.isPulling(name)) return "complete";
     // Even with equal rows, a new replica needs the pull: it also brings the record of forgotten deletions.
     if (search?.isOn() === true) return "searching";
-    return isEqual ? "complete" : "comparing";
+    return isEqual && summary?.isDue() !== true ? "complete" : "comparing";
   }
 
   /** The comparison is sent before the answer, so that a search can still end with the sender as its source. */

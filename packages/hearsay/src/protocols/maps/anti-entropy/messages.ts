@@ -92,7 +92,7 @@ export interface ChangeEcho extends Message {
 export interface Seek extends Message {
   readonly type: "seek";
   readonly store: string;
-  /** All replicas search, and the receiver has the most rows: it is to end its search. */
+  /** All replicas search, and the receiver has seen the most writes: it is to end its search. */
   readonly isChosen: boolean;
   /** With `isChosen`: the `SearchGap` with which the search ends, or empty. Added in 0.4. */
   readonly gap: string;
@@ -104,7 +104,7 @@ export interface Sought extends Message {
   readonly store: string;
   /** `opening`: the sender has not read its snapshot, or does not know its members. */
   readonly state: "opening" | "searching" | "complete" | "closed";
-  /** What it has, with its snapshot. */
+  /** Its rows, and while it searches, the writes that its snapshot has seen. */
   readonly rows: number;
   /** With `complete`: the `SearchGap` of the sender, or empty. Added in 0.4. */
   readonly gap: string;

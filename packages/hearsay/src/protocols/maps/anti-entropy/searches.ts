@@ -4,7 +4,7 @@
  *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
  *                          ├─ searching ─▶ waits for a new answer
  *                          └─ silent ────▶ the next ancestor
- *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most rows goes first.
+ *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most writes goes first.
  *
  * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree.
  *
@@ -43,7 +43,7 @@ interface SearchState {
   doubt: SearchGap | undefined;
   /** The gap of the replica that this node copies. */
   sourceGap: SearchGap | undefined;
-  /** The replica with the most rows, if no replica is complete. */
+  /** The replica with the most writes, if no replica is complete. */
   chosen: PeerId;
   /** The most rows that a complete replica has said it has. */
   mostRows: number;
@@ -351,7 +351,7 @@ export class Searches {
     const [richest] = [...state.answers.keys()]
       .filter((peer) => replicas.isMember(peer))
       .sort((a, b) => rowsOf(b) - rowsOf(a));
-    if (richest === undefined || rowsOf(richest) <= search.rows()) {
+    if (richest === undefined || rowsOf(richest) <= writesOf(search)) {
       return this.#end(store, state, gapOf(state, search), context);
     }
     state.awaited.add(richest);
@@ -392,7 +392,7 @@ export class Searches {
     const state = this.states.get(store)?.phase ?? "complete";
     const ended = search?.gap?.() ?? "";
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
-    return { type: "sought", store, state, rows: search?.rows() ?? 0, gap };
+    return { type: "sought", store, state, rows: writesOf(search), gap };
   }
 }
 
@@ -404,6 +404,11 @@ function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): bool
   return (
     !unanswered.has(peer) && (answer === "searching" || answer === "closed" || answer === "full")
   );
+}
+
+/** The rows of a store, and until it has taken up its snapshot, also the writes that are gone from that snapshot. */
+function writesOf(search: StoreSearch | undefined): number {
+  return (search?.rows() ?? 0) + (search?.history?.() ?? 0);
 }
 
 /** The gap of a copy from a replica that has named this gap. */

@@ -169,6 +169,8 @@ export interface StoreSearch {
   isFull(): boolean;
   /** How much it has by itself, with its snapshot. */
   rows(): number;
+  /** Further writes that its snapshot has seen. They add to its rank, so that an old snapshot does not go before a newer one with deletions. @default 0 */
+  history?(): number;
   /** How many nodes have shown in a comparison that they search too, and have nothing more. */
   others(): number;
   /**

@@ -111,6 +111,11 @@ export class Forgetting {
     this.peerContext = undefined;
   }
 
+  /** Whether this comparison has brought what the other node has seen. */
+  hasContextOf(comparisonId: number): boolean {
+    return this.peerContext?.comparisonId === comparisonId;
+  }
+
   /** A comparison is over, and all rows of the other node are here: what it had seen before counts from now on. */
   seenBefore(comparisonId: number): DotRuns {
     const peerHasSeen = this.peerContext;

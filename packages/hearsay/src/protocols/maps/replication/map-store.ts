@@ -18,7 +18,7 @@
 import { writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { Reader } from "../../../core/codec/index.ts";
-import { HybridClock } from "../crdt/index.ts";
+import { DotSet, HybridClock } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
 import {
   DAY_MS,
@@ -64,6 +64,8 @@ export interface MapStoreOptions extends MapStoreConfig {
 
 interface LoadedSnapshot {
   readonly saved: Delta<unknown>;
+  /** The writes that the snapshot has seen and no longer has. Kept apart, because `saved` loses the rows that others send. */
+  readonly gone: DotRuns;
   readonly until: Instant;
 }
 
@@ -205,6 +207,16 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.loaded?.saved.rows.length ?? 0;
   }
 
+  /** @internal Writes that the snapshot has seen and no longer has, because they were deleted or replaced. */
+  get loadedGone(): number {
+    let count = 0;
+    for (const [, runs] of this.loaded?.gone ?? []) {
+      for (let i = 0; i < runs.length; i += 2)
+        count += (runs[i + 1] as number) - (runs[i] as number) + 1;
+    }
+    return count;
+  }
+
   /** Other nodes that have sent a message about the map within a day. */
   get holders(): readonly string[] {
     return [...this.replicas.keys()];
@@ -238,10 +250,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     switch (asked.type) {
-      case "load":
-        this.#hold({ saved: asked.saved, until: later(turn.now, asked.patienceMs) });
+      case "load": {
+        const { saved, patienceMs } = asked;
+        const gone = DotSet.from(saved.context).minus(DotSet.of(saved.rows)).toRuns();
+        this.#hold({ saved, gone, until: later(turn.now, patienceMs) });
         if (this.isInStep) this.#takeUp(turn);
         return undefined;
+      }
       case "takeUp":
         if (asked.keepsSearching !== true) this.search.end();
         this.#takeUp(turn);
@@ -348,14 +363,22 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (offMs === 0) this.time.agrees(ours, now);
   }
 
-  /** This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. */
-  nothingMissing(holder: string, turn: StoreTurn, isSearching = false): void {
+  /**
+   * This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. `hasContext`: this
+   * node has also learnt which writes the replica has seen.
+   */
+  nothingMissing(holder: string, turn: StoreTurn, isSearching = false, hasContext = true): void {
     if (this.#lacksRoom()) return;
     this.folding?.peerHas(holder, turn);
     if (this.isInStep) return;
     if (isSearching && this.search.isOn) {
       if (this.search.met(holder)) notify(turn, { type: "mapSearched", map: this.name, holder });
       return;
+    }
+    if (!hasContext) {
+      this.forgetting.askAgain();
+      // Without the context, a key of the snapshot that the replica has deleted would look like a new key.
+      if (this.isLoading) return;
     }
     this.inStepWith = holder;
     this.search.end();
@@ -439,24 +462,41 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   #takeUp(turn: StoreTurn): void {
     if (this.loaded === undefined) return;
     const { name, map, folding, forgetting } = this;
-    const { saved } = this.loaded;
+    const { saved, gone } = this.loaded;
     this.#hold(undefined);
     const { horizonMs } = forgetting;
     const nowMs = this.#clusterMs(turn);
     const rows = folding?.admit(saved.rows, "snapshot", turn) ?? saved.rows;
     const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
     const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
-    if (gained) this.copies.custody.accept(turn.now);
+    const deleted = folding === undefined ? this.#deleteRevived(DotSet.from(gone), nowMs, turn) : 0;
+    if (gained || deleted > 0) this.copies.custody.accept(turn.now);
     turn.notify<MapEvent>({ type: "mapLoaded", map: name });
   }
 
   /** Frees the room of the snapshot's rows that other nodes have sent or replaced meanwhile. Returns whether there were any. */
   #pruneSnapshot(): boolean {
     if (this.loaded === undefined) return false;
-    const { saved, until } = this.loaded;
+    const { saved } = this.loaded;
     const rows = saved.rows.filter((row) => !this.map.covers(row));
-    this.#hold({ saved: { ...saved, rows }, until });
+    this.#hold({ ...this.loaded, saved: { ...saved, rows } });
     return rows.length < saved.rows.length;
+  }
+
+  /**
+   * Deletes the rows that the snapshot has seen and no longer has. They come from an older snapshot, which another replica has taken up
+   * first. Returns their number.
+   */
+  #deleteRevived(gone: DotSet, nowMs: number, turn: StoreTurn): number {
+    const { map, clock, forgetting } = this;
+    const revived = map.save().rows.filter((row) => {
+      const isOld = !clock.isRecent(row.order, forgetting.horizonMs, nowMs);
+      return isOld && gone.has(row.replica, row.number);
+    });
+    if (revived.length === 0) return 0;
+    for (const row of revived) map.deleteAgain(row, nowMs);
+    this.#notifyChanges([...new Set(revived.map(({ key }) => key))], false, turn);
+    return revived.length;
   }
 
   #hold(loaded: LoadedSnapshot | undefined): void {

@@ -163,12 +163,13 @@ export class RowComparison implements Comparison {
     const store = this.#store;
     const { sender, comparisonId, asks } = heard;
     store.transfer.ends(sender);
+    const hasContext = store.forgetting.hasContextOf(comparisonId);
     store.map.noteSeen(store.forgetting.seenBefore(comparisonId));
     if (this.#isPull(heard)) store.transfer.pulls.delete(sender);
     // A pull sends no rows, and can run before the replicas know each other. So it does not put the two stores in step.
     if (comparisonId < PULL_IDS) return;
     if (!asks) store.copies.custody.compared(sender, false, turn.now);
-    store.nothingMissing(sender, turn, asks);
+    store.nothingMissing(sender, turn, asks, hasContext);
   }
 
   /**
@@ -181,11 +182,12 @@ export class RowComparison implements Comparison {
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
-    const { search, isInStep, transfer, forgetting, folding, codec, map } = this.#store;
+    const { search, isInStep, isLoading, transfer, forgetting, folding, codec, map } = this.#store;
     const mayAsk = takes && ranges !== undefined;
     const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
-    const asksContext = mayAsk && isFirst && forgetting.wantsContext;
+    // An earlier context may have come from another new replica, which has seen nothing.
+    const asksContext = mayAsk && isFirst && (forgetting.wantsContext || search.isOn || isLoading);
     const [sender, wallMs] = [this.#self, wallOf(turn)];
     const earlyMs = Math.floor(forgetting.earlyMs);
     const head = {
@@ -240,11 +242,11 @@ function summaryOf(store: MapStore): StoreSummary {
         .text(store.folding?.totalName ?? "")
         .end();
     },
-    isDue: () => store.forgetting.wantsContext,
+    isDue: () => store.forgetting.wantsContext || store.isLoading,
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallOf({ wallMs }), turn);
       store.copies.custody.compared(holder, true, turn.now);
-      store.nothingMissing(holder, turn);
+      store.nothingMissing(holder, turn, false, false);
     },
   };
 }
@@ -257,6 +259,7 @@ function searchOf(store: MapStore): StoreSearch {
     isStalled: (now) => store.transfer.isStalled(now),
     isFull: () => store.map.isFull || store.room.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
+    history: () => store.loadedGone,
     others: () => store.search.others,
     gap: () => store.search.gap,
     end(turn, lostRows = 0, gap) {
