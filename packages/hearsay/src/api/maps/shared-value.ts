@@ -174,8 +174,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. It waits up to a second
-   * until another node has the latest writes, and reports `trouble` if none confirms them. The same name can be opened again.
+   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. It resolves after
+   * another live replica has everything that this one has, or emits `trouble`. The same name can be opened again.
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: CloseOptions = {}): Promise<void> {
