@@ -84,7 +84,7 @@ test("a store that hangs is reported, and its snapshot is loaded when it answers
       maps: async () => [],
       read: () => cluster.sleep(delayMs).then(() => saved),
       write: async (_: string, pieces: Iterable<Uint8Array>) => {
-        saved = Uint8Array.from([...pieces].flatMap((piece) => [...piece]));
+        saved = Uint8Array.from([...pieces].flatMap((piece) => Array.from(piece)));
       },
     });
     const first = await cluster.launch({ name: "a", maps: { snapshots: storeWith(0) } });
