@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Sfc32 } from "../../hearsay/src/core/kernel/index.ts";
 import * as sim from "./index.ts";
 
@@ -8,14 +8,13 @@ const CALLS: Record<string, (unknown: object) => unknown> = {
   "VirtualCluster.network": (network) => new sim.VirtualCluster({ network }),
   "VirtualCluster.run": (unknown) => new sim.VirtualCluster().run(() => {}, unknown),
   "VirtualCluster.until": (unknown) => new sim.VirtualCluster().until(() => true, unknown),
-  "VirtualCluster.form": (unknown) => new sim.VirtualCluster().form(["a"], unknown),
   World: (unknown) => new sim.World({ seed: 1, ...unknown }),
   "World.trace": (unknown) => new sim.World({ seed: 1, trace: { write() {}, ...unknown } }),
   "World.add": (unknown) => new sim.World({ seed: 1 }).add("a", { tenants: () => [], ...unknown }),
   Cluster: (unknown) => new sim.Cluster({ seed: 1, ...unknown }),
   Crowd: (unknown) => new sim.Crowd({ seed: 1, size: 1, tenants: () => [], ...unknown }),
   Network: (unknown) => new sim.Network(new Sfc32(1), unknown),
-  runScenario: (unknown) => sim.runScenario("", unknown),
+  runScenario: (unknown) => sim.runScenario("cluster a", unknown),
   "Scenario.add": (unknown) => sim.scenario().cluster("a").add("b", unknown),
   "Scenario.restart": (unknown) => sim.scenario().cluster("a").restart("a", unknown),
   "Scenario.play": (unknown) => sim.scenario().cluster("a").play(unknown),
@@ -25,20 +24,32 @@ const CALLS: Record<string, (unknown: object) => unknown> = {
   planOf: (unknown) => sim.planOf(1, unknown),
   planSeed: (unknown) => sim.planSeed(1, unknown),
   runCampaignSeed: (unknown) => sim.runCampaignSeed(1, unknown),
-  checkStory: (unknown) => sim.checkStory("", unknown),
+  checkStory: (unknown) => sim.checkStory("cluster a", unknown),
   shrinkScenario: (unknown) => sim.shrinkScenario("", () => true, unknown),
 };
 
-test.each(Object.entries(CALLS))("%s reports an unknown option", async (_, call) => {
-  await expect((async () => call({ colour: 1 }))()).rejects.toMatchObject({
-    code: "ERR_OPTION",
-    message: expect.stringContaining("colour: there is no such option"),
-  });
+async function warningsOf(call: () => unknown): Promise<unknown[][]> {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await call();
+  return warn.mock.calls;
+}
+
+test.each(Object.entries(CALLS))("%s warns of an unknown option, and works", async (name, call) => {
+  expect(await warningsOf(() => call({ [`${name} colour`]: 1 }))).toEqual([
+    [
+      expect.stringContaining(`${name} colour: there is no such option`),
+      { type: "HearsayWarning", code: "ERR_OPTION" },
+    ],
+  ]);
 });
 
-test("the error suggests the nearest name", () => {
+test("the warning suggests the nearest name, once", async () => {
   const create = (): unknown => new sim.VirtualCluster({ network: { latency: 5 } as object });
-  expect(create).toThrow("network.latency: there is no such option; did you mean latencyMs?");
+  const warnings = await warningsOf(() => [create(), create()]);
+  expect(warnings.map(([message]) => message)).toEqual([
+    "the simulator ignores network.latency: there is no such option; did you mean latencyMs?",
+  ]);
 });
 
 test("the settings of a scenario's cluster are checked with its command", () => {

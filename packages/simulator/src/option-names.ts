@@ -1,10 +1,11 @@
 /**
- * Option tables that report unknown names. The code that uses a value checks it, because the same
- * values also arrive through methods and scenario files.
+ * Option tables that warn of unknown names. They do not throw, because 0.3 ignored such names and
+ * its programs must keep working. The code that uses a value checks it, because the same values
+ * also arrive through methods and scenario files.
  * @module
  */
-import { option, optionTable } from "../../hearsay/src/core/kernel/index.ts";
-import type { OptionRows, OptionTable } from "../../hearsay/src/core/kernel/index.ts";
+import { checkNames, option, optionTable } from "../../hearsay/src/core/kernel/index.ts";
+import type { HearsayError, OptionRows, OptionTable } from "../../hearsay/src/core/kernel/index.ts";
 
 export type OptionNames<T> = OptionTable<Record<keyof T, unknown>>;
 
@@ -17,8 +18,44 @@ export function optionNames<T>(expected: Record<keyof T, string>, group?: string
   const rows = Object.entries<string>(expected).map(([name, values]) => {
     return [name, option.unchecked(values, undefined)];
   });
-  const table = Object.fromEntries(rows) as OptionRows<Record<keyof T, unknown>>;
-  return optionTable(table, group === undefined ? {} : { group });
+  return warningTable(Object.fromEntries(rows) as OptionRows<Record<keyof T, unknown>>, group);
+}
+
+/** A table of these rows that warns of unknown names. */
+export function warningTable<T extends object>(
+  rows: OptionRows<T>,
+  group?: string,
+): OptionTable<T> {
+  const table = optionTable(rows, { ignoresUnknown: true });
+  const resolve: typeof table.resolve = (given) => {
+    for (const name of typeof given === "object" ? Object.keys(given ?? {}) : []) {
+      try {
+        checkNames({ [name]: true }, rows, group);
+      } catch (error) {
+        warnOnce(error as HearsayError);
+      }
+    }
+    return table.resolve(given ?? undefined);
+  };
+  return { ...table, resolve };
+}
+
+interface Warnings {
+  readonly process?: { emitWarning?(message: string, options: object): void };
+  readonly console: { warn(message: string): void };
+}
+
+/** Options pass through several layers, and a campaign passes the same ones for every seed. */
+const warned = new Set<unknown>();
+
+function warnOnce({ code, message, option: name }: HearsayError): void {
+  if (warned.has(name)) return;
+  warned.add(name);
+  // oxlint-disable-next-line no-restricted-globals -- a warning does not affect the simulation
+  const host = globalThis as unknown as Warnings;
+  const warning = `the simulator ignores ${message}`;
+  if (host.process?.emitWarning === undefined) host.console.warn(warning);
+  else host.process.emitWarning(warning, { type: "HearsayWarning", code });
 }
 
 /** The options of a table, out of an object that has more. */

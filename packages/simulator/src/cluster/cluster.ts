@@ -4,7 +4,7 @@
  */
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
 import type { CompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
-import { HearsayError, invariant, optionTable } from "../../../hearsay/src/core/kernel/index.ts";
+import { HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
   Command,
@@ -26,7 +26,7 @@ import type {
   Tags,
 } from "../../../hearsay/src/protocols/membership/swim/index.ts";
 import type { StateCommand } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
-import { optionNames, pickOptions } from "../option-names.ts";
+import { optionNames, pickOptions, warningTable } from "../option-names.ts";
 import { WORLD_OPTIONS } from "../world/world-options.ts";
 import { MemberViews } from "./member-views.ts";
 import type { Disagreement } from "./member-views.ts";
@@ -120,7 +120,7 @@ export class Cluster {
   #stateChanges = 0;
 
   constructor(options: ClusterWorldOptions) {
-    optionTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
+    warningTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
     const { secrets } = options;
     this.#secrets = secrets;
     this.world = new World({
