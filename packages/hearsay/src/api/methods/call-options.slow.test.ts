@@ -80,9 +80,9 @@ test.each(CALLS.map((call) => [String(call), call] as const))("%s", async (_, ca
   }
 });
 
-test("false stands for no options", async () => {
+test.each([false, null, "SIGTERM"])("%s stands for no options", async (none) => {
   const cluster = new VirtualCluster();
   const map = (await cluster.launch({ name: "a" })).map("x");
-  await cluster.run(() => map.set("key", 1, false as never));
+  await cluster.run(() => map.set("key", 1, none as never));
   expect(map.get("key")).toBe(1);
 });

@@ -3,8 +3,8 @@
  *
  *     { when: new Date(), seats: new Map() }      when: a string      seats: {}      ─▶ "value.seats is a Map"
  *
- * An object with `toJSON` chooses its own form, and an instance of a class travels as its fields. A property that is `undefined` is
- * left out, which reads the same.
+ * An object with `toJSON` chooses its own form, and an instance of a class travels as its fields. Functions, symbols and
+ * `undefined` inside a value are not data: they get JSON's usual treatment, as programs of 0.3 expect.
  * @module
  */
 
@@ -38,9 +38,14 @@ function findLoss(value: unknown): Loss | undefined {
   return findInInstance(value, prototype) ?? findInFields(value);
 }
 
+function findInPart(part: unknown): Loss | undefined {
+  const isData = part !== undefined && typeof part !== "function" && typeof part !== "symbol";
+  return isData ? findLoss(part) : undefined;
+}
+
 function findInArray(items: readonly unknown[]): Loss | undefined {
   for (let i = 0; i < items.length; i++) {
-    const loss = findLoss(items[i]);
+    const loss = findInPart(items[i]);
     if (loss !== undefined) return below(`[${i}]`, loss);
   }
   return undefined;
@@ -48,8 +53,7 @@ function findInArray(items: readonly unknown[]): Loss | undefined {
 
 function findInFields(fields: object): Loss | undefined {
   for (const key in fields) {
-    const field = (fields as Record<string, unknown>)[key];
-    const loss = field === undefined ? undefined : findLoss(field);
+    const loss = findInPart((fields as Record<string, unknown>)[key]);
     if (loss === undefined || !Object.hasOwn(fields, key)) continue;
     return below(/^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, loss);
   }

@@ -8,19 +8,23 @@ import { optionTable } from "./options.ts";
 import type { OptionRows, OptionTable, OptionTableSettings } from "./options.ts";
 
 /**
- * Returns its argument. `false` stands for no options, as in `isTemporary && { ttlMs }`.
+ * Returns the options. `false` and `null` stand for no options, as in `isTemporary && { ttlMs }`, and so does the name of a
+ * signal, as in `process.on("SIGTERM", node.close.bind(node))`.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkOptions<T>(options: T): T {
-  if (options === undefined || options === false) return options;
-  if (typeof options !== "object" || options === null) {
-    throw optionError("options", "an object", options);
-  }
+  if (options === undefined) return options;
+  if (options === false || options === null || isSignalName(options)) return {} as T;
+  if (typeof options !== "object") throw optionError("options", "an object", options);
   if (Array.isArray(options) || "getTime" in options) {
     throw optionError("options", "an object with named options", options);
   }
   if ("aborted" in options) throw optionError("options", "an object such as { signal }", options);
   return options;
+}
+
+function isSignalName(value: unknown): boolean {
+  return typeof value === "string" && /^SIG[A-Z\d]+$/.test(value);
 }
 
 /**
