@@ -12,6 +12,7 @@
  * ```
  * @module
  */
+import type { ReadyOptions } from "hearsay";
 import { callSubscriber, Channels, channelsName, closedChannels } from "../channels/channels.ts";
 import type { ChannelsOptions } from "../channels/channels.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
@@ -131,7 +132,7 @@ export interface HearsaySecondLayer {
   /** bentocache calls this at the first use of the store. */
   factory: (config?: { readonly prefix?: string }) => SecondLayer;
   /** Resolves when this instance has what the others have. Reads and writes wait for that by themselves. */
-  ready: () => Promise<void>;
+  ready: (options?: ReadyOptions) => Promise<void>;
   /** Waits for the writes that were begun, and ends the layer, and its node if it is the layer's own. The others keep the values. */
   close: () => Promise<void>;
 }
@@ -184,7 +185,7 @@ export function hearsayDriver(
     // Notices name the prefix without its last colons.
     factory: ({ prefix = "" } = {}) =>
       secondLayer(open, prefixOf(prefix.replace(/:+$/u, "")), refused),
-    ready: async () => open.store.ready(),
+    ready: async (asked) => open.store.ready(asked),
     close: open.close,
   };
 }

@@ -12,6 +12,7 @@
  */
 import session from "express-session";
 import type { SessionData } from "express-session";
+import type { ReadyOptions } from "hearsay";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
@@ -26,7 +27,7 @@ export type { SessionOptions } from "../sessions/sessions.ts";
 export interface ExpressSessionStore
   extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
-  ready(): Promise<void>;
+  ready(options?: ReadyOptions): Promise<void>;
   /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
   close(): Promise<void>;
 }
@@ -70,8 +71,8 @@ class Store extends session.Store {
     callBack(this.#sessions.clear(), callback);
   }
 
-  ready(): Promise<void> {
-    return this.#sessions.ready();
+  ready(options?: ReadyOptions): Promise<void> {
+    return this.#sessions.ready(options);
   }
 
   close(): Promise<void> {

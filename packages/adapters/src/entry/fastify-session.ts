@@ -10,6 +10,7 @@
  * ```
  * @module
  */
+import type { ReadyOptions } from "hearsay";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
@@ -38,7 +39,7 @@ export interface FastifySessionStore {
   /** Calls back when no instance accepts the session any more. */
   destroy(id: string, callback: (error?: unknown) => void): void;
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
-  ready(): Promise<void>;
+  ready(options?: ReadyOptions): Promise<void>;
   /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
   close(): Promise<void>;
 }
@@ -61,7 +62,7 @@ export function createFastifySessionStore(
       callBack(sessions.compareAndSet(id, expectedGeneration, session), callback);
     },
     destroy: (id, callback) => callBack(sessions.destroy(id), callback),
-    ready: () => sessions.ready(),
+    ready: (asked) => sessions.ready(asked),
     close: () => sessions.close(),
   };
 }

@@ -11,6 +11,7 @@
  * ```
  * @module
  */
+import type { ReadyOptions } from "hearsay";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
@@ -48,8 +49,8 @@ export class HearsayKeyvStore {
   }
 
   /** Resolves when this instance has what the others have. All other methods wait for that by themselves. */
-  async ready(): Promise<void> {
-    await this.#open.store.ready();
+  async ready(options?: ReadyOptions): Promise<void> {
+    await this.#open.store.ready(options);
   }
 
   /** The value as it was set, or `undefined`. */

@@ -11,6 +11,7 @@
  * ```
  * @module
  */
+import type { ReadyOptions } from "hearsay";
 import { option, optionError, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { programNode } from "../node/program-node.ts";
@@ -38,7 +39,7 @@ export interface HearsayDriver {
   /** The driver lets items expire by itself. */
   readonly flags: { ttl: boolean };
   /** Resolves when this instance has what the others have. All other functions wait for that by themselves. */
-  ready(): Promise<void>;
+  ready(options?: ReadyOptions): Promise<void>;
   /** Whether the key has an item. */
   hasItem(key: string): Promise<boolean>;
   /** The item as text. */
@@ -96,7 +97,7 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
   return {
     name: "hearsay",
     flags: { ttl: true },
-    ready: async () => open.store.ready(),
+    ready: async (asked) => open.store.ready(asked),
     hasItem: async (key) => open.store.has(key),
     getItem: async (key) => (await open.store.get(key))?.toString() ?? null,
     getItemRaw: async (key) => (await open.store.get(key)) ?? null,

@@ -6,8 +6,8 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { ReplicatedMap, RequestError, RingPolicy } from "hearsay";
-import { DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
+import type { ReadyOptions, ReplicatedMap, RequestError, RingPolicy } from "hearsay";
+import { abortable, DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { passedOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
@@ -72,9 +72,9 @@ export class Sessions {
   }
 
   /** Resolves when this instance has a copy of all sessions, and gets answers. */
-  async ready(): Promise<void> {
-    await this.#map.ready();
-    await this.#latest("", HOUR_MS);
+  async ready(options?: ReadyOptions): Promise<void> {
+    await this.#map.ready(options);
+    await abortable(() => this.#latest("", HOUR_MS), { signal: options?.signal });
   }
 
   async get(id: string): Promise<SessionJson | null> {

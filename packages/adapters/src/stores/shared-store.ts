@@ -9,6 +9,7 @@
  */
 import { randomInt } from "node:crypto";
 import { HearsayError } from "hearsay";
+import type { ReadyOptions } from "hearsay";
 import { optionError } from "hearsay/kernel";
 import type { Platform } from "../node/platform.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -61,8 +62,8 @@ export class SharedStore {
     this.#rows = new StoreRows(program, name, maxBytes, onChange);
   }
 
-  ready(): Promise<void> {
-    return this.#rows.ready;
+  ready(options?: ReadyOptions): Promise<void> {
+    return this.#rows.readyWith(options);
   }
 
   /** Text if text was set, or else a copy of the bytes. */

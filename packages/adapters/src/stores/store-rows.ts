@@ -2,7 +2,7 @@
  * The map of a store at one instance: its rows, their weight, and their eviction.
  * @module
  */
-import type { ReplicatedMap, TopicEncoding } from "hearsay";
+import type { ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
 import { DAY_MS } from "hearsay/kernel";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -67,6 +67,12 @@ export class StoreRows {
     });
     // Each call of the program gets the error.
     this.ready.catch(() => {});
+  }
+
+  /** Like `ready`, with the options of a map. */
+  async readyWith(options?: ReadyOptions): Promise<void> {
+    await this.#map.ready(options);
+    await this.ready;
   }
 
   get(rowKey: string): Row | undefined {

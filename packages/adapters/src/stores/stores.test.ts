@@ -107,3 +107,15 @@ test("bad options and values are refused at once, and cost no other value", asyn
     await expect(driver.getItem("kept")).rejects.toMatchObject({ code: "ERR_STATE" });
   });
 });
+
+test("a store that has not reached its cluster is ready, but not complete", async () => {
+  await inVirtualTime(async (cluster) => {
+    await cluster.launch({ name: "seed" });
+    cluster.pause("seed", "1m");
+    const node = await cluster.launch({ name: "a", seeds: ["seed"] });
+    node.on("trouble", () => {});
+    const store = createKeyvStore(node);
+    await store.ready();
+    await expect(store.ready({ complete: true })).rejects.toMatchObject({ code: "ERR_SEPARATED" });
+  });
+});

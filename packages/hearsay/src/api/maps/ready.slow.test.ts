@@ -94,6 +94,11 @@ describe("instances that start together", () => {
         const node = await cluster.launch({ name: `new-${i}`, discovery: "auto" });
         const troubles = troublesOf(node);
         await node.ready();
+        await expect(node.presence("room").ready({ complete: true })).rejects.toThrow(
+          /not reached/,
+        );
+        await node.presence("room").ready();
+        expect(troubles.filter(({ message }) => message.startsWith("presence"))).toHaveLength(1);
         await node.map("m").ready();
         expect(about("m", troubles)).toEqual(["ERR_SEPARATED"]);
         await expect(node.map("m").ready({ complete: true })).rejects.toMatchObject({
@@ -240,5 +245,30 @@ test("the option complete is checked", async () => {
   const node = await new VirtualCluster().launch({ name: "a" });
   await expect(node.map("m").ready({ complete: "yes" as never })).rejects.toMatchObject({
     code: "ERR_OPTION",
+  });
+});
+
+test("a node waits for a live member without a time limit, and names it", async () => {
+  const cluster = new VirtualCluster();
+  await cluster.run(async () => {
+    const hangs = {
+      read: () => new Promise<never>(() => {}),
+      write: async () => {},
+      maps: async () => [],
+    };
+    const stuck = await cluster.launch({ name: "stuck", maps: { snapshots: hangs } });
+    stuck.map("m");
+    const node = await cluster.launch({ name: "new", seeds: ["stuck"] });
+    const troubles = troublesOf(node);
+    let isReady = false;
+    void node
+      .map("m")
+      .ready()
+      .then(() => (isReady = true));
+    await cluster.sleep("100s");
+    expect(isReady).toBe(false);
+    expect(troubles.map(({ message }) => message)).toEqual([expect.stringContaining("(stuck)")]);
+    await cluster.kill("stuck");
+    await cluster.until(() => isReady);
   });
 });

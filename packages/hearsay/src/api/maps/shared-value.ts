@@ -48,7 +48,7 @@ export interface MapView {
   readonly missed: number;
 }
 
-/** Options of `ready` of a map, set or counter. */
+/** Options of `ready` of maps, sets, counters, stores and presence. */
 export interface ReadyOptions extends AbortOptions {
   /** Reject instead of resolving with a copy that may be incomplete. @default false */
   readonly complete?: boolean;

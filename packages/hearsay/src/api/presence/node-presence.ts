@@ -12,6 +12,7 @@ import { HearsayError, Waiters } from "../../core/kernel/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
+import type { Readiness } from "../rings/readiness.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";
@@ -45,6 +46,7 @@ export class NodePresence implements Subsystem {
   readonly #self: string;
   readonly #host: Pick<SubsystemHost, "trouble" | "threw">;
   readonly #channels: NodeChannels;
+  readonly #readiness: Pick<Readiness, "hasUnreached">;
   readonly #watchers = new Map<string, Set<Watcher>>();
   /** The members that are up, each with whether all its entries have come. */
   readonly #members = new Map<string, boolean>();
@@ -57,16 +59,19 @@ export class NodePresence implements Subsystem {
   #channel: ReliableChannel<Message> | undefined;
   #refs = 0;
   #isDue = false;
+  #hasReportedUnreached = false;
   #error: Error | undefined;
 
   constructor(
     self: string,
     host: Pick<SubsystemHost, "trouble" | "threw">,
     channels: NodeChannels,
+    readiness: Pick<Readiness, "hasUnreached">,
   ) {
     this.#self = self;
     this.#host = host;
     this.#channels = channels;
+    this.#readiness = readiness;
   }
 
   /** @throws HearsayError `ERR_STATE` after the node has stopped */
@@ -78,12 +83,19 @@ export class NodePresence implements Subsystem {
     }));
   }
 
-  async ready(): Promise<void> {
+  async ready(complete: boolean): Promise<void> {
     await this.open().ready();
     while ([...this.#members.values()].includes(false)) {
       await this.#changed.wait();
     }
     if (this.#error !== undefined) throw this.#error;
+    if (!this.#readiness.hasUnreached) return;
+    const message =
+      "presence may be incomplete: this node has not reached its seeds or the instances that discovery lists. Their entries arrive when they become reachable";
+    const error = new HearsayError("ERR_SEPARATED", message);
+    if (!this.#hasReportedUnreached) this.#host.trouble(error);
+    this.#hasReportedUnreached = true;
+    if (complete) throw error;
   }
 
   /**

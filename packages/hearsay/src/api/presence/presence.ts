@@ -6,8 +6,8 @@
  * @module
  */
 import { abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
-import type { AbortOptions } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
+import type { ReadyOptions } from "../maps/shared-value.ts";
 import { checkShortText } from "../requests/request-options.ts";
 import { jsonText } from "../topics/topic-encoding.ts";
 import type { NodePresence } from "./node-presence.ts";
@@ -57,11 +57,17 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Resolves when this node has the entries of all members that use presence. Until then, `list` may lack some.
-   * @throws HearsayError `ERR_STATE` if the node ends before; the signal's reason if it is aborted
+   * Resolves when this node has the entries of all live members that use presence. Until then, `list` may lack some. If the node has
+   * not reached its seeds or listed instances, it resolves and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the node closes first; with `complete`, `ERR_SEPARATED` for unreached instances; `ERR_OPTION`;
+   *   the signal's reason if it is aborted
    */
-  ready(options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#node.ready(), options);
+  ready(options: ReadyOptions = {}): Promise<void> {
+    return abortable(async () => {
+      const { complete = false } = options;
+      if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
+      await this.#node.ready(complete);
+    }, options);
   }
 
   /**

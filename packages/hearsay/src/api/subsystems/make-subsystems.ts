@@ -77,7 +77,7 @@ export function makeSubsystems(
     maps: sharedMaps,
     requests: nodeRequests,
     channels,
-    presence: new NodePresence(options.name, host, channels),
+    presence: new NodePresence(options.name, host, channels, readiness),
     serf: areSerfs(options.applicationVersions)
       ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
       : undefined,
