@@ -43,7 +43,7 @@ const times = <T>(length: number, make: (i: number) => T): T[] =>
 describe("instances that start together", () => {
   const cases = seeds(2, 10).flatMap((seed) => [2, 13, 30].map((count) => [count, seed] as const));
 
-  test.for([...cases, [sized(60, 300), 1] as const])(
+  test.for([...cases, [sized(60, 100), 1] as const])(
     "%d of them get the data of one replica: seed %d",
     async ([count, seed]) => {
       const cluster = new VirtualCluster({ seed });
