@@ -117,6 +117,26 @@ test("a newcomer knows all names, and all know its own, when that is settled", a
   });
 });
 
+test.each([3, 20])(
+  "newcomers that join %i members at once know each other when ready",
+  async (count) => {
+    const { cluster, form } = stage(count);
+    await cluster.run(async () => {
+      for (const node of await form(count)) await node.map("flags").ready();
+      await cluster.sleep("3s");
+      const starts = ["n0", "n1", "n2"].map(async (seed) => {
+        const node = await cluster.launch({ name: `via-${seed}`, seeds: [seed] });
+        const map = node.map("flags");
+        await map.ready();
+        return map;
+      });
+      const maps = await Promise.all(starts);
+      await Promise.all(maps.map((map, i) => map.set(`key ${i}`, true, { copies: "all" })));
+      expect(maps.map(({ size }) => size)).toEqual([3, 3, 3]);
+    });
+  },
+);
+
 test("members that stand still are passed over, and learn of the name when they go on", async () => {
   const { cluster, form, settle, wrong } = stage(4);
   await cluster.run(async () => {

@@ -38,6 +38,7 @@ import type {
 import { EVERY_ZONE, Waves } from "../multicast/index.ts";
 import { MemberRing } from "./member-ring.ts";
 import { MissingRows, WAVE_GRACE_MS } from "./missing-rows.ts";
+import { JOIN_NEWS_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
 import { OwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
 import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
@@ -64,8 +65,6 @@ export interface DirectoryOptions {
  * which has checks of its own. Little traffic at rest.
  */
 const ROUND_MS = 5000;
-/** How long an echo waits for the news that its origin has joined: gossip takes about a second among 500 members. */
-const JOIN_NEWS_MS = 2000;
 /**
  * Bytes of the directory that wait for one peer. It gets further changes when it reads again. A
  * bound on memory, with room for a large table.
@@ -100,6 +99,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   private readonly own: OwnRow;
   private readonly posts = new PacedPosts();
   private readonly missing: MissingRows;
+  private readonly newcomers: Newcomers;
   private readonly waves: Waves<RowChanges, RowVersion, DirectoryContext>;
   /** Echoes, by wave, that wait until their origin is a member here: only then does its row count. */
   private readonly delayed = new Map<number, DelayedEcho>();
@@ -128,6 +128,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.table = table;
     this.own = own;
     this.missing = missing;
+    this.newcomers = new Newcomers(ring);
     this.waves = new Waves(peers, {
       treeOf: () => ring.tree,
       send: (peer, id, reach, changes, context) => {
@@ -148,7 +149,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   get deadline(): Instant {
     const waves = earlier(earlier(this.waveAt, this.waves.deadline), this.delayedUntil.next);
     const repair = earlier(earlier(this.roundAt, this.checkAt), this.missing.deadline);
-    return earlier(earlier(waves, repair), this.posts.deadline);
+    return earlier(earlier(waves, repair), earlier(this.posts.deadline, this.newcomers.deadline));
   }
 
   get zone(): string {
@@ -254,10 +255,11 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
    * are declared together share it.
    */
   #advance({ now, effects }: DirectoryContext): void {
-    if (this.hasEcho && !this.missing.areAwaited) {
+    if (this.hasEcho && !this.missing.areAwaited && !this.newcomers.areAwaited) {
       const wasComplete = this.isComplete;
       this.hasEcho = false;
       this.own.endWave();
+      if (this.newcomers.endWave()) this.own.restartSurvey();
       effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
     }
     if (this.own.isDue) this.waveAt = earlier(this.waveAt, now);
@@ -269,6 +271,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.waveAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
       const changes = this.own.beginWave(this.ring.hasRelays);
+      this.newcomers.beginWave(changes);
       this.waves.finish(this.waves.begin(source, changes, context), [], context);
     }
     if (now >= this.roundAt) {
@@ -281,6 +284,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.#release(wave, context);
     this.waves.timeout(context);
     this.missing.timeout(context);
+    this.newcomers.timeout(now);
     this.#checkNewNeighbours(context);
     this.posts.timeout(context, (peer) => this.#peers.has(peer));
   }
@@ -312,7 +316,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (table.apply(changes, context)) this.missing.review(origin);
     else this.missing.note(changes, from, context.now);
     const needed = own.versionFor(changes, this.ring.hasRelays);
-    const versions = needed === 0 ? [] : [{ member: own.member, version: needed }];
+    const isDirect = this.#peers.nameOf(from) === origin;
+    const versions = this.newcomers.onWave(changes, isDirect, context.now);
+    if (needed !== 0) versions.push({ member: own.member, version: needed });
     // The origin has restarted within a second, or its clock was set back.
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });
@@ -332,7 +338,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryContext): void {
-    const versions = all.filter(({ version }) => version > 0);
+    const versions = all.filter(({ version }) => version > NEWCOMER_VERSION);
+    for (const { member, version } of all) {
+      if (version === NEWCOMER_VERSION) this.newcomers.onIntroduced(member, now);
+    }
     if (!this.own.isComplete) {
       this.passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
     }
@@ -364,6 +373,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     // No member knows the names that this node declared while it was alone.
     if (this.ring.size === 1) this.own.restartSurvey();
     this.table.attach(name, peer, context);
+    this.newcomers.onUp(name);
     for (const [wave, { origin }] of this.delayed)
       if (origin === name) this.#release(wave, context);
     if (this.roundAt !== NEVER) this.#checkSoon(context.now);
@@ -375,6 +385,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (!wasListed) return;
     const name = this.#peers.nameOf(peer);
     this.table.detach(name, hasFailed, context);
+    this.newcomers.onDown(name);
     this.missing.review(name);
     this.missing.onAnswered(peer, true, context.now);
     // A neighbour that returns counts as new.
