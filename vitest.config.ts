@@ -50,8 +50,8 @@ const quick: TestProjectInlineConfiguration[] = [
   },
 ];
 
-/** Slow tests in `packages/` with real sockets and processes. */
-const PROCESSES = ["agent/src", "adapters/src", "hearsay/src/platform"].map((folder) => {
+/** Slow tests in `packages/` with real sockets and processes. The adapters' folder `test` has a simulated campaign. */
+const PROCESSES = ["agent/src", "adapters/src/!(test)", "hearsay/src/platform"].map((folder) => {
   return `packages/${folder}/${SLOW}`;
 });
 

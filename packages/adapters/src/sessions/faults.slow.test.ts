@@ -1,43 +1,35 @@
-/** Users log in and out while all instances are replaced, one is killed, and others are paused. */
-import { VirtualCluster } from "hearsay/sim";
+/** Users log in and out while one instance is killed, others are paused, and the network is partitioned. */
+import { VirtualCluster, VirtualDeployment } from "hearsay/sim";
+import type { Program } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 
-async function deploy(seed: number, size: number, policy: "majority" | "all") {
+async function runFaults(seed: number, size: number, policy: "majority" | "all") {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: 1 } });
   /** The instances that get traffic, the oldest first. */
   const serving = new Map<string, Sessions>();
   const seen = { reads: 0, wrong: [] as string[], errors: [] as string[] };
   /** By id: whether it is logged in. A session whose last call has failed is left out. */
   const users = new Map<string, boolean>();
-  const busy = new Map<string, number>();
   const pick = <T>(items: Iterable<T>): T => {
     const all = [...items];
     return all[Math.floor(cluster.random() * all.length)]!;
   };
-  let count = 0;
-  const add = async () => {
-    const name = `web-${count++}`;
-    let store!: Sessions;
-    await cluster.launch({ name, seeds: [...serving.keys()].slice(-3) }, (node, platform) => {
-      store = new Sessions(virtualProgram(node, platform), SESSION_OPTIONS.resolve({ policy }));
-    });
+  const start: Program = async (node, platform) => {
+    const store = new Sessions(virtualProgram(node, platform), SESSION_OPTIONS.resolve({ policy }));
     await store.ready();
-    serving.set(name, store);
+    serving.set(node.name, store);
   };
   /** `undefined` if the call has failed. */
   const call = async <T>(work: (store: Sessions) => Promise<T>) => {
     const [name, store] = pick(serving);
-    busy.set(name, (busy.get(name) ?? 0) + 1);
     try {
       return { value: await work(store) };
     } catch (error) {
       if (serving.has(name)) seen.errors.push(`${cluster.now()} ${name}: ${String(error)}`);
       return undefined;
-    } finally {
-      busy.set(name, busy.get(name)! - 1);
     }
   };
   const check = async (id: string) => {
@@ -63,19 +55,13 @@ async function deploy(seed: number, size: number, policy: "majority" | "all") {
     }
   };
   await cluster.run(async () => {
-    for (let i = 0; i < size; i++) await add();
+    await new VirtualDeployment(cluster, start).scale(size + 1);
     const browsing = [0, 1, 2].map(browse);
-    const killed = Math.floor(cluster.random() * size);
-    for (const [i, old] of [...serving.keys()].entries()) {
-      await add();
-      serving.delete(old);
-      if (i === killed) await cluster.kill(old);
-      else {
-        await cluster.until(() => !busy.get(old));
-        await cluster.node(old).close();
-      }
-      await cluster.sleep(1000 * cluster.random());
-    }
+    await cluster.sleep("2s");
+    const killed = pick(serving.keys());
+    serving.delete(killed);
+    await cluster.kill(killed);
+    await cluster.sleep("2s");
     paceMs = 3000;
     for (const [name, store] of [...serving].slice(0, 3)) {
       serving.delete(name);
@@ -102,11 +88,11 @@ async function deploy(seed: number, size: number, policy: "majority" | "all") {
 }
 
 test.each(seeds(1, 100))("no session is lost or comes back, seed %i", async (seed) => {
-  const { reads, wrong, errors } = await deploy(seed, seed % 2 ? 3 : 8, "majority");
+  const { reads, wrong, errors } = await runFaults(seed, seed % 2 ? 3 : 8, "majority");
   expect({ wrong, errors }).toEqual({ wrong: [], errors: [] });
   expect(reads).toBeGreaterThan(100);
 });
 
 test("the same check finds wrong answers without a policy", async () => {
-  expect((await deploy(1, 3, "all")).wrong).not.toEqual([]);
+  expect((await runFaults(1, 3, "all")).wrong).not.toEqual([]);
 });

@@ -1,0 +1,76 @@
+/** What a seed of the deployment campaign does. */
+import type { VirtualDeployment } from "hearsay/sim";
+import { rngOfSeed } from "../../../../simulator/src/time/seed.ts";
+
+type Deploy = (app: VirtualDeployment, plan: Plan) => Promise<void>;
+
+/** Instances that start together are also replaced in larger batches. */
+const batchOf = ({ size, start }: Plan) => (start === "together" ? { batch: size >> 1 || 1 } : {});
+
+export const DEPLOYMENTS = {
+  rolling: (app, plan) => app.roll(batchOf(plan)),
+  "rolling without surge": (app, plan) => app.roll({ surge: false, ...batchOf(plan) }),
+  Recreate: (app) => app.recreate(),
+  "blue-green": (app) => app.blueGreen(),
+  "node drain": (app) => app.drain(),
+  "scaling out and in": (app, { size }) => app.scale(size + 3).then(() => app.scale(size)),
+  "scaling 3→20→3": (app) => app.scale(20).then(() => app.scale(3)),
+  "scaling to zero": async (app, { size }) => {
+    await app.scale(0);
+    await app.scale(1);
+    await app.scale(size);
+  },
+  "crash loop": (app) => app.crashLoop(),
+  "restart of all": (app) => app.restartAll(),
+  "PM2 reload": (app) => app.reload(),
+} satisfies Record<string, Deploy>;
+
+export const KINDS = Object.keys(DEPLOYMENTS) as (keyof typeof DEPLOYMENTS)[];
+export const ENDS = ["close", "sigterm", "sigkill"] as const;
+const STARTS = ["together", "slowly"] as const;
+const DISCOVERIES = ["prompt", "late", "stale", "failing"] as const;
+
+/** A cell of the campaign's table. */
+export interface Cell {
+  readonly kind: keyof typeof DEPLOYMENTS;
+  readonly end: (typeof ENDS)[number];
+  readonly size: number;
+}
+
+export interface Plan extends Cell {
+  readonly start: (typeof STARTS)[number];
+  readonly discovery: (typeof DISCOVERIES)[number];
+}
+
+function cellsOf(kinds: readonly Cell["kind"][], sizes: readonly number[]): Cell[] {
+  return sizes.flatMap((size) => kinds.flatMap((kind) => ENDS.map((end) => ({ kind, end, size }))));
+}
+
+const OF_ANY_SIZE = KINDS.filter((kind) => kind !== "scaling 3→20→3");
+const SMALL_CELLS = cellsOf(OF_ANY_SIZE, [1, 2, 3, 5]);
+/** Each costs as much time as up to a hundred small cells. */
+const LARGE_CELLS = [...cellsOf(["scaling 3→20→3"], [3]), ...cellsOf(OF_ANY_SIZE, [30])];
+export const CELLS = [...SMALL_CELLS, ...LARGE_CELLS];
+
+/** So many consecutive seeds run every small cell. */
+export const ROUND = SMALL_CELLS.length;
+/** One seed of so many runs a large cell instead. It has no factor in common with `ROUND`, so no small cell is starved. */
+export const LARGE_EVERY = 499;
+
+export const isLarge = (cell: Cell): boolean => cell.size > 5 || cell.kind === "scaling 3→20→3";
+
+function cellOf(seed: number): Cell {
+  if (seed % LARGE_EVERY !== 0) return SMALL_CELLS.at((seed - 1) % ROUND)!;
+  // 4 has no factor in common with the number of large cells, so all get their turn.
+  return LARGE_CELLS[(4 * (seed / LARGE_EVERY)) % LARGE_CELLS.length]!;
+}
+
+export function planOf(seed: number, { kind, end, size } = cellOf(seed)): Plan {
+  const rng = rngOfSeed(seed);
+  const start = STARTS[rng.below(STARTS.length)]!;
+  return { kind, end, size, start, discovery: DISCOVERIES[rng.below(DISCOVERIES.length)]! };
+}
+
+export function describePlan({ kind, size, end, start, discovery }: Plan): string {
+  return `${kind} of ${size} by ${end}, starting ${start}, with ${discovery} discovery`;
+}
