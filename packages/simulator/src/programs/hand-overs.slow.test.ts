@@ -103,7 +103,7 @@ describe("both nodes report a copy that is cut short", () => {
       await old[method]();
       await old.stop();
       expect(await sizeWhenReady(newcomer)).toBeLessThan(5 * KEYS);
-      const cut = new RegExp(`^old ERR_TIMEOUT ${method}.*: the hand-over of "m"\\.`, "u");
+      const cut = new RegExp(`^old ERR_TIMEOUT ${method}.* the hand-over of "m"\\.`, "u");
       expect(stage.troubles).toEqual([expect.stringMatching(cut), partial]);
     }),
   );

@@ -17,15 +17,17 @@ import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
-/**
- * The wait for an echo before its sender is probed, and the wait for the probe. A dial between
- * continents fits.
- */
-const PROBE_AFTER_MS = 250;
-const PROBE_MS = 500;
+/** The wait for an echo before its sender is probed, and the wait for the probe. */
+interface WaveTiming {
+  readonly probeAfterMs: number;
+  readonly probeMs: number;
+}
+
+/** A dial between continents fits. */
+const DEFAULT_TIMING: WaveTiming = { probeAfterMs: 250, probeMs: 500 };
 
 /** The longest time for which a wave waits for a paused member. */
-export const SILENT_WITHIN_MS: number = PROBE_AFTER_MS + PROBE_MS;
+export const SILENT_WITHIN_MS: number = DEFAULT_TIMING.probeAfterMs + DEFAULT_TIMING.probeMs;
 
 /** The ticket of the flushes that probe; a tenant's own tickets are above it. */
 export const PROBE_TICKET = 0;
@@ -75,13 +77,15 @@ interface Receiver {
 export class Waves<P, F, T extends WaveContext> {
   readonly #peers: Peers;
   readonly #ports: WavePorts<P, F, T>;
+  readonly #timing: WaveTiming;
   private readonly waves = new Map<number, Wave<P, F>>();
   /** Those that owe an echo, or are silent. */
   private readonly receivers = new Map<PeerId, Receiver>();
   private readonly timers = new Deadlines<PeerId>();
   private count = 0;
 
-  constructor(peers: Peers, ports: WavePorts<P, F, T>) {
+  constructor(peers: Peers, ports: WavePorts<P, F, T>, timing: WaveTiming = DEFAULT_TIMING) {
+    this.#timing = timing;
     this.#peers = peers;
     this.#ports = ports;
   }
@@ -157,7 +161,7 @@ export class Waves<P, F, T extends WaveContext> {
         this.#withdraw(peer, receiver, context);
       } else {
         this.#probe(peer, receiver, context);
-        this.timers.set(peer, later(context.now, PROBE_MS));
+        this.timers.set(peer, later(context.now, this.#timing.probeMs));
       }
     }
   }
@@ -177,7 +181,7 @@ export class Waves<P, F, T extends WaveContext> {
       wave.awaited++;
       receiver.delegations.set(id, { wave: number, branch });
       if (this.timers.get(peer) === NEVER)
-        this.timers.set(peer, later(context.now, PROBE_AFTER_MS));
+        this.timers.set(peer, later(context.now, this.#timing.probeAfterMs));
       return this.#ports.send(peer, id, reach, payload, context);
     }
   }
@@ -203,7 +207,7 @@ export class Waves<P, F, T extends WaveContext> {
   #onResponse(peer: PeerId, receiver: Receiver, context: T): void {
     receiver.isProbed = receiver.isSilent = false;
     if (receiver.delegations.size > 0) {
-      return this.timers.set(peer, later(context.now, PROBE_AFTER_MS));
+      return this.timers.set(peer, later(context.now, this.#timing.probeAfterMs));
     }
     this.timers.delete(peer);
     this.receivers.delete(peer);

@@ -6,6 +6,9 @@
  *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
  *                           └─ refused, full or silent ──────▶ further replicas
  *
+ * The question goes out in waves, each to three times as many replicas as were asked before. A replica's first answer is its echo, and
+ * the next wave starts when every replica has echoed or is silent. No replica relays the wave, because nodes of 0.3 cannot.
+ *
  * The question follows this node's changes in the same session, so the usual hand-over takes one round trip. A closing store refuses,
  * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
  * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
@@ -25,7 +28,12 @@ import {
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, SessionInput } from "../../../core/kernel/index.ts";
-import { PROBE_TICKET, SILENT_WITHIN_MS } from "../../../core/multicast/index.ts";
+import {
+  EACH_MEMBER,
+  MulticastTree,
+  SILENT_WITHIN_MS,
+  Waves,
+} from "../../../core/multicast/index.ts";
 import { isPeerGone } from "./change-sender.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
@@ -43,8 +51,12 @@ interface HandOverState {
   /** When the wait ends if no replica is copying, and if one is. */
   silentUntil: Instant;
   copyingUntil: Instant;
-  /** When further replicas are asked. */
-  askAt: Instant;
+  /** When further replicas are asked although one is comparing. */
+  stalledAt: Instant;
+  /** Whether a wave is in flight. */
+  isAsking: boolean;
+  /** The id in its wave of each replica that was asked. */
+  readonly echoes: Map<PeerId, number>;
   /** The commands that wait. */
   readonly ids: number[];
   /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
@@ -55,8 +67,16 @@ interface HandOverState {
   readonly answers: Map<PeerId, Answer>;
 }
 
-/** Quadruple the fan-out every 50 ms, which reaches 256 replicas within the 250 ms of `stop`. */
-const WIDENING = { afterMs: 50, times: 4 } as const;
+interface Question {
+  readonly store: string;
+  readonly ticket: number;
+  readonly replicas: readonly PeerId[];
+}
+
+/** The longest wait for a wave. Five waves reach 256 replicas within the 250 ms of `stop`. */
+const WAVE_MS = 50;
+/** Without relays, the places of the replicas on the ring do not matter. */
+const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 /**
  * Replicas that are asked if the contents have already spread: the partner of the last comparison,
  * and the next on the ring. So each replica that stays is asked by those before it, and a cluster
@@ -79,6 +99,7 @@ const DETECTION_MS = 30_000;
 export class HandOvers {
   readonly #parts: AntiEntropyParts;
   private readonly states = new Map<string, HandOverState>();
+  private readonly waves: Waves<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
   /** The latest members, which may be too new to be listed; the earliest first. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
@@ -88,10 +109,19 @@ export class HandOvers {
 
   constructor(parts: AntiEntropyParts) {
     this.#parts = parts;
+    this.waves = new Waves(
+      parts.peers,
+      {
+        treeOf: ({ replicas }) => new MulticastTree(replicas, NO_PLACES),
+        send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
+        echo: (_origin, ticket, _findings, { now }) => this.#onWaveEnded(ticket, now),
+      },
+      { probeAfterMs: WAVE_MS, probeMs: 0 },
+    );
   }
 
   get deadline(): Instant {
-    return this.due.next;
+    return earlier(this.due.next, this.waves.deadline);
   }
 
   /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
@@ -132,7 +162,10 @@ export class HandOvers {
   }
 
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
-    if (this.states.get(store)?.ticket === ticket) this.#answered(store, peer, state, context);
+    const handOver = this.states.get(store);
+    if (handOver?.ticket !== ticket) return;
+    this.waves.onEcho(peer, handOver.echoes.get(peer) ?? 0, [], context);
+    this.#answered(store, peer, state, context);
   }
 
   onHint({ store, ticket, member }: HandOverHint): void {
@@ -146,8 +179,10 @@ export class HandOvers {
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }
 
-  onSignal(signal: NodeSignal, { now }: InputContext): void {
+  onSignal(signal: NodeSignal, context: InputContext): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
+    const { now } = context;
+    if (signal.type === "peerDown") this.waves.onGone(signal.peer, context);
     const others = this.joined.filter(([peer]) => peer !== signal.peer);
     if (signal.type === "peerUp") others.push([signal.peer, now]);
     else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
@@ -162,6 +197,7 @@ export class HandOvers {
   }
 
   onSession(input: SessionInput, context: InputContext): void {
+    this.waves.onSession(input, context);
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     for (const [store, { answers }] of this.states) {
@@ -170,12 +206,13 @@ export class HandOvers {
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
       else if (this.#isRunning(store)) {
         answers.delete(peer);
-        this.due.set(store, earlier(this.due.get(store), later(context.now, WIDENING.afterMs)));
+        this.due.set(store, earlier(this.due.get(store), later(context.now, WAVE_MS)));
       }
     }
   }
 
   timeout(context: InputContext): void {
+    this.waves.timeout(context);
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       this.#advance(store, context);
     }
@@ -207,7 +244,9 @@ export class HandOvers {
       since: running?.since ?? now,
       silentUntil: running?.silentUntil ?? NEVER,
       copyingUntil: running?.copyingUntil ?? NEVER,
-      askAt: now,
+      stalledAt: now,
+      isAsking: false,
+      echoes: new Map(),
       ids: running?.ids ?? [],
       isOver: false,
       named: "",
@@ -242,7 +281,7 @@ export class HandOvers {
     }
     if (answer === undefined) state.answers.delete(peer);
     else state.answers.set(peer, answer);
-    if (answer === "comparing") state.askAt = later(context.now, SILENT_WITHIN_MS);
+    if (answer === "comparing") state.stalledAt = later(context.now, SILENT_WITHIN_MS);
     if (this.#isRunning(store)) this.#advance(store, context);
   }
 
@@ -253,22 +292,24 @@ export class HandOvers {
     const listed = this.#candidatesOf(store, state, context);
     const unlisted = this.#unlistedCandidates(store, now);
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
-    if (now >= state.askAt || !(has("waiting") || has("comparing"))) {
-      state.askAt = later(now, has("comparing") ? SILENT_WITHIN_MS : WIDENING.afterMs);
+    if (!state.isAsking && (now >= state.stalledAt || !has("comparing"))) {
+      state.stalledAt = later(now, SILENT_WITHIN_MS);
       this.#ask(store, state, new Set([...listed, ...unlisted]), context);
     }
+    // Candidates can appear at any time.
+    const reviewAt = later(now, WAVE_MS);
     const mayAccept = (peer: PeerId): boolean =>
       answers.get(peer) !== "refused" && answers.get(peer) !== "full";
     const isCopying = has("comparing") || has("searching");
     if (isCopying || listed.some(mayAccept) || this.#expectsReplicas(store, state)) {
       const until = isCopying ? state.copyingUntil : state.silentUntil;
-      if (now < until) return this.due.set(store, earlier(until, state.askAt));
+      if (now < until) return this.due.set(store, earlier(until, reviewAt));
       const isExcused = !has("searching") && this.#isProbablySlow(store, state, now);
       return this.#end(store, state, !isExcused, context);
     }
     const mayAppear = !this.#knowsAllReplicas(store, state, context) || unlisted.some(mayAccept);
     const until = earlier(state.silentUntil, later(state.since, mayAppear ? UNLISTED_MS : 0));
-    if (now < until) return this.due.set(store, earlier(until, state.askAt));
+    if (now < until) return this.due.set(store, earlier(until, reviewAt));
     const mayBeLost = has("full") || this.#hasLostReplica(store, now);
     // The rest of the ring is asked by other nodes.
     for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
@@ -350,19 +391,30 @@ export class HandOvers {
     return all.map(([peer]) => peer).filter((peer) => replicas.lists(peer));
   }
 
-  #ask(
-    store: string,
-    { ticket, answers }: HandOverState,
-    candidates: Iterable<PeerId>,
-    { effects }: InputContext,
-  ): void {
-    const count = Math.max(1, (WIDENING.times - 1) * answers.size);
-    const [silent] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
-    if (silent !== undefined) probe(silent, effects);
-    for (const peer of [...candidates].filter((one) => !answers.has(one)).slice(0, count)) {
-      const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
-      answers.set(peer, "waiting");
-      effects.post(peer, { type: "handOver", store, ticket, high, low });
+  #ask(store: string, state: HandOverState, candidates: Set<PeerId>, context: InputContext): void {
+    const { ticket, answers } = state;
+    const count = Math.max(1, 3 * answers.size);
+    const replicas = [...candidates].filter((peer) => !answers.has(peer)).slice(0, count);
+    if (replicas.length === 0) return;
+    state.isAsking = true;
+    const source = { peer: NO_PEER, id: ticket, reach: EACH_MEMBER };
+    this.waves.finish(this.waves.begin(source, { store, ticket, replicas }, context), [], context);
+  }
+
+  #send({ store, ticket }: Question, peer: PeerId, id: number, { effects }: InputContext): void {
+    const state = this.states.get(store);
+    if (state?.ticket !== ticket || state.isOver) return;
+    const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
+    state.answers.set(peer, "waiting");
+    state.echoes.set(peer, id);
+    effects.post(peer, { type: "handOver", store, ticket, high, low });
+  }
+
+  #onWaveEnded(ticket: number, now: Instant): void {
+    for (const [store, state] of this.states) {
+      if (state.ticket !== ticket) continue;
+      state.isAsking = false;
+      if (this.#isRunning(store)) this.due.set(store, now);
     }
   }
 
@@ -386,13 +438,4 @@ export class HandOvers {
     const error = { code: "ERR_TIMEOUT", message: "no other replica has all of the store" };
     notifyApplication(context, { type: "storeRefused", id: first, store, ...error });
   }
-}
-
-/**
- * The link to a silent peer may be broken, and `stop` and `leave` end before its session would notice that. If the question has arrived,
- * the answer may be stuck: the peer turns to the relay when something new comes that way.
- */
-function probe(peer: PeerId, effects: InputContext["effects"]): void {
-  if (effects.isRelayed?.(peer) === true) effects.flush(peer, PROBE_TICKET);
-  else effects.hurry?.(peer);
 }
