@@ -71,7 +71,7 @@ test("while its node stops, a program can write what it has just opened, or is t
     const outcomes = new Set<unknown>();
     for (let i = 0; !stopped.yet; i++) {
       outcomes.add(await outcomeOf(a.counter(`late ${i}`).add(1)));
-      await cluster.sleep(1);
+      await cluster.sleep(4);
     }
     await stop;
     expect([...outcomes]).toEqual(["done", "ERR_STATE: the node is stopping"]);

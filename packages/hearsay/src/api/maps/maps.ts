@@ -97,7 +97,8 @@ export class Maps implements Subsystem {
       config: options.config,
       everyMs: options.snapshotEveryMs,
       replica: () => newReplica(rng),
-      isNodeReady: () => readiness.by !== undefined,
+      isNodeReady: () => readiness.by !== undefined && readiness.by !== "alone",
+      hasNodeGivenUp: () => readiness.by === "alone",
       maxJoinMs: readiness.maxJoinMs,
       hasUnreached: () => readiness.hasUnreached,
     });

@@ -24,6 +24,8 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly isNodeReady?: () => boolean;
   /** Ms from the start after which maps no longer wait for that, unless the node is overloaded. @default no limit */
   readonly maxJoinMs?: number;
+  /** Whether the node has stopped waiting for its cluster. An overloaded node may just not have read the answer yet. @default false */
+  readonly hasNodeGivenUp?: () => boolean;
 }
 
 /**
@@ -89,7 +91,8 @@ export class HostedMaps {
 
   /** Whether the node has joined its cluster, or is alone. Before that, it would find no replica. */
   get knowsMembers(): boolean {
-    this.#hasWaited ||= this.#host.now() >= this.#aloneAt && !this.#lag.isBusy;
+    const isLate = this.#host.now() >= this.#aloneAt || this.#options.hasNodeGivenUp?.() === true;
+    this.#hasWaited ||= isLate && !this.#lag.isBusy;
     return this.#hasWaited || this.#options.isNodeReady?.() !== false;
   }
 
