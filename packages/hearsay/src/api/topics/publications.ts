@@ -125,6 +125,10 @@ export class Publications {
     this.#deliver = deliver;
   }
 
+  get hasPublished(): boolean {
+    return this.#hasPublished;
+  }
+
   /** The members that `handOn` waits for. */
   get awaited(): readonly string[] {
     return [...new Set(this.#awaited)];

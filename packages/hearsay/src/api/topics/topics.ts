@@ -155,7 +155,7 @@ export class Topics implements Subsystem, TopicOwner {
 
   /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
   handOn(): Promise<void> {
-    return this.publications.handOn(undefined);
+    return this.#handOn(undefined);
   }
 
   /** Describes what `handOn` still waits for. */
@@ -195,7 +195,17 @@ export class Topics implements Subsystem, TopicOwner {
     this.#open.delete(name);
     // At once: if the topic is opened again, that is a new subscription.
     this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
-    return published + waiting === 0 ? Promise.resolve() : this.publications.handOn(name);
+    return published + waiting === 0 ? Promise.resolve() : this.#handOn(name);
+  }
+
+  /** A node that has published before it found any member must first learn whether there are subscribers. */
+  #handOn(name: string | undefined): Promise<void> {
+    const handOn = (): Promise<void> => this.publications.handOn(name);
+    const readiness = this.#readiness;
+    const isSearching =
+      readiness?.by === undefined && this.host.running?.directory.hasOthers === false;
+    if (readiness === undefined || !isSearching || !this.publications.hasPublished) return handOn();
+    return readiness.ready({}).then(handOn, noop);
   }
 
   /** A message that goes to all nodes. */
