@@ -116,7 +116,7 @@ export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0
   const what = lostRows > 0 ? `is ready without about ${lostRows} keys` : "may be incomplete";
   const why =
     gap === "lost"
-      ? "its last complete replica was lost before this node had copied it, or the replicas are full"
+      ? "a member that may have been its last complete replica was lost before this node had copied it, or the replicas are full"
       : "this node has not reached its seeds or the instances that discovery lists";
   const message = `${quoted} ${what}: ${why}. Missing keys arrive if a replica becomes reachable`;
   return new HearsayError("ERR_SEPARATED", message);

@@ -272,3 +272,23 @@ test("a node waits for a live member without a time limit, and names it", async 
     await cluster.until(() => isReady);
   });
 });
+
+test.for([
+  ["a newcomer, while the replica is suspect", "2s", true],
+  ["a newcomer, after the replica was declared dead", "20s", true],
+  ["a member, after the replica was declared dead", "20s", false],
+] as const)("the only replica is paused: %s reports the loss", async ([, wait, isNew]) => {
+  const cluster = new VirtualCluster({ seed: 3 });
+  await cluster.run(async () => {
+    const member = await cluster.launch({ name: "member", discovery: "auto" });
+    await launchReplica(cluster, { discovery: "auto" });
+    cluster.pause("old", "90s");
+    await cluster.sleep(wait);
+    const node = isNew ? await cluster.launch({ name: "new", discovery: "auto" }) : member;
+    const troubles = troublesOf(node);
+    await expect(node.map("m").ready({ complete: true })).rejects.toMatchObject({
+      code: "ERR_SEPARATED",
+    });
+    expect(about("m", troubles)).toEqual(["ERR_SEPARATED"]);
+  });
+});

@@ -275,8 +275,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         this.searches.onReplica(store, peer, isOpen);
         this.handOvers.onReplica(store, peer, isOpen, context);
         if (!isOpen) this.handOverAnswers.forget(store, peer);
-      } else if (isOpen && this.#replicas.of(store).length === 1)
+      } else if (!isOpen) {
+        const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
+        this.lost.setOrphaned(store, isOrphaned, now);
+      } else if (this.#replicas.of(store).length === 1) {
         notifyApplication(context, { type: "storeUnknown", store });
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 /**
  * The replicas of each store that were declared dead. They may only be partitioned, so a node that has no other replica left names them
- * as lacking its writes. They are forgotten when the store gains a replica.
+ * as lacking its writes. They are forgotten when the store gains a replica. A store that is not open here is _orphaned_ if its last
+ * replica was declared dead, and the next search for that store reports the loss.
  * @module
  */
 import { DAY_MS } from "../../../core/kernel/index.ts";
@@ -12,6 +13,8 @@ const MISSED_MS = DAY_MS;
 export class LostReplicas {
   /** By store and name, the earliest first. */
   private readonly stores = new Map<string, Map<string, Instant>>();
+  /** Since when each store is orphaned, the earliest first. */
+  private readonly orphans = new Map<string, Instant>();
   private failedAt = -Infinity;
 
   /** A member was declared dead. The directory reports its stores in the same input. */
@@ -25,6 +28,19 @@ export class LostReplicas {
     else if (now === this.failedAt) {
       this.stores.set(store, (this.stores.get(store) ?? new Map<string, Instant>()).set(name, now));
     }
+  }
+
+  setOrphaned(store: string, isOrphaned: boolean, now: Instant): void {
+    this.orphans.delete(store);
+    for (const [one, at] of this.orphans) {
+      if (now - at < MISSED_MS) break;
+      this.orphans.delete(one);
+    }
+    if (isOrphaned) this.orphans.set(store, now);
+  }
+
+  isOrphaned(store: string, now: Instant): boolean {
+    return now - (this.orphans.get(store) ?? -Infinity) < MISSED_MS;
   }
 
   closed(store: string): void {

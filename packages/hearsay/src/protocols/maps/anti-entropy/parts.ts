@@ -23,7 +23,7 @@ export interface AntiEntropyParts {
   readonly unlisted: PeerSampler;
   readonly stores: HostedStores;
   readonly throttled: ThrottledSender;
-  /** All members with which this node can exchange data. */
+  /** All members, except suspects, with which this node can exchange data. */
   members(): PeerId[];
   turn(store: string, context: InputContext): StoreTurn;
   /** Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session. */

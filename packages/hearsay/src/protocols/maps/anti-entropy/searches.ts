@@ -10,6 +10,7 @@
  *
  * The directory only says whom to ask first: while many nodes join, its waves pass through relays that do not know all members yet. That
  * no member has the contents is proved by an answer from each, so the root waits until a silent member answers or is declared dead.
+ * A newcomer does not learn of suspects, so a member that suspects a replica confirms nothing until the suspicion ends.
  * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
  * @see docs/decisions/0053-every-member-confirms-an-absent-map.md
  * @module
@@ -136,6 +137,7 @@ export class Searches {
     if (state?.phase !== "opening") return;
     state.phase = "searching";
     if (hasUnreached) state.doubt ??= "unreached";
+    if (this.#parts.lost.isOrphaned(store, context.now)) state.doubt = "lost";
     this.#answerAskers(store, state, context);
     this.#start(store, state, context);
   }
@@ -161,7 +163,7 @@ export class Searches {
     if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
       return this.#end(store, state, state.doubt ?? inherited(gap), context);
     }
-    send(peer, this.#answer(store), context, isPosted);
+    send(peer, this.#answer(store, peer, context), context, isPosted);
   }
 
   onSought(
@@ -175,7 +177,7 @@ export class Searches {
     const search = this.#searchOf(store) as StoreSearch;
     const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
     const answer: Answer = { state: isFull ? "full" : said, rows };
-    if (isFull) state.doubt = "lost";
+    if (isFull || (said !== "complete" && gap === "lost")) state.doubt = "lost";
     // For a node that comes later, the replica's copy is all that the cluster has.
     const sharesGap = state.doubt !== undefined || state.answers.get(peer)?.state === "searching";
     state.answers.set(peer, answer);
@@ -220,6 +222,10 @@ export class Searches {
   onGone(peer: PeerId, hasFailed: boolean, context: InputContext): void {
     for (const [store, state] of this.states) {
       state.hasLost ||= hasFailed;
+      // It has never said whether it has the contents, and may only be paused or partitioned.
+      if (hasFailed && state.unanswered.has(peer) && !state.answers.has(peer)) {
+        state.doubt ??= "lost";
+      }
       if (state.awaited?.has(peer) !== true) continue;
       askAgain(state);
       this.due.set(store, (state.dueAt = context.now));
@@ -362,6 +368,7 @@ export class Searches {
 
   #end(store: string, state: SearchState, gap: SearchGap | undefined, context: InputContext): void {
     this.closed(store);
+    this.#parts.lost.setOrphaned(store, false, context.now);
     const search = this.#searchOf(store) as StoreSearch;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
     if (search.isOn() || gap !== undefined)
@@ -382,11 +389,25 @@ export class Searches {
   }
 
   #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
-    const answer = this.#answer(store);
-    for (const peer of askers) if (this.#parts.peers.has(peer)) send(peer, answer, context);
+    for (const peer of askers) {
+      if (this.#parts.peers.has(peer)) send(peer, this.#answer(store, peer, context), context);
+    }
   }
 
-  #answer(store: string): Sought {
+  #answer(store: string, asker: PeerId, { now }: InputContext): Sought {
+    const answer = this.#ownAnswer(store);
+    if (answer.state === "complete") return answer;
+    if (this.#suspectsReplica(store, asker)) return { ...answer, state: "opening", gap: "lost" };
+    return this.#parts.lost.isOrphaned(store, now) ? { ...answer, gap: "lost" } : answer;
+  }
+
+  #suspectsReplica(store: string, asker: PeerId): boolean {
+    const others = this.#parts.replicas.of(store).filter((peer) => peer !== asker);
+    const alive = new Set(others.length === 0 ? [] : this.#parts.members());
+    return others.some((peer) => !alive.has(peer));
+  }
+
+  #ownAnswer(store: string): Sought {
     if (this.#parts.stores.get(store) === undefined) return { ...CLOSED, store };
     const search = this.#searchOf(store);
     const state = this.states.get(store)?.phase ?? "complete";
