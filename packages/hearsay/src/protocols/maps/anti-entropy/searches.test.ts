@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { RecordedEffects, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { LostReplicas } from "./lost-replicas.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { AntiEntropyMessage } from "./messages.ts";
@@ -18,6 +19,7 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const searches = new Searches({
     name: "root",
     replicas: { ...replicas, isSettled: () => true },
+    lost: new LostReplicas(),
     unlisted: { size: 0, sample: () => [] },
     stores: { get: () => ({ comparison: { search } }) },
   } as unknown as AntiEntropyParts);
