@@ -31,6 +31,7 @@ import type { Instant, NodeSignal, PeerId, SessionInput } from "../../../core/ke
 import {
   EACH_MEMBER,
   MulticastTree,
+  PROBE_TICKET,
   SILENT_WITHIN_MS,
   Waves,
 } from "../../../core/multicast/index.ts";
@@ -295,6 +296,11 @@ export class HandOvers {
     if (!state.isAsking && (now >= state.stalledAt || !has("comparing"))) {
       state.stalledAt = later(now, SILENT_WITHIN_MS);
       this.#ask(store, state, new Set([...listed, ...unlisted]), context);
+    }
+    // If only the way back is broken, the answer is stuck until the replica gets something new through the relay.
+    const [waiting] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
+    if (waiting !== undefined && context.effects.isRelayed?.(waiting) === true) {
+      context.effects.flush(waiting, PROBE_TICKET);
     }
     // Candidates can appear at any time.
     const reviewAt = later(now, WAVE_MS);
