@@ -131,23 +131,31 @@ test.each([
   3_600_000,
 );
 
-test("a script whose first lookup fails delivers its message before it closes", async () => {
-  const cluster = new VirtualCluster({ seed: 3 });
-  await cluster.run(async () => {
-    const subscriber = await cluster.launch({ name: "subscriber" });
-    const got: unknown[] = [];
-    subscriber.topic("t").subscribe(({ value }) => void got.push(value));
-    await cluster.sleep("20s");
-    let lookups = 0;
-    const discovery = async (): Promise<string[]> => {
-      if (lookups++ === 0) throw new Error("EAI_AGAIN");
-      return [subscriber.address];
-    };
-    const script = cluster.createNode({ name: "script", discovery });
-    script.on("trouble", ignore);
-    await script.start();
-    await script.topic("t").publish("hello");
-    await script.close();
-    expect(got).toEqual(["hello"]);
-  });
-});
+test.for([
+  ["topic.close() delivers", true, ["hello"], ["ERR_DISCOVERY"]],
+  ["node.close() reports", false, [], ["ERR_DISCOVERY", "ERR_TIMEOUT"]],
+] as const)(
+  "after a failed lookup, %s a script's message",
+  async ([, closesTopic, values, codes]) => {
+    const cluster = new VirtualCluster({ seed: 3 });
+    await cluster.run(async () => {
+      const subscriber = await cluster.launch({ name: "subscriber" });
+      const got: unknown[] = [];
+      subscriber.topic("t").subscribe(({ value }) => void got.push(value));
+      await cluster.sleep("20s");
+      let lookups = 0;
+      const discovery = async (): Promise<string[]> => {
+        if (lookups++ === 0) throw new Error("EAI_AGAIN");
+        return [subscriber.address];
+      };
+      const script = cluster.createNode({ name: "script", discovery });
+      const troubles: string[] = [];
+      script.on("trouble", ({ error }) => void troubles.push(error.code));
+      await script.start();
+      await script.topic("t").publish("hello");
+      if (closesTopic) await script.topic("t").close();
+      await script.close();
+      expect([got, troubles]).toEqual([values, codes]);
+    });
+  },
+);

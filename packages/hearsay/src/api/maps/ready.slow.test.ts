@@ -251,14 +251,10 @@ test("the option complete is checked", async () => {
 test("a node waits for a live member without a time limit, and names it", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    const hangs = {
-      read: () => new Promise<never>(() => {}),
-      write: async () => {},
-      maps: async () => [],
-    };
-    const stuck = await cluster.launch({ name: "stuck", maps: { snapshots: hangs } });
-    stuck.map("m");
-    const node = await cluster.launch({ name: "new", seeds: ["stuck"] });
+    // The paused member stays a suspect, which counts as live.
+    const membership = { suspicionMult: 64, probeIntervalMs: 3000 };
+    const [node] = await cluster.form(["new", "stuck"], { membership });
+    cluster.pause("stuck", "110s");
     const troubles = troublesOf(node);
     let isReady = false;
     void node
@@ -268,7 +264,6 @@ test("a node waits for a live member without a time limit, and names it", async 
     await cluster.sleep("100s");
     expect(isReady).toBe(false);
     expect(troubles.map(({ message }) => message)).toEqual([expect.stringContaining("(stuck)")]);
-    await cluster.kill("stuck");
     await cluster.until(() => isReady);
   });
 });

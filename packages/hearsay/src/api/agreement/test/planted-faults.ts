@@ -143,7 +143,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
 export async function plant({ file, right, wrong }: PlantedFault): Promise<Machine> {
   let count = 0;
   const transform = (code: string, id: string): string | undefined => {
-    if (!id.replaceAll("\\", "/").endsWith(`/src/${file}`)) return undefined;
+    if (!id.replaceAll("\\", "/").endsWith(`/protocols/locks/${file}`)) return undefined;
     count += code.split(right).length - 1;
     return code.replace(right, wrong);
   };
