@@ -44,6 +44,8 @@ const rounds = Array.from({ length: Math.ceil(length / ROUND) }, (_, i) => {
 
 test.each(rounds)("the guarantees hold from seed %i for %i seeds", expectToPass);
 
+test("presence waits for a member whose session was replaced", () => expectToPass(3894, 1));
+
 test("30 instances keep them too", async () => {
   const cell = { kind: "node drain", end: "sigterm", size: 30 } as const;
   const { violations } = await runDeployment(

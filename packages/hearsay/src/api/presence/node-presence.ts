@@ -87,6 +87,8 @@ export class NodePresence implements Subsystem {
     await this.open().ready();
     while ([...this.#members.values()].includes(false)) {
       await this.#changed.wait();
+      // A member that went down may be reconnecting.
+      if (this.#error === undefined) await this.open().ready();
     }
     if (this.#error !== undefined) throw this.#error;
     if (!this.#readiness.hasUnreached) return;

@@ -154,7 +154,9 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       if (flushed === peer) this.#flushed(id, effects);
     }
     if (reason === "incapable" || !this.#isMember(peer)) return;
-    this.reopenings.set(peer, later(now, reason === "replaced" ? 0 : REOPEN_MS));
+    if (reason !== "replaced") return this.reopenings.set(peer, later(now, REOPEN_MS));
+    // In the same input, or `ready()` would see no conversation to wait for.
+    for (const name of this.conversations.names) this.#offerChannel(name, peer, effects);
   }
 
   save(): Saved {
