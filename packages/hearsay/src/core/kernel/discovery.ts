@@ -29,10 +29,22 @@ export interface Discovery {
    */
   readonly isRegistry?: boolean;
   /**
+   * Whether `find` lists every running instance, also those that are not ready. A ring with a quorum
+   * policy is then bootstrapped or recovered only when every listed instance has answered.
+   * @default false
+   */
+  readonly listsAll?: boolean;
+  /**
    * `host[:port]` of the instances, with or without the asker. An empty list means that there are none. If the provider cannot know,
    * it rejects with an error that says what to do.
    */
   find(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
+  /**
+   * `host[:port]` of instances that the latest `find` omitted because the platform has given them up,
+   * although they may still run, such as pods past their deletion deadline. They do not delay
+   * `node.ready()`, but a ring with an explicit policy waits for them.
+   */
+  overdue?(): readonly string[];
   /** The node ends: a registry removes its entry. */
   withdraw?(query: DiscoveryQuery): void | PromiseLike<void>;
 }

@@ -338,6 +338,18 @@ export type NodeSignal =
    * exchange still has it.
    */
   | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
+  /**
+   * The id of this node's process, by which other nodes can later prove that it has exited. No
+   * other node ever has the same id. `peer` is this node.
+   */
+  | { readonly type: "processNamed"; readonly peer: PeerId; readonly process: string }
+  /** A tenant needs to know whether this process has exited. `peer` may be `NO_PEER`. */
+  | { readonly type: "processMissing"; readonly peer: PeerId; readonly process: string }
+  /**
+   * The process has certainly exited. `peer` is the member that it was, or `NO_PEER` if no member
+   * is known to be that process.
+   */
+  | { readonly type: "processExited"; readonly peer: PeerId; readonly process: string }
   /** The overlay of this name has added or removed the peer as a neighbour. */
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };
