@@ -13,6 +13,15 @@ async function collectGarbage(): Promise<void> {
   (runInNewContext("gc") as () => void)();
 }
 
+/**
+ * Poll this: V8 optimizes functions on another thread, and each pending job holds its function's closure,
+ * and with it perhaps a node. Virtual time does not pass meanwhile, so a reference of the cluster's stays.
+ */
+async function survivorsOf(held: readonly WeakRef<object>[]): Promise<(string | undefined)[]> {
+  await collectGarbage();
+  return held.map((one) => one.deref()?.constructor.name);
+}
+
 const ENDINGS: Record<string, (cluster: VirtualCluster, name: string) => Promise<unknown>> = {
   killed: (cluster, name) => cluster.kill(name),
   restarted: (cluster, name) => cluster.restart(name),
@@ -43,8 +52,7 @@ for (const globals of [false, true]) {
         await end(cluster, "c");
         await cluster.sleep("1s");
       });
-      await collectGarbage();
-      expect(held.map((one) => one.deref()?.constructor.name)).toEqual([undefined, undefined]);
+      await expect.poll(() => survivorsOf(held)).toEqual([undefined, undefined]);
       expect(cluster.node("c").name).toBe("c");
       expect(cluster.node("c").members().length > 0).toBe(how === "restarted");
     },
