@@ -3,12 +3,16 @@
  * Judges the history of a test by the rules of Maelstrom's checkers.
  * @module
  */
+import { ERROR_CODES, isDefinite } from "./protocol.mjs";
 
 /**
  * @typedef {object} Operation
- * @property {"add" | "read"} type
- * @property {any} value What was added, or what was read.
- * @property {boolean} isOk Else it may or may not have had an effect.
+ * @property {"add" | "read" | "write" | "cas"} type
+ * @property {any} value What was added, written or read.
+ * @property {unknown} [key]
+ * @property {unknown} [from] What a `cas` expects.
+ * @property {boolean} isOk Whether the node gave a result. A missing key and a failed comparison are results.
+ * @property {number} [code] Of an error.
  * @property {boolean} isFinal
  * @property {number} sentAt
  * @property {number} answeredAt
@@ -57,4 +61,63 @@ export function checkCounter(history) {
     .filter(({ isFinal, isOk, value }) => isFinal && isOk && !sums.has(value))
     .map(({ value }) => `a final read is ${value}, and not ${[...sums].join(" or ")}`);
   return { problems, latenciesMs: [] };
+}
+
+/**
+ * Each key is a linearizable register. Unlike Maelstrom, this also judges a `cas` that failed: its comparison is a read.
+ * @type {(history: readonly Operation[]) => Verdict}
+ */
+export function checkRegisters(history) {
+  const relevant = history
+    .filter(({ type, isOk, code = 0 }) => isOk || (type !== "read" && !isDefinite(code)))
+    .toSorted((a, b) => a.sentAt - b.sentAt);
+  const problems = [...new Set(relevant.map(({ key }) => key))]
+    .filter((key) => !hasLegalOrder(relevant.filter((operation) => operation.key === key)))
+    .map((key) => `key ${key} is not linearizable`);
+  return { problems, latenciesMs: [] };
+}
+
+/**
+ * The search of Wing and Gong, with a memory of the states that have failed. An operation without a result may take effect at any
+ * later time, or never.
+ * @type {(operations: readonly Operation[]) => boolean}
+ */
+function hasLegalOrder(operations) {
+  const failed = new Set();
+  /** @type {(register: unknown, open: readonly Operation[]) => boolean} */
+  const search = (register, open) => {
+    const dueAt = Math.min(...open.filter(({ isOk }) => isOk).map(({ answeredAt }) => answeredAt));
+    if (dueAt === Infinity) return true;
+    const state = `${register} ${open.map((one) => operations.indexOf(one)).join()}`;
+    if (failed.has(state)) return false;
+    failed.add(state);
+    const candidates = open.filter((one) => one.sentAt <= dueAt && isPossible(one, register));
+    /** @type {(next: Operation) => boolean} */
+    const take = (next) => {
+      const rest = open.filter((one) => one !== next);
+      return search(writes(next) ? next.value : register, rest);
+    };
+    // An operation that changes nothing can always go first.
+    const read = candidates.find((one) => !writes(one));
+    if (read !== undefined) return take(read);
+    // One without a result is only of use if another operation then sees its value.
+    return candidates.some((next) => {
+      const isSeen = () =>
+        open.some((one) => !isPossible(one, register) && isPossible(one, next.value));
+      return (next.isOk || isSeen()) && take(next);
+    });
+  };
+  return search(undefined, operations);
+}
+
+/** @type {(operation: Operation) => boolean} */
+function writes({ type, isOk, code }) {
+  return type !== "read" && (!isOk || code === undefined);
+}
+
+/** @type {(operation: Operation, register: unknown) => boolean} */
+function isPossible({ type, value, from, code }, register) {
+  if (code === ERROR_CODES.keyDoesNotExist) return register === undefined;
+  if (code === ERROR_CODES.preconditionFailed) return register !== undefined && register !== from;
+  return type === "write" || register === (type === "read" ? value : from);
 }

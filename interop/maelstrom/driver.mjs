@@ -2,15 +2,15 @@
 /**
  * One test as Maelstrom runs it, for machines that lack Maelstrom.
  *
- *     init, topology ─▶ as many additions as reads, at random nodes ─▶ repair ─▶ recovery ─▶ a final read at each node
- *                       └──────── partitions come and go ─────────┘
+ *     init, topology ─▶ operations at random nodes ─▶ repair ─▶ recovery ─▶ final reads at each node
+ *                       └ partitions come and go ┘
  *
  * @see docs/results/maelstrom.md
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Sfc32, shuffle } from "hearsay/kernel";
-import { checkCounter, checkSet } from "./checkers.mjs";
+import { CLIENTS, operate } from "./clients.mjs";
 import { Network } from "./network.mjs";
 
 /** @typedef {import("./checkers.mjs").Operation} Operation */
@@ -30,39 +30,8 @@ import { Network } from "./network.mjs";
  * @property {number} [recoveryMs] Final reads are repeated for so long while they are wrong. Maelstrom reads once, after 10 s.
  * @property {boolean} [countsRecovery] Messages are counted for all of `recoveryMs`, as Maelstrom does.
  * @property {number} [seed]
+ * @property {string} [preload] The URL of a module that plants a fault in each node.
  */
-
-/**
- * @typedef {object} Client
- * @property {(n: number, rng: Sfc32) => number} value What the nth operation adds.
- * @property {(value: number) => Body} add
- * @property {string} readField
- * @property {typeof checkSet} check
- */
-
-/** @type {Client} */
-const SET = {
-  value: (n) => n,
-  add: (element) => ({ type: "add", element }),
-  readField: "value",
-  check: checkSet,
-};
-
-/** @type {Client} */
-const COUNTER = {
-  value: (_, rng) => rng.below(10) - 5,
-  add: (delta) => ({ type: "add", delta }),
-  readField: "value",
-  check: checkCounter,
-};
-
-/** @satisfies {Record<string, Client>} */
-const CLIENTS = {
-  broadcast: { ...SET, add: (message) => ({ type: "broadcast", message }), readField: "messages" },
-  "g-set": SET,
-  "g-counter": { ...COUNTER, value: (_, rng) => rng.below(5) },
-  "pn-counter": COUNTER,
-};
 
 /** Between two attempts at the final reads. */
 const POLL_MS = 250;
@@ -73,7 +42,7 @@ export async function runTest(options) {
   const rng = new Sfc32(seed);
   const delays = rng.fork();
   const latency = () => latencyMs * (options.isUniform === true ? 2 * delays.unit() : 1);
-  const network = new Network(nodes, [workload, String(batchMs)], latency);
+  const network = new Network(nodes, [workload, String(batchMs)], latency, options.preload);
   try {
     return await new Test(options, network, rng).run();
   } finally {
@@ -99,6 +68,7 @@ class Test {
 
   async run() {
     const { workload, recoveryMs } = this.#options;
+    const { check, isAvailable } = CLIENTS[workload];
     const network = this.#network;
     await this.#setUp();
     const history = await this.#load();
@@ -107,20 +77,28 @@ class Test {
     const repairedAt = performance.now();
     for (;;) {
       await sleep(POLL_MS);
-      const final = await Promise.all(network.ids.map((id) => this.#operate(id, undefined, true)));
-      const { problems, latenciesMs } = CLIENTS[workload].check([...history, ...final]);
+      const final = await this.#readAll(history);
+      const { problems, latenciesMs } = check([...history, ...final]);
+      const isPending = isAvailable ? problems.length > 0 : final.some(({ isOk }) => !isOk);
       const recoveredMs = performance.now() - repairedAt;
-      if (problems.length > 0 && recoveredMs < recoveryMs) {
+      if (isPending && recoveredMs < recoveryMs) {
         // Reads that were wrong count for the latencies.
         history.push(...final.map((read) => ({ ...read, isFinal: false })));
         continue;
       }
-      const failed = [...history, ...final].filter(({ isOk }) => !isOk).length;
+      const failed = [...(isAvailable ? history : []), ...final].filter(({ isOk }) => !isOk).length;
       if (failed > 0) problems.push(`${failed} operations have failed`);
       // Maelstrom counts messages until its own final reads.
       await sleep(this.#options.countsRecovery === true ? recoveryMs - recoveredMs : 0);
       const messagesPerOperation = network.messages / (operations + final.length);
-      return { problems, latenciesMs, messagesPerOperation, recoveredMs, log: network.log };
+      return {
+        problems,
+        history,
+        latenciesMs,
+        messagesPerOperation,
+        recoveredMs,
+        log: network.log,
+      };
     }
   }
 
@@ -159,29 +137,26 @@ class Test {
         shuffle(side, rng);
         this.#network.partition(side.slice(0, ids.length >> 1));
       }
-      const value =
-        rng.below(2) === 0 ? CLIENTS[workload].value(operations.length, rng) : undefined;
-      operations.push(this.#operate(ids[rng.below(ids.length)] ?? "", value, false));
+      const body = CLIENTS[workload].request(operations.length, rng);
+      operations.push(this.#operate(ids[rng.below(ids.length)] ?? "", body));
     }
     return Promise.all(operations);
   }
 
+  /** @type {(id: string, body: Body) => Promise<Operation>} */
+  #operate(id, body) {
+    return operate(this.#network, id, body, this.#options.timeoutMs);
+  }
+
   /**
-   * Adds a value; without one, it reads.
-   * @type {(id: string, value: number | undefined, isFinal: boolean) => Promise<Operation>}
+   * Reads everything at each node.
+   * @param {readonly Operation[]} history
    */
-  async #operate(id, value, isFinal) {
-    const { add, readField } = CLIENTS[this.#options.workload];
-    const body = value === undefined ? { type: "read" } : add(value);
-    const sentAt = performance.now();
-    const reply = await this.#network.request(id, body, this.#options.timeoutMs);
-    const outcome = {
-      isOk: reply.type === `${body.type}_ok`,
-      isFinal,
-      sentAt,
-      answeredAt: performance.now(),
-    };
-    if (value === undefined) return { ...outcome, type: "read", value: reply[readField] };
-    return { ...outcome, type: "add", value };
+  async #readAll(history) {
+    const keys = [...new Set(history.map(({ key }) => key))];
+    const reads = this.#network.ids.flatMap((id) => {
+      return keys.map((key) => this.#operate(id, { type: "read", key }));
+    });
+    return (await Promise.all(reads)).map((read) => Object.assign(read, { isFinal: true }));
   }
 }

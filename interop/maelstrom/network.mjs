@@ -35,11 +35,13 @@ export class Network {
    * @param {number} size
    * @param {readonly string[]} args Of each node.
    * @param {() => number} latencyMs Of one message.
+   * @param {string} [preload] The URL of a module that each node imports first.
    */
-  constructor(size, args, latencyMs) {
+  constructor(size, args, latencyMs, preload) {
+    const command = [...(preload === undefined ? [] : ["--import", preload]), NODE, ...args];
     this.#latencyMs = latencyMs;
     this.ids = Array.from({ length: size }, (_, i) => `n${i}`);
-    this.#processes = new Map(this.ids.map((id) => [id, this.#spawn(args)]));
+    this.#processes = new Map(this.ids.map((id) => [id, this.#spawn(command)]));
   }
 
   /**
@@ -74,7 +76,7 @@ export class Network {
 
   /** @param {readonly string[]} args */
   #spawn(args) {
-    const child = spawn(process.execPath, [NODE, ...args]);
+    const child = spawn(process.execPath, args);
     createInterface({ input: child.stdout }).on("line", (line) => this.#route(JSON.parse(line)));
     child.stderr.on("data", (text) => (this.log += text));
     // A node that has ended gives no replies, which fails the test.

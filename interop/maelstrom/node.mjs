@@ -11,7 +11,7 @@
 import { createInterface } from "node:readline";
 import { nodePorts } from "hearsay/node";
 import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
-import { ERROR_CODES, lineOf } from "./protocol.mjs";
+import { ERROR_CODES, failure, lineOf } from "./protocol.mjs";
 import { MaelstromTransport } from "./transport.mjs";
 import { WORKLOADS } from "./workloads.mjs";
 
@@ -107,11 +107,6 @@ async function start(id, ids) {
   const handlers = workload(node, ids.length);
   await node.start();
   return { transport, handlers };
-}
-
-/** @type {(code: number, text: string) => Body} */
-function failure(code, text) {
-  return { type: "error", code, text };
 }
 
 /** @param {Message} message */

@@ -8,8 +8,25 @@
 /** @typedef {{ type: string, msg_id?: number, in_reply_to?: number, [field: string]: any }} Body */
 /** @typedef {{ src: string, dest: string, body: Body }} Message */
 
-/** Codes of the body `error`. After the first two, the request has surely had no effect. */
-export const ERROR_CODES = { notSupported: 10, malformedRequest: 12, crash: 13 };
+/** Codes of the body `error`. */
+export const ERROR_CODES = {
+  timeout: 0,
+  notSupported: 10,
+  temporarilyUnavailable: 11,
+  malformedRequest: 12,
+  crash: 13,
+  keyDoesNotExist: 20,
+  preconditionFailed: 22,
+};
+
+/**
+ * Whether a request that failed with this code has had no effect, and never will.
+ * @type {(code: number) => boolean}
+ */
+export const isDefinite = (code) => code !== ERROR_CODES.timeout && code !== ERROR_CODES.crash;
+
+/** @type {(code: number, text: string) => Body} */
+export const failure = (code, text) => ({ type: "error", code, text });
 
 /** @type {(message: Message) => string} */
 export const lineOf = (message) => `${JSON.stringify(message)}\n`;

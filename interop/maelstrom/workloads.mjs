@@ -5,11 +5,12 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { linearizableStore } from "./lin-kv.mjs";
 
 /** @typedef {import("./protocol.mjs").Body} Body */
 
 /**
- * A function for each type of request, which returns the fields of the reply.
+ * A function for each type of request, which returns the fields of the reply, or an error body.
  * @typedef {Readonly<Record<string, (request: Body) => object | void | Promise<object | void>>>} Handlers
  */
 
@@ -61,4 +62,5 @@ export const WORKLOADS = new Map([
   ["g-set", growingSet],
   ["g-counter", counter],
   ["pn-counter", counter],
+  ["lin-kv", linearizableStore],
 ]);
