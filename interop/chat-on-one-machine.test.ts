@@ -1,10 +1,4 @@
 /** examples/chat on one machine: under PM2, and with a table in PostgreSQL. */
-import { execFile } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { promisify } from "node:util";
 import { discoveryConformance } from "hearsay/conformance";
 import { postgresDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -21,11 +15,10 @@ import {
   START_MS,
   ticksIn,
 } from "./test/chat.ts";
+import { usePm2 } from "./test/pm2.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
-import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
-const PM2 = createRequire(import.meta.url).resolve("pm2/bin/pm2");
 const WORKERS = sized(2, 4);
 
 test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
@@ -35,48 +28,28 @@ test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
 });
 
 test("workers of PM2 are one cluster, through a reload", DEPLOYMENT, async () => {
-  const home = mkdtempSync(join(tmpdir(), "hearsay-pm2-"));
   const door = { port: await freePort() };
-  // Without the last two, PM2 asks its makers' server for its latest version.
-  const quiet = { PM2_HOME: home, PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
-  const env = {
-    PATH: process.env["PATH"],
-    TMPDIR: home,
-    PORT: `${door.port}`,
-    ...CHAT_ENV,
-    ...quiet,
-  };
-  const pm2 = (...line: string[]) => promisify(execFile)(process.execPath, [PM2, ...line], { env });
-  const logs = join(home, "logs");
-  const output = () =>
-    readdirSync(logs)
-      .map((file) => readFileSync(join(logs, file)))
-      .join("\n");
+  const { pm2, output } = usePm2({ PORT: `${door.port}`, ...CHAT_ENV });
   const started = (count: number) =>
     until(output, START_MS, () => output().match(/^listening/gmu)?.length === count);
-  try {
-    const patience = ["--kill-timeout", `${START_MS}`, "--listen-timeout", `${START_MS}`];
-    await pm2("start", CHAT, "-i", `${WORKERS}`, ...patience);
-    await started(WORKERS);
-    // PM2 gives connections to its workers in turn.
-    await mute([door, ...Array.from({ length: WORKERS }, () => door)]);
-    let isReloaded = false;
-    const reload = pm2("reload", "chat").finally(() => (isReloaded = true));
-    const answers = new Set<string>();
-    await until("PM2 has reloaded", 2 * START_MS, async () => {
-      answers.add(await call(door, "GET").catch(String));
-      return isReloaded;
-    });
-    await reload;
-    await started(2 * WORKERS);
-    const before = ticksIn(output()).length;
-    await until("the task runs", START_MS, () => ticksIn(output()).length > before + 1);
-    expect([...answers]).toEqual(["200 true"]);
-    expect(ticksIn(output())).toEqual([...new Set(ticksIn(output()))]);
-  } finally {
-    await pm2("kill");
-    removeFolder(home);
-  }
+  const patience = ["--kill-timeout", `${START_MS}`, "--listen-timeout", `${START_MS}`];
+  await pm2("start", CHAT, "-i", `${WORKERS}`, ...patience);
+  await started(WORKERS);
+  // PM2 gives connections to its workers in turn.
+  await mute([door, ...Array.from({ length: WORKERS }, () => door)]);
+  let isReloaded = false;
+  const reload = pm2("reload", "chat").finally(() => (isReloaded = true));
+  const answers = new Set<string>();
+  await until("PM2 has reloaded", 2 * START_MS, async () => {
+    answers.add(await call(door, "GET").catch(String));
+    return isReloaded;
+  });
+  await reload;
+  await started(2 * WORKERS);
+  const before = ticksIn(output()).length;
+  await until("the task runs", START_MS, () => ticksIn(output()).length > before + 1);
+  expect([...answers]).toEqual(["200 true"]);
+  expect(ticksIn(output())).toEqual([...new Set(ticksIn(output()))]);
 });
 
 describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {

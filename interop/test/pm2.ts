@@ -1,0 +1,30 @@
+/** A PM2 daemon of a test's own, which exits with the test. */
+import { execFile } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { onTestFinished } from "vitest";
+import { removeFolder } from "./remove-folder.ts";
+
+const PM2 = createRequire(import.meta.url).resolve("pm2/bin/pm2");
+
+/** `pm2` runs a command, and `output` returns what all workers have printed. */
+export function usePm2(workerEnv: Readonly<Record<string, string>>) {
+  const home = mkdtempSync(join(tmpdir(), "hearsay-pm2-"));
+  // Without the last two, PM2 asks its makers' server for its latest version.
+  const quiet = { PM2_HOME: home, PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
+  const env = { PATH: process.env["PATH"], TMPDIR: home, ...workerEnv, ...quiet };
+  const pm2 = (...line: string[]) => promisify(execFile)(process.execPath, [PM2, ...line], { env });
+  const logs = join(home, "logs");
+  const output = () =>
+    readdirSync(logs)
+      .map((file) => readFileSync(join(logs, file)))
+      .join("\n");
+  onTestFinished(async () => {
+    await pm2("kill");
+    removeFolder(home);
+  });
+  return { pm2, output };
+}
