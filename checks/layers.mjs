@@ -46,7 +46,7 @@ export const library = {
     ["core/codec", "core/multicast"],
     [
       "core/directory",
-      ...protocols("membership", "swim", "detection", "discovery", "diagnosis"),
+      ...protocols("membership", "swim", "exits", "detection", "discovery", "diagnosis"),
       ...protocols("topics", "pubsub", "broadcast", "overlay"),
       ...protocols("maps", "crdt", "anti-entropy"),
       ...protocols("locks", "ownership"),

@@ -21,6 +21,7 @@ export type {
   DiscoveryCase,
   DiscoveryStage,
   DiscoverySubject,
+  StagedProcess,
   LatticeCase,
   LatticeReplica,
   LatticeSubject,

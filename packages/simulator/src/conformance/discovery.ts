@@ -18,10 +18,22 @@ export interface DiscoveryStage {
   connect(): Discovery;
   /** From now on the platform lists these `ip:7946`. A registry has no such function. */
   show?(addresses: readonly string[]): Promise<void> | void;
+  /** Starts a process, for a provider with `hasExited`. Others have no such function. */
+  spawn?(): Promise<StagedProcess> | StagedProcess;
   /** From now on the platform cannot be asked. */
   fail(): Promise<void> | void;
   /** Called after the case, also after one that has failed. */
   close?(): Promise<void> | void;
+}
+
+/** A running process on a stage. */
+export interface StagedProcess {
+  /** What `describeProcess` of its own provider has returned. */
+  readonly description: string;
+  /** Ends the process, and resolves when the platform knows it. */
+  kill(): Promise<void> | void;
+  /** Starts a new process in the place of the killed one: with its name, address or pod. */
+  replace(): Promise<StagedProcess> | StagedProcess;
 }
 
 /** Makes the providers under test. */
@@ -50,6 +62,8 @@ const RULES: readonly (readonly [string, (stage: DiscoveryStage) => Promise<void
   ["a provider that cannot know rejects, and does not say that there are none", checkFailure],
   ["of two nodes that enter a registry at once, one finds the other", checkRace],
   ["an entry in a registry expires", checkExpiry],
+  ["a killed process is reported as exited, and its neighbour and successor are not", checkExits],
+  ["an exit is not reported for a foreign description, or when the platform fails", checkDoubt],
 ];
 
 /** All rules of `Discovery`. */
@@ -107,6 +121,48 @@ async function checkExpiry(stage: DiscoveryStage): Promise<void> {
   for (let tries = 0; (await othersOf(provider, ANN)).length > 0; tries++) {
     if (tries === 10_000) throw new Error("an entry for 1 ms has outlasted 10,000 questions");
   }
+}
+
+async function checkExits(stage: DiscoveryStage): Promise<void> {
+  const provider = stage.connect();
+  if (provider.hasExited === undefined) return;
+  const [killed, neighbour] = [await spawnOn(stage), await spawnOn(stage)];
+  await provider.find(queryOf(ANN));
+  await expectRunning(provider, killed.description, "a running process");
+  await killed.kill();
+  for (let tries = 0; !(await provider.hasExited(killed.description, queryOf(ANN))); tries++) {
+    if (tries === 10_000) throw new Error("a killed process is not reported in 10,000 calls");
+    // A provider may answer from a cache that lookups refresh.
+    await provider.find(queryOf(ANN));
+  }
+  const successor = await killed.replace();
+  await expectRunning(provider, successor.description, "the successor of a killed process");
+  await expectRunning(provider, neighbour.description, "the neighbour of a killed process");
+}
+
+async function checkDoubt(stage: DiscoveryStage): Promise<void> {
+  const provider = stage.connect();
+  if (provider.hasExited === undefined) return;
+  const { description } = await spawnOn(stage);
+  await expectRunning(provider, "a description of another provider", "a foreign description");
+  await stage.fail();
+  await expectRunning(provider, description, "a process on a platform that has failed");
+}
+
+async function spawnOn(stage: DiscoveryStage): Promise<StagedProcess> {
+  if (stage.spawn === undefined) throw new Error("a provider with hasExited needs stage.spawn()");
+  return stage.spawn();
+}
+
+/** A rejection is no report either. */
+async function expectRunning(
+  provider: Discovery,
+  description: string,
+  what: string,
+): Promise<void> {
+  const ask = async (): Promise<unknown> => provider.hasExited?.(description, queryOf(ANN));
+  if ((await ask().catch(() => false)) === true)
+    throw new Error(`it has reported ${what} as exited`);
 }
 
 async function change(

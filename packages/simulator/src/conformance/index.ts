@@ -8,7 +8,12 @@
 export { arbiterConformance } from "./arbiter.ts";
 export type { ArbiterCase, ArbiterStage, ArbiterSubject } from "./arbiter.ts";
 export { discoveryConformance } from "./discovery.ts";
-export type { DiscoveryCase, DiscoveryStage, DiscoverySubject } from "./discovery.ts";
+export type {
+  DiscoveryCase,
+  DiscoveryStage,
+  DiscoverySubject,
+  StagedProcess,
+} from "./discovery.ts";
 export { latticeConformance } from "./lattice.ts";
 export type { LatticeCase, LatticeReplica, LatticeSubject } from "./lattice.ts";
 export { samplerConformance } from "./sampler.ts";

@@ -28,6 +28,12 @@ export interface DeploymentOptions {
    * @default "prompt"
    */
   readonly discovery?: "prompt" | "late" | "stale" | "failing";
+  /**
+   * Whether discovery reports the exit of an instance, as Kubernetes and the registry of one machine do, but DNS does
+   * not. An instance that the asker cannot reach is never reported, so a lost host is an isolated one.
+   * @default true
+   */
+  readonly reportsExits?: boolean;
   /** Options of each node. The deployment sets `name`, `bind` and `discovery`. @default none */
   readonly node?: Omit<CommonOptions, "bind" | "discovery">;
   /** The prefix of the instances' names: `app-1`, `app-2` and so on. @default "app" */
@@ -59,6 +65,7 @@ export const DEPLOYMENT_OPTIONS: OptionTable<DeploymentSettings> = optionTable<D
     grace,
     start: option.oneOf(["together", "slowly"], "together"),
     discovery: option.oneOf(["prompt", "late", "stale", "failing"], "prompt"),
+    reportsExits: option.boolean(true),
     node: option.rule("an object", (value) => typeof value === "object" && value !== null, {}),
     name: option.rule("a string", (value) => typeof value === "string" && value !== "", "app"),
   },

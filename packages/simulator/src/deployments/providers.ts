@@ -3,6 +3,7 @@
  * @module
  */
 import type { Discovery } from "../../../hearsay/src/core/kernel/index.ts";
+import type { VirtualCluster } from "../programs/index.ts";
 import type { DeploymentSettings } from "./deployment-options.ts";
 import type { VirtualInstance } from "./instance.ts";
 
@@ -14,10 +15,10 @@ const OUTAGE_MS = 10_000;
 
 /** The provider that `asker` uses. `instances` are all that have started so far. */
 export function providerFor(
-  kind: DeploymentSettings["discovery"],
+  { discovery: kind, reportsExits }: DeploymentSettings,
   asker: VirtualInstance,
   instances: readonly VirtualInstance[],
-  cluster: { now(): number; random(): number },
+  cluster: Pick<VirtualCluster, "now" | "random" | "links">,
 ): Discovery {
   const list = (addedAfterMs: number, removedAfterMs: number): string[] => {
     const now = cluster.now();
@@ -36,5 +37,21 @@ export function providerFor(
     stale: () => list(0, STALE_MS),
     failing: () => (cluster.now() < asker.startedAt + OUTAGE_MS ? fail() : list(0, 0)),
   };
-  return { name: "the virtual deployment", isRegistry: kind === "prompt", find: finders[kind] };
+  const listing = {
+    name: "the virtual deployment",
+    isRegistry: kind === "prompt",
+    listsAll: true,
+    find: finders[kind],
+  };
+  if (!reportsExits) return listing;
+  return {
+    ...listing,
+    describeProcess: () => asker.name,
+    hasExited: (name) => {
+      if (kind === "failing" && cluster.now() < asker.startedAt + OUTAGE_MS) return fail();
+      const lagMs = kind === "late" ? LAG_MS : 0;
+      const exitedAt = instances.find((instance) => instance.name === name)?.exitedAt ?? Infinity;
+      return exitedAt + lagMs <= cluster.now() && cluster.links.connects(asker.name, name);
+    },
+  };
 }

@@ -181,11 +181,11 @@ export class VirtualDeployment {
 
   async #start(address?: string): Promise<Instance> {
     const cluster = this.#cluster;
-    const { name, node, discovery: kind } = this.#settings;
+    const { name, node } = this.#settings;
     await cluster.sleep(this.#between(BOOT_MS));
     const instance = new Instance(cluster, `${name}-${this.#instances.length + 1}`);
     this.#instances.push(instance);
-    const discovery = providerFor(kind, instance, this.#instances, cluster);
+    const discovery = providerFor(this.#settings, instance, this.#instances, cluster);
     const bind = address === undefined ? {} : { bind: address };
     await instance.launch({ ...node, ...bind, discovery }, this.#program);
     return instance;

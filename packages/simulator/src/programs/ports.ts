@@ -34,6 +34,7 @@ export function virtualPorts(
     advertisable: (bound) => bound,
     transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly, onClosed),
     snapshots: (directory) => program.disk.directory(directory, loop),
+    process: (_, bound) => ({ token: `${run}`, socket: `${program.host.index}@${bound}` }),
     aead: virtualAead,
     nonces: new CountedNonces(run),
     keyOfSecret,

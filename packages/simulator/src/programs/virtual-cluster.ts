@@ -17,7 +17,7 @@
  * @module
  */
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Discovery, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
 import type {
   NodeOptions,
@@ -43,6 +43,7 @@ import { Runs } from "./runs.ts";
 import { Story } from "./story.ts";
 import { msOf, signedMsOf } from "./times.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
+import { VirtualRegistry } from "./virtual-registry.ts";
 import { VirtualPlatform } from "./virtual-platform.ts";
 
 /** Options of `VirtualCluster`. */
@@ -128,11 +129,7 @@ export class VirtualCluster {
   #closing: Promise<void> | undefined;
   #nodesMade = 0;
   /** Stands for every `discovery` that is given as text. */
-  readonly #all: Discovery = {
-    name: "the virtual cluster",
-    isRegistry: true,
-    find: () => this.#fleet.hosts.filter(({ alive }) => alive).map(({ address }) => address),
-  };
+  readonly #registry: VirtualRegistry;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: VirtualClusterOptions = {}) {
@@ -150,6 +147,7 @@ export class VirtualCluster {
       unknownName,
     });
     this.#fleet = fleet;
+    this.#registry = new VirtualRegistry(fleet);
     this.#runs = new Runs(fleet.timeline);
     this.#story = new Story(fleet.timeline, () => fleet.hosts);
     const loop = new EventLoop(fleet, new HostClock());
@@ -160,7 +158,8 @@ export class VirtualCluster {
   /**
    * Creates a node on a virtual machine that has the node's name. `start` opens virtual sockets. After `stop` or `kill`,
    * the next node of this name gets the same machine, with its address, clocks and disk. Seeds may be names of nodes. A
-   * `discovery` that is a text, such as `"auto"`, finds all nodes that run.
+   * `discovery` that is a string, such as `"auto"`, lists all running nodes, and reports killed processes to the nodes
+   * that can reach their machines.
    * @throws HearsayError `ERR_STATE` while a node of this name runs, and whatever `createNode` throws
    */
   createNode<Metadata = unknown>(options: NodeOptions<Metadata>): HearsayNode<Metadata> {
@@ -303,7 +302,7 @@ export class VirtualCluster {
   }
 
   /**
-   * Ends a node's process as `kill -9` does. The other nodes have to detect that. Open promises of the node reject with
+   * Ends a node's process as `kill -9` does. The other nodes detect that by timeouts, unless their discovery reports it. Open promises of the node reject with
    * `ERR_STATE`, and its program does not go on.
    */
   async kill(target: NodeOrName): Promise<void> {
@@ -412,10 +411,10 @@ export class VirtualCluster {
     return hosted;
   }
 
-  #resolve<Metadata>(options: NodeOptions<Metadata>): ResolvedNodeOptions {
+  #resolve<Metadata>(options: NodeOptions<Metadata>, machine = options?.name): ResolvedNodeOptions {
     const isPlatforms = typeof options?.discovery === "string";
     const resolved = resolveNodeOptions(
-      isPlatforms ? { ...options, discovery: this.#all } : options,
+      isPlatforms ? { ...options, discovery: this.#registry.providerFor(machine) } : options,
     );
     if (resolved.transport !== undefined) {
       throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
@@ -452,7 +451,7 @@ export class VirtualCluster {
       const findsAll = given.name === undefined && !given.seeds?.length;
       const discovery = given.discovery ?? (findsAll ? "auto" : undefined);
       const options = { ...given, name: given.name ?? name, ...(discovery && { discovery }) };
-      return this.#nodeOn(hosted, options, this.#resolve(options));
+      return this.#nodeOn(hosted, options, this.#resolve(options, name));
     };
     const sharedNode = (): HearsayNode => {
       checkAlive();
@@ -474,7 +473,10 @@ export class VirtualCluster {
       unheard: ({ cause }) => this.#runs.fail(cause),
     };
     const node = this.#construct(globals, options, resolved, ports);
-    const latest = new LatestNode(node, () => new HearsayNode(this.#resolve(options), ports));
+    const latest = new LatestNode(
+      node,
+      () => new HearsayNode(this.#resolve(options, host.name), ports),
+    );
     hosted.latest = latest;
     this.#machines.set(node, host.name);
     this.#story.follow(node);

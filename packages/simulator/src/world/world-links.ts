@@ -182,6 +182,12 @@ export class WorldLinks {
     });
   }
 
+  /** Whether streams pass between two nodes now, in both directions. */
+  connects(one: string, other: string): boolean {
+    const [a, b] = [this.#around.indexOf(one), this.#around.indexOf(other)];
+    return this.#network.carriesStreams(a, b) && this.#network.carriesStreams(b, a);
+  }
+
   /** Ends all faults, and restores the first latency. */
   calm(): void {
     this.#network.calm();

@@ -60,6 +60,18 @@ export interface UnencryptedNode {
   readonly hasOwnTransport: boolean;
 }
 
+/** What the host knows about the process of a node, and about other processes. No part contains `/`. @internal */
+export interface HostProcess {
+  /** Unique among all nodes ever. @default 64 random bits */
+  readonly token?: string;
+  /** Identifies the node's address on its kernel: no two nodes have the same at once. @default unknown */
+  readonly socket?: string;
+  /** Describes the process for `hasExited` of another process. @default unknown */
+  readonly kernel?: string;
+  /** Whether the process with this `kernel` has certainly exited. */
+  hasExited?(kernel: string): boolean;
+}
+
 /** All that a node needs from its platform. */
 export interface Ports {
   readonly clock: Clock;
@@ -85,6 +97,10 @@ export interface Ports {
    * handles the signal. @default there are no signals
    */
   readonly onSignal?: (close: () => void, isByDefault: boolean) => () => void;
+  /** Describes the process of a node that announces `address`. `bound` is `undefined` for a transport of the program. @internal */
+  readonly process?: (address: Address, bound: Address | undefined) => HostProcess;
+  /** Calls `last` just before the process exits, until the returned function is called. @internal */
+  readonly onExit?: (last: () => void) => () => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;
   /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */

@@ -11,6 +11,7 @@
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
+import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
 import { Emitter } from "../events/emitter.ts";
@@ -51,6 +52,7 @@ export class Lifecycle implements ShutdownNode {
   #starting: Promise<void> | undefined;
   #hasRun = false;
   #removeSignalHandlers: (() => void) | undefined;
+  #removeExitHandler: (() => void) | undefined;
 
   constructor(options: Options, ports: Ports) {
     this.#options = options;
@@ -200,6 +202,11 @@ export class Lifecycle implements ShutdownNode {
     const { driver, machine, handler, seeds, warnings } = running;
     const { advertise, discovery, logger, transport, wire } = this.#options;
     driver.start(machine, handler);
+    running.exits.name(true);
+    this.#removeExitHandler = this.#ports.onExit?.(() => {
+      running.exits.announceExit();
+      void driver.stop();
+    });
     const { name, address } = machine;
     logger.info({ name, bound, address }, "node started");
     if (wire.encryption?.verifyOutgoing !== true) {
@@ -258,12 +265,18 @@ export class Lifecycle implements ShutdownNode {
     running?.seeds.stop();
     // Before the sockets close: a timer of a subsystem would find no node.
     this.subsystems.close(stopped());
+    this.#removeExitHandler?.();
+    // Only now: the node's leases have ended, and it handles no further input.
+    running?.exits.announceExit();
     await this.#driver?.stop();
   }
 
   #onEvent(engine: Engine, event: NodeEvent): void {
     if (engine.settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
+    if (event.type === "processWanted") {
+      return void this.#running?.exits.check((event as ProcessWanted).process);
+    }
     if (this.subsystems.deliver(event)) return;
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);

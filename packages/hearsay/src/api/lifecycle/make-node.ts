@@ -11,6 +11,7 @@ import {
   HEARTBEAT_CHANNEL,
   HeartbeatDetection,
 } from "../../protocols/membership/detection/index.ts";
+import { Exits } from "../../protocols/membership/exits/index.ts";
 import { Directory } from "../../core/directory/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { areSerfs, Membership } from "../../protocols/membership/swim/index.ts";
@@ -162,7 +163,8 @@ export function makeNode(
   const channels = new Channels(peers);
   const { probeIntervalMs } = configs.membership;
   const agreement = new AgreementProtocol({ name, peers, probeIntervalMs });
-  all.push(channels, agreement);
+  const hasDiscovery = blueprint.isForming === true;
+  all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);

@@ -9,6 +9,7 @@ import type { Channels } from "../../protocols/messages/channels/index.ts";
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
 import type { NodeMachine } from "../../core/composition/index.ts";
 import type { HeartbeatDetection } from "../../protocols/membership/detection/index.ts";
+import { EXITS_TENANT } from "../../protocols/membership/exits/index.ts";
 import type { Directory } from "../../core/directory/index.ts";
 import { Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, HearsayError, Rng } from "../../core/kernel/index.ts";
@@ -31,6 +32,7 @@ import type { NodeWire } from "./node-wire.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { BootstrapRunner } from "../discovery/bootstrap-runner.ts";
+import { ExitWitnesses } from "../discovery/exit-witnesses.ts";
 import type { Troubles } from "../events/troubles.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "../rings/readiness.ts";
@@ -60,6 +62,7 @@ export interface RunningNode {
   readonly detection: HeartbeatDetection | undefined;
   readonly serf: SerfLayer | undefined;
   readonly seeds: SeedSource;
+  readonly exits: ExitWitnesses;
   /** Names of the application's own tenants. */
   readonly ownTenants: readonly string[];
   /** To be reported as trouble when it starts. */
@@ -126,6 +129,14 @@ export function compose(
       : recordedNode(blueprint, hooks, tenants, recording, ports.rng);
   const { machine, membership, messaging, ...others } = made;
   const seeds = seedSourceOf(options, ports, made, driver, host);
+  const exits = new ExitWitnesses({
+    ...ports,
+    provider: options.discovery,
+    bound: options.transport === undefined ? bound : undefined,
+    address,
+    command: (command) => driver.command(EXITS_TENANT, command),
+    trouble: (key, error) => host.troubles.reportThrottled(`discovery ${key}`, () => error),
+  });
   return {
     epoch,
     driver,
@@ -136,6 +147,7 @@ export function compose(
     messaging,
     ...others,
     seeds,
+    exits,
   };
 }
 

@@ -47,7 +47,8 @@ export function makeOwnership(
     aloneAfterMs,
     emit: (event) => host.emit(event),
     changed: () => {
-      const { driver, directory } = host.running ?? {};
+      const { driver, directory, exits } = host.running ?? {};
+      exits?.name(false);
       if (discovery !== undefined && readiness.by === "joined" && directory !== undefined) {
         driver?.command(directory.name, { type: "survey" });
       }

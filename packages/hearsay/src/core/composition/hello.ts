@@ -27,6 +27,8 @@ export interface Hello {
    * a frame of its own, and close the link.
    */
   readonly opening?: Uint8Array | undefined;
+  /** Whether the node reads messages about processes. False before 0.4. */
+  readonly watchesProcesses?: boolean;
 }
 
 interface HelloRecord {
@@ -36,6 +38,7 @@ interface HelloRecord {
   readonly channels: string;
   readonly hasSessions: boolean;
   readonly opening: Uint8Array | undefined;
+  readonly watchesProcesses: boolean;
 }
 
 /** Channels in a hello: the letters from a to z and from A to E. */
@@ -54,6 +57,7 @@ const HELLO: Field<HelloRecord> = record<HelloRecord>({
   channels: text(MAX_CHANNELS),
   hasSessions: bool(),
   opening: bytes(MAX_OPENING_BYTES),
+  watchesProcesses: bool(),
 });
 
 export function writeHello(hello: Hello): Uint8Array {
@@ -64,6 +68,7 @@ export function writeHello(hello: Hello): Uint8Array {
     channels: formatChannels(hello.channels),
     hasSessions: hello.hasSessions ?? false,
     opening: hello.opening,
+    watchesProcesses: hello.watchesProcesses ?? false,
   };
   const written = new Uint8Array(HELLO.sizeOf(value));
   HELLO.write(new Writer(written, 0), value);
@@ -72,10 +77,10 @@ export function writeHello(hello: Hello): Uint8Array {
 
 /** @throws DecodeError when the bytes are not a hello with a name and an address */
 export function readHello(frame: Uint8Array): Hello {
-  const { name, ip, port, channels, hasSessions, opening } = HELLO.read(new Reader(frame));
+  const { name, ip, port, channels, ...features } = HELLO.read(new Reader(frame));
   const address = formatAddress(ip, port);
   if (name === "" || address === undefined || port === 0) {
     throw new DecodeError("malformed", "a hello without a name or an address");
   }
-  return { name, address, channels: parseChannels(channels), hasSessions, opening };
+  return { name, address, channels: parseChannels(channels), ...features };
 }

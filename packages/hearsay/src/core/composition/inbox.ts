@@ -127,7 +127,8 @@ export class Inbox {
   /** A message on a link, outside a packet. Only tenants with a channel send those. */
   #readLinked(peer: PeerId, bytes: Uint8Array): void {
     const { tenant, type } = this.#registry.claim(bytes, 0, bytes.length);
-    if (this.#tenants[tenant]?.wire.channel === undefined) {
+    const wire = this.#tenants[tenant]?.wire;
+    if (wire?.channel === undefined && wire?.watchesProcesses !== true) {
       throw new DecodeError("misplacedType", `${type.type} does not travel on links`);
     }
     const message = type.decode(bytes, type.prefix.length, bytes.length);

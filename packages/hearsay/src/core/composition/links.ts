@@ -37,6 +37,7 @@ export interface LinksSelf {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
+  readonly watchesProcesses: boolean;
 }
 
 /** Events of a link. */
@@ -91,6 +92,7 @@ interface Link {
   peer: PeerId | undefined;
   channels: ChannelSet;
   hasSessions: boolean;
+  watchesProcesses: boolean;
   up: boolean;
   upAt: Instant;
   backlogBytes: number;
@@ -158,6 +160,11 @@ export class Links implements StreamOwner {
   /** Whether the link is up, and its other end is a node of 0.1 or 0.2. */
   lacksSessions(peer: PeerId): boolean {
     return this.isUp(peer) && !this.hasSessions(peer);
+  }
+
+  /** Whether the other end of the link reads messages about processes. */
+  watchesProcesses(peer: PeerId): boolean {
+    return this.byPeer.get(peer)?.watchesProcesses === true;
   }
 
   isDialed(peer: PeerId): boolean {
@@ -318,6 +325,7 @@ export class Links implements StreamOwner {
   #onHello(link: Link, hello: Hello): void {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
+    link.watchesProcesses = hello.watchesProcesses === true;
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
@@ -423,6 +431,7 @@ export class Links implements StreamOwner {
       peer: undefined,
       channels: NO_CHANNELS,
       hasSessions: false,
+      watchesProcesses: false,
       up: false,
       upAt: NEVER,
       backlogBytes: 0,

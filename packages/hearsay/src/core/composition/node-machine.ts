@@ -74,6 +74,8 @@ export class NodeMachine {
   readonly #peers: PeerTable;
   readonly #tenants: readonly Tenant[];
   readonly #names: readonly string[];
+  /** Index of the tenant with `watchesProcesses`, or -1. */
+  readonly #watcher: number;
   readonly #call: NodeCall;
   private readonly inbox: Inbox;
   private readonly outbox: Outbox;
@@ -96,7 +98,9 @@ export class NodeMachine {
     const expectedLinks = (): number => Math.min(this.sessions.routes.members.size, maxLinks);
     const streams = new Streams(config, registry, call, expectedLinks);
     const exchanges = new Exchanges(tenants, streams, call);
-    const links = new Links(config, { name, address, channels }, peers, streams, call, {
+    this.#watcher = tenants.findIndex(({ wire }) => wire.watchesProcesses === true);
+    const self = { name, address, channels, watchesProcesses: this.#watcher >= 0 };
+    const links = new Links(config, self, peers, streams, call, {
       up: (peer) => this.#onLink({ type: "linkUp", peer }),
       down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
       notifyHolder: (holder, input) => this.#notifyHolder(holder, input),
@@ -318,10 +322,20 @@ export class NodeMachine {
     for (const [i, { wire }] of this.#tenants.entries()) {
       if (wire.channel !== undefined) this.#call.deliver(i, input);
     }
+    this.#notifyWatcher(input);
+  }
+
+  #notifyWatcher(input: LinkInput): void {
+    if (this.#watcher < 0) return;
+    if (input.type !== "linkUp") return this.#call.deliver(this.#watcher, input);
+    const watchesProcesses = this.links.watchesProcesses(input.peer);
+    this.#call.deliver(this.#watcher, { ...input, watchesProcesses });
   }
 
   #notifyHolder(holder: number, input: LinkInput): void {
+    if (holder === SESSIONS && input.type === "linkDown") this.#notifyWatcher(input);
     if (holder === SESSIONS) this.sessions.handleLink(input, false);
+    else if (holder === this.#watcher && holder >= 0) this.#notifyWatcher(input);
     else if (holder !== TCP_FALLBACK) this.#call.deliver(holder, input);
     else if (input.type === "linkUp") this.fallback.linkUp(input.peer);
     else if (input.type === "linkDown") this.fallback.linkDown(input.peer);

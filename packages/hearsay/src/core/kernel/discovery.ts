@@ -45,6 +45,21 @@ export interface Discovery {
    * `node.ready()`, but a ring with an explicit policy waits for them.
    */
   overdue?(): readonly string[];
+  /**
+   * Describes this process in at most 160 bytes, so that `hasExited` of another instance can judge
+   * it. While it returns `undefined`, the node calls it once more, just before it is ready.
+   */
+  describeProcess?(): string | undefined;
+  /**
+   * Whether the process with this description has certainly exited. Its locks then pass to others
+   * at once, so a wrong `true` breaks mutual exclusion. Return false when in doubt: for a process
+   * that is unreachable or merely unlisted, and for a description in another provider's format.
+   * After a link to the process has ended, the node calls this repeatedly, at first within ms.
+   */
+  hasExited?(
+    description: string,
+    options: Pick<DiscoveryQuery, "signal">,
+  ): boolean | PromiseLike<boolean>;
   /** The node ends: a registry removes its entry. */
   withdraw?(query: DiscoveryQuery): void | PromiseLike<void>;
 }

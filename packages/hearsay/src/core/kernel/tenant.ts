@@ -119,6 +119,11 @@ export interface TenantWire<M extends Message = Message> {
   readonly isPaced?: boolean;
   /** For a tenant that posts messages: see `SessionEffects`. */
   readonly sessions?: SessionUse;
+  /**
+   * Marks the tenant that tracks which process each peer is. It uses links without a channel, and
+   * gets `linkDown` for the failed dials of sessions too. @internal
+   */
+  readonly watchesProcesses?: boolean;
   /** Limits of its gossip queue. @default those of the composition's option `queue` */
   readonly queue?: QueueLimits | undefined;
 }
@@ -182,7 +187,12 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
   | { readonly type: "news"; readonly waiting: boolean }
   | ExchangeInput
   /** A link (a persistent stream) to `peer` has finished its handshake. */
-  | { readonly type: "linkUp"; readonly peer: PeerId }
+  | {
+      readonly type: "linkUp";
+      readonly peer: PeerId;
+      /** The peer has a tenant with `watchesProcesses`. Only such a tenant gets this field. @internal */
+      readonly watchesProcesses?: boolean;
+    }
   | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
   /** Once after `awaitLink`: the link to `peer` has drained. */
   | { readonly type: "linkFree"; readonly peer: PeerId };
@@ -295,6 +305,10 @@ export type NodeSignal =
       readonly peer: PeerId;
       readonly reason: "failed" | "left" | "moved" | "forgotten";
     }
+  /** A member has become suspect. */
+  | { readonly type: "peerSuspected"; readonly peer: PeerId }
+  /** This node has a new incarnation. `peer` is this node. */
+  | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }
   /** The peer answered over TCP but not over UDP; or UDP works again. */
   | { readonly type: "packetsLost"; readonly peer: PeerId }
@@ -349,7 +363,15 @@ export type NodeSignal =
    * The process has certainly exited. `peer` is the member that it was, or `NO_PEER` if no member
    * is known to be that process.
    */
-  | { readonly type: "processExited"; readonly peer: PeerId; readonly process: string }
+  | {
+      readonly type: "processExited";
+      readonly peer: PeerId;
+      readonly process: string;
+      /** With a `peer`: the last known incarnation of the process. */
+      readonly incarnation?: number;
+      /** With a `peer`: whether the process left the cluster before it exited. */
+      readonly hasLeft?: boolean;
+    }
   /** The overlay of this name has added or removed the peer as a neighbour. */
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };

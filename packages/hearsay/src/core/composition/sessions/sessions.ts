@@ -170,6 +170,9 @@ export class Sessions {
     if (!this.#isUsed) return;
     const { peer } = signal;
     if (signal.type === "peerUp") this.routes.members.add(peer);
+    if (signal.type === "processExited" && peer !== NO_PEER) {
+      this.#deferred.push(() => this.#onDeath(peer));
+    }
     if (signal.type !== "peerDown") return;
     this.routes.members.delete(peer);
     // A member that leaves finishes its work first.

@@ -39,6 +39,8 @@ export function reasonWords(reason: Reason): string {
       return `suspected by ${reason.by}${confirmed(reason.confirmedBy)}, not refuted within ${seconds(reason.timeoutMs)}`;
     case "declaredDead":
       return `${reason.by} declared it dead (${source(reason.from)})`;
+    case "exited":
+      return "its process has exited";
     case "left":
       return `it left the cluster (${source(reason.from)})`;
     case "leaving":

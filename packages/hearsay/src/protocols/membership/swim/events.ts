@@ -34,7 +34,7 @@ export type MemberEvent =
   | MemberEventOf<"update">
   /** A member has left on purpose. */
   | MemberEventOf<"leave">
-  /** A suspect has not refuted in time: it is dead. */
+  /** A member is dead: it has not refuted a suspicion in time, or its process has exited. */
   | MemberEventOf<"fail">;
 
 /** Another node uses the name of a living member. The member stays, and neither node is stopped. */

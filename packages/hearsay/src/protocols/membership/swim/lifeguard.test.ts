@@ -269,9 +269,13 @@ describe("plain SWIM, taken apart", () => {
       "alive a@101 to peer d",
       "alive a@101 to peer b",
       "event update a",
+      "signal incarnationRaised",
       '{"type":"tagsSet","id":1}',
     ]);
-    expect(hands.tell("a", "b", suspect("c", "b"))).toEqual(["event suspect c"]);
+    expect(hands.tell("a", "b", suspect("c", "b"))).toEqual([
+      "signal peerSuspected",
+      "event suspect c",
+    ]);
   });
 });
 

@@ -265,6 +265,7 @@ describe("probing", () => {
       `at ${pingedAt + 1000}`,
       "abort",
       `offer suspect ${target}@100 by a ×4 as ${target}`,
+      "signal peerSuspected",
       `event suspect ${target}`,
     ]);
     const failed = hands.until("a", pingedAt + 5000).filter((line) => /dead|fail/.test(line));
@@ -314,7 +315,11 @@ describe("probing", () => {
       node: "b",
       from: "a",
     });
-    expect(hands.gossip("a", "b")).toEqual(["offer alive b@101 ×4 as b", "event alive b"]);
+    expect(hands.gossip("a", "b")).toEqual([
+      "offer alive b@101 ×4 as b",
+      "event alive b",
+      "signal incarnationRaised",
+    ]);
     expect(hands.gossip("b", "a")).toEqual(["offer alive b@101 ×4 as b", "event alive b"]);
     expect(hands.view("a")).toEqual(["a alive@100", "b alive@101"]);
   });
@@ -472,6 +477,7 @@ describe("tags", () => {
     expect(hands.command("a", { type: "setTags", id: 1, tags })).toEqual([
       "offer alive a@101 ×4 as a",
       "event update a",
+      "signal incarnationRaised",
     ]);
     expect(hands.gossip("a", "b")).toEqual(["offer alive a@101 ×4 as a", "event update a"]);
     expect([...(hands.node("b").membership.member("a")?.tags ?? [])]).toEqual([["role", "db"]]);

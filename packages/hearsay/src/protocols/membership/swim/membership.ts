@@ -453,7 +453,11 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     }
     if (wasLate || !this.#handleFastPath(input, now, rng)) {
       this.claims.hasSentOwnClaim = false;
+      const { incarnation } = this;
       this.#dispatch(input, now, rng);
+      if (this.incarnation !== incarnation) {
+        effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
+      }
       this.#settleCommands(now);
       this.healer.reconsider(now, rng);
       this.claims.releaseForgotten();
@@ -582,9 +586,13 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #handleSignal(signal: NodeSignal, now: Instant): void {
     if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
-    if (signal.type !== "backlog") return;
+    if (signal.type !== "backlog" && signal.type !== "processExited") return;
     const member = this.table.byPeer(signal.peer);
     if (member === undefined) return;
+    if (signal.type === "processExited") {
+      const { incarnation = 0, hasLeft = false } = signal;
+      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
+    }
     if (signal.isStale === true)
       this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
     else this.pinger.fetchNews(member);

@@ -92,6 +92,8 @@ export type Reason =
     }
   /** Another node has declared it dead. */
   | { readonly type: "declaredDead"; readonly by: string; readonly from: Informant }
+  /** Its process has certainly exited. */
+  | { readonly type: "exited" }
   /** It has announced its leave. */
   | { readonly type: "left"; readonly from: Informant }
   /** This node leaves. */

@@ -94,6 +94,7 @@ describe("suspect", () => {
     const scene = new ClaimsScene();
     expect(scene.suspect("b", 1, "c")).toEqual([
       "spread suspect b@1 by c",
+      "signal peerSuspected b",
       "event suspect b (accused)",
     ]);
     expect(scene.wait(3999)).toEqual([]);
@@ -149,6 +150,7 @@ describe("suspect", () => {
     const round = failedRound({ seq: 7 as ProbeSeq, relays: [c] });
     expect(scene.act((claims) => claims.handleUnreachable(b, round))).toEqual([
       "spread suspect b@1 by a",
+      "signal peerSuspected b",
       "event suspect b (probeFailed)",
     ]);
     const { incarnation: _, ...facts } = round;
@@ -168,6 +170,7 @@ describe("suspect", () => {
     const scene = new ClaimsScene();
     expect(scene.rumour("b", 1, "dead")).toEqual([
       "spread suspect b@1 by a",
+      "signal peerSuspected b",
       "event suspect b (toldByState)",
     ]);
     expect(scene.events.at(-1)?.reason).toEqual({

@@ -9,6 +9,7 @@
  *              suspect or dead in a state         suspect
  *     dead     the suspicion expires              dead
  *              another member declares it dead    dead
+ *              its process has exited             dead
  *              by the member or an operator       left
  *     any      a wrong claim about this node      is refuted, with a higher incarnation
  *
@@ -407,6 +408,19 @@ export class Claims implements SuspicionEffects {
     this.#fail(member, claim, reason);
   }
 
+  /** The member's process has certainly exited. It has made no claim above `last`. */
+  handleExited(member: Member, last: Incarnation, hasLeft: boolean): void {
+    if (member.state === "left" || (member.state === "dead" && !hasLeft)) return;
+    const { name: node, address } = member;
+    const incarnation = Math.max(member.incarnation, last) as Incarnation;
+    if (hasLeft) {
+      const claim = { type: "dead", incarnation, node, from: node } as const;
+      return this.handleDead(claim, { via: "gossip", address });
+    }
+    const claim = { type: "dead", incarnation, node, from: this.#local.member.name } as const;
+    this.#fail(member, claim, { type: "exited" });
+  }
+
   /** Another member has declared it dead, or it says itself that it leaves. */
   handleDead(claim: Dead, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
@@ -596,6 +610,7 @@ export class Claims implements SuspicionEffects {
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.living, this.#call.now);
     this.#spread(claim);
+    this.#call.effects.signal({ type: "peerSuspected", peer: member.peer });
     this.#emit("suspect", member, reason);
   }
 

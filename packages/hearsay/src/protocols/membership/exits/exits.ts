@@ -1,0 +1,465 @@
+/**
+ * Collects and spreads evidence that a process has exited.
+ *
+ *     a link ends, a dial fails,           the kernel, the provider ──┐
+ *     a member is suspect,        ─ ask ─▶ other members ─────────────┤
+ *     a tenant misses a process            the next owner of its port ┼─▶ processExited
+ *                                          the process itself ────────┘
+ *
+ * Everything on the left is only a reason to ask. Evidence is about a process id, because names and
+ * addresses are reused. Nodes exchange their ids whenever a link opens between them.
+ * @see Falcon (Leners et al., SOSP 2011); docs/protocols/exits.md
+ * @module
+ */
+import {
+  assertNever,
+  Deadlines,
+  earlier,
+  later,
+  NEVER,
+  NO_CHANNELS,
+  NO_PEER,
+  RESPONSE_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../../core/kernel/index.ts";
+import { Inquiries } from "./inquiries.ts";
+import { areRivals } from "./process-id.ts";
+import { EXITS_MESSAGES } from "./wire.ts";
+import type { ExitNotice, ExitsMessage, Introduction } from "./wire.ts";
+
+export type ExitsCommand =
+  /** Sets the id of this node's process, once. */
+  | { readonly type: "name"; readonly process: string }
+  /** The kernel or the discovery provider has confirmed an exit. */
+  | { readonly type: "confirm"; readonly process: string }
+  /** Announces this node's exit. The host must give the node no input after this one. */
+  | { readonly type: "announce" };
+
+/** Asks the host for evidence. The host answers with `confirm`, or not at all. */
+export interface ProcessWanted {
+  readonly type: "processWanted";
+  readonly process: string;
+}
+
+/** What this machine reads of membership. */
+export interface ExitsMembers {
+  readonly local: { readonly peer: PeerId; readonly incarnation: number; readonly state: string };
+  member(name: string): MemberRow | undefined;
+}
+
+interface MemberRow {
+  readonly peer: PeerId;
+  readonly incarnation: number;
+  readonly state: string;
+}
+
+/** A peer that reads these messages. */
+interface Contact {
+  /** The process that last introduced itself as this peer; empty if none has. */
+  process: string;
+  /** Membership claims up to this incarnation are from `process` or from its predecessors. */
+  incarnation: number;
+  /** Whether `process` has introduced itself on the latest link. If not, a successor may have opened it. */
+  isCurrent: boolean;
+  isLinked: boolean;
+}
+
+type Received = Extract<TenantInput<ExitsMessage>, { readonly type: "message" }>;
+type Effects = TenantEffects<ExitsMessage>;
+
+/**
+ * Exited processes that a node remembers. The oldest is forgotten, and must then be confirmed again.
+ */
+const MAX_EXITED = 1024;
+/** Members that each node passes new evidence to, and that it asks: memberlist's `GossipNodes`. */
+const FAN_OUT = 3;
+/**
+ * Evidence can overtake the last messages on the link of an exited process. It takes effect when
+ * the link has ended, or after this time.
+ */
+const DRAIN_MS = 100;
+
+/** A node that knows the processes of fewer members opens a link to others, only to exchange ids. */
+const ENOUGH_CONTACTS = 8;
+
+export const EXITS_TENANT = "hearsay.exits";
+
+const WIRE: TenantWire<ExitsMessage> = /* @__PURE__ */ wiring({
+  messages: EXITS_MESSAGES,
+  watchesProcesses: true,
+});
+
+export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
+  readonly name: string = EXITS_TENANT;
+  readonly wire: TenantWire<ExitsMessage> = WIRE;
+  readonly #peers: Peers;
+  readonly #members: ExitsMembers;
+  readonly #meetsMembers: boolean;
+  /** Empty until the command `name`. */
+  private own = "";
+  private readonly contacts = new Map<PeerId, Contact>();
+  /** Oldest first. */
+  private readonly exited = new Map<string, ExitNotice>();
+  private readonly inquiries = new Inquiries();
+  /** Exited processes whose link is still open. */
+  private readonly draining = new Deadlines<string>();
+  private readonly suspects = new Set<PeerId>();
+  private suspectsAt: Instant = NEVER;
+  /** New members. Those that no other tenant has linked to by `meetAt` are dialed. */
+  private readonly newcomers = new Set<PeerId>();
+  private meetAt: Instant = NEVER;
+  /** Peers whose link this tenant holds until they have introduced themselves. */
+  private readonly meetings = new Set<PeerId>();
+
+  /** @param meetsMembers whether to exchange ids also with members that no other tenant talks to */
+  constructor(peers: Peers, members: ExitsMembers, meetsMembers: boolean) {
+    this.#meetsMembers = meetsMembers;
+    this.#peers = peers;
+    this.#members = members;
+  }
+
+  get deadline(): Instant {
+    const { inquiries, draining, suspectsAt, meetAt } = this;
+    return earlier(earlier(inquiries.deadline, draining.next), earlier(suspectsAt, meetAt));
+  }
+
+  handle(
+    input: TenantInput<ExitsMessage, ExitsCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const call = { now, rng, effects };
+    switch (input.type) {
+      case "command":
+        return this.#onCommand(input.command, call);
+      case "message":
+        return this.#onMessage(input, call);
+      case "signal":
+        return this.#onSignal(input.signal, call);
+      case "linkUp":
+        return this.#onLinkUp(input.peer, input.watchesProcesses === true, call);
+      case "linkDown":
+        return this.#onLinkDown(input.peer, call);
+      case "timeout":
+        return this.#onTimeout(call);
+      default:
+    }
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #onCommand(command: ExitsCommand, call: Call): void {
+    switch (command.type) {
+      case "name":
+        this.own = command.process;
+        this.#introduceToAll(call);
+        if (this.newcomers.size > 0) this.meetAt = later(call.now, RESPONSE_MS);
+        return call.effects.signal({
+          type: "processNamed",
+          peer: this.#members.local.peer,
+          process: this.own,
+        });
+      case "confirm":
+        return this.#learn(noticeOf(command.process), NO_PEER, call);
+      case "announce":
+        return this.#announce(call);
+      default:
+        assertNever(command);
+    }
+  }
+
+  #onMessage({ message, peer, from, carrier }: Received, call: Call): void {
+    if (message.process === "") return call.effects.drop("malformed");
+    switch (message.type) {
+      case "introduction":
+        return this.#onIntroduction(message, peer, carrier === "link", call);
+      case "exitNotice":
+        return this.#learn(message, peer, call);
+      case "exitQuestion":
+        return this.#onQuestion(message.process, peer, from, call);
+      default:
+        assertNever(message);
+    }
+  }
+
+  #onSignal(signal: NodeSignal, call: Call): void {
+    const { peer } = signal;
+    switch (signal.type) {
+      case "processMissing":
+        if (!this.exited.has(signal.process)) this.#search(signal.process, call);
+        else if (this.draining.get(signal.process) === NEVER) this.#report(signal.process, call);
+        return;
+      case "incarnationRaised":
+        return this.#introduceToAll(call);
+      case "peerSuspected":
+        if (!this.contacts.has(peer)) return;
+        this.suspects.add(peer);
+        this.suspectsAt = earlier(this.suspectsAt, later(call.now, RESPONSE_MS));
+        return this.#search((this.contacts.get(peer) as Contact).process, call);
+      case "peerUp":
+        // The peer has missed the incarnations since this node declared it dead.
+        if (this.own !== "" && this.contacts.get(peer)?.isLinked === false) {
+          call.effects.send(peer, this.#introduction());
+        }
+        if (!this.#meetsMembers) return;
+        this.newcomers.add(peer);
+        if (this.own !== "") this.meetAt = earlier(this.meetAt, later(call.now, RESPONSE_MS));
+        return;
+      case "peerDown":
+        this.newcomers.delete(peer);
+        this.#endMeeting(peer, call);
+        if (signal.reason === "moved" || signal.reason === "forgotten") this.#forgetUnlinked(peer);
+        return;
+      default:
+    }
+  }
+
+  #onTimeout(call: Call): void {
+    const { now, effects } = call;
+    if (this.meetAt <= now) this.#meet(call);
+    if (this.suspectsAt <= now) this.#searchSuspects(call);
+    for (let id = this.draining.takeDue(now); id !== undefined; id = this.draining.takeDue(now)) {
+      this.#report(id, call);
+    }
+    for (let id = this.inquiries.takeDue(now); id !== undefined; id = this.inquiries.takeDue(now)) {
+      effects.notify<ProcessWanted>({ type: "processWanted", process: id });
+    }
+  }
+
+  // Which process each peer is.
+
+  #meet({ rng, effects }: Call): void {
+    const unknown = [...this.newcomers].filter((peer) => {
+      const contact = this.contacts.get(peer);
+      const isKnown =
+        contact !== undefined && (contact.isLinked || !this.exited.has(contact.process));
+      return !isKnown && this.#peers.channelsOf(peer) !== NO_CHANNELS;
+    });
+    this.newcomers.clear();
+    this.meetAt = NEVER;
+    const known = [...this.contacts.keys()].filter((peer) => this.#isLiving(peer)).length;
+    while (known + this.meetings.size < ENOUGH_CONTACTS && unknown.length > 0) {
+      const [peer] = unknown.splice(rng.below(unknown.length), 1) as [PeerId];
+      this.meetings.add(peer);
+      effects.link(peer);
+    }
+  }
+
+  #endMeeting(peer: PeerId, { effects }: Call): void {
+    if (this.meetings.delete(peer)) effects.unlink(peer);
+  }
+
+  #onLinkUp(peer: PeerId, watchesProcesses: boolean, call: Call): void {
+    if (!watchesProcesses) {
+      this.#endMeeting(peer, call);
+      return this.#forget(peer);
+    }
+    const known = this.contacts.get(peer);
+    if (known === undefined) this.#peers.retain(peer);
+    const contact = known ?? { process: "", incarnation: 0, isCurrent: false, isLinked: true };
+    contact.isLinked = true;
+    contact.isCurrent = false;
+    this.contacts.set(peer, contact);
+    if (this.own !== "") call.effects.sendLinked(peer, this.#introduction());
+  }
+
+  /** Also called when a dial has failed. */
+  #onLinkDown(peer: PeerId, call: Call): void {
+    this.#endMeeting(peer, call);
+    const contact = this.contacts.get(peer);
+    if (contact === undefined) return;
+    const { process, isLinked: wasLinked } = contact;
+    contact.isLinked = false;
+    if (this.draining.delete(process)) this.#report(process, call);
+    else this.#inquire(process, wasLinked, call);
+    if (this.#rowOf(peer) === undefined) this.#forget(peer);
+  }
+
+  #onIntroduction(
+    { process, incarnation }: Introduction,
+    peer: PeerId,
+    isOnLink: boolean,
+    call: Call,
+  ): void {
+    const contact = this.contacts.get(peer);
+    if (contact === undefined || this.exited.has(process)) return;
+    if (contact.process === process) {
+      contact.incarnation = Math.max(contact.incarnation, incarnation);
+    }
+    // A datagram may be late, and its address does not prove the sender's name.
+    if (!isOnLink) return;
+    if (contact.process !== process) {
+      // Only the process that has the socket now can confirm that the other has exited.
+      for (const { process: other } of this.contacts.values()) {
+        if (!areRivals(process, other) || this.exited.has(other)) continue;
+        call.effects.send(peer, { type: "exitQuestion", process: other });
+      }
+      contact.process = process;
+      contact.incarnation = incarnation;
+    }
+    contact.isCurrent = true;
+    this.#endMeeting(peer, call);
+  }
+
+  #introduceToAll({ effects }: Call): void {
+    if (this.own === "") return;
+    const introduction = this.#introduction();
+    for (const [peer, { isLinked }] of this.contacts) {
+      if (isLinked) effects.sendLinked(peer, introduction);
+      else if (this.#isLiving(peer)) effects.send(peer, introduction);
+    }
+  }
+
+  #introduction(): Introduction {
+    const { incarnation } = this.#members.local;
+    return { type: "introduction", process: this.own, incarnation };
+  }
+
+  #forgetUnlinked(peer: PeerId): void {
+    if (this.contacts.get(peer)?.isLinked === false) this.#forget(peer);
+  }
+
+  #forget(peer: PeerId): void {
+    this.suspects.delete(peer);
+    if (this.contacts.delete(peer)) this.#peers.release(peer);
+  }
+
+  #rowOf(peer: PeerId): MemberRow | undefined {
+    const row = this.#members.member(this.#peers.nameOf(peer));
+    return row?.peer === peer ? row : undefined;
+  }
+
+  #isLiving(peer: PeerId): boolean {
+    const state = this.#rowOf(peer)?.state;
+    return state === "alive" || state === "suspect";
+  }
+
+  #peerOf(process: string): PeerId {
+    for (const [peer, contact] of this.contacts) if (contact.process === process) return peer;
+    return NO_PEER;
+  }
+
+  // Asking.
+
+  /** Asks this node's own sources. */
+  #inquire(process: string, isUrgent: boolean, call: Call): void {
+    if (process === "" || process === this.own || this.exited.has(process)) return;
+    if (areRivals(this.own, process)) return this.#learn(noticeOf(process), NO_PEER, call);
+    if (!this.inquiries.start(process, call.now, isUrgent)) call.effects.drop("tooManyInquiries");
+  }
+
+  /** Also asks other members, which may have sources that this node lacks. */
+  #search(process: string, call: Call): void {
+    this.#inquire(process, false, call);
+    if (process === "" || process === this.own || this.exited.has(process)) return;
+    const asked = new Set(this.#sample(process, NO_PEER, call.rng));
+    for (const [peer, contact] of this.contacts) {
+      if (areRivals(contact.process, process) && this.#isLiving(peer)) asked.add(peer);
+    }
+    for (const peer of asked) call.effects.send(peer, { type: "exitQuestion", process });
+  }
+
+  #searchSuspects(call: Call): void {
+    for (const peer of this.suspects) {
+      if (this.#rowOf(peer)?.state !== "suspect") this.suspects.delete(peer);
+      else this.#search((this.contacts.get(peer) as Contact).process, call);
+    }
+    this.suspectsAt = this.suspects.size === 0 ? NEVER : later(call.now, RESPONSE_MS);
+  }
+
+  #onQuestion(process: string, peer: PeerId, from: Address, call: Call): void {
+    if (peer !== NO_PEER) this.#inquire(process, false, call);
+    const notice = this.exited.get(process);
+    if (notice === undefined) return;
+    if (peer === NO_PEER) call.effects.sendTo(from, notice, "alone");
+    else call.effects.send(peer, notice);
+  }
+
+  /** Random living contacts, other than `process` and `except`. */
+  #sample(process: string, except: PeerId, rng: Rng): PeerId[] {
+    const others = [...this.contacts]
+      .filter(([peer, contact]) => peer !== except && contact.process !== process)
+      .map(([peer]) => peer);
+    const chosen: PeerId[] = [];
+    while (chosen.length < FAN_OUT && others.length > 0) {
+      const [peer] = others.splice(rng.below(others.length), 1) as [PeerId];
+      if (this.#isLiving(peer)) chosen.push(peer);
+    }
+    return chosen;
+  }
+
+  // Evidence.
+
+  #learn(notice: ExitNotice, informant: PeerId, call: Call): void {
+    const { process } = notice;
+    if (process === this.own || this.exited.has(process)) return;
+    const [oldest = ""] = this.exited.keys();
+    if (this.exited.size >= MAX_EXITED) this.exited.delete(oldest);
+    this.exited.set(process, notice);
+    this.inquiries.end(process);
+    for (const peer of this.#sample(process, informant, call.rng)) call.effects.send(peer, notice);
+    const contact = this.contacts.get(this.#peerOf(process));
+    if (contact?.isLinked === true && contact.isCurrent) {
+      this.draining.set(process, later(call.now, DRAIN_MS));
+    } else this.#report(process, call);
+  }
+
+  /** Names the peer only if no successor with the same name and address may have taken its place. */
+  #report(process: string, { effects }: Call): void {
+    const { incarnation: last, hasLeft } = this.exited.get(process) ?? noticeOf(process);
+    const peer = this.#peerOf(process);
+    const contact = this.contacts.get(peer);
+    const incarnation = Math.max(last, contact?.incarnation ?? 0);
+    const isPeer =
+      contact !== undefined &&
+      (contact.isCurrent || !contact.isLinked) &&
+      (this.#rowOf(peer)?.incarnation ?? 0) <= incarnation;
+    if (isPeer) effects.signal({ type: "processExited", peer, process, incarnation, hasLeft });
+    else effects.signal({ type: "processExited", peer: NO_PEER, process });
+  }
+
+  /** A datagram waits in the socket of a blocked peer, and a link passes where datagrams do not. */
+  #announce({ effects }: Call): void {
+    if (this.own === "") return;
+    const { incarnation, state } = this.#members.local;
+    const notice = { ...noticeOf(this.own), incarnation, hasLeft: state === "left" };
+    for (const [peer, { process, isLinked }] of this.contacts) {
+      if (this.exited.has(process)) continue;
+      if (isLinked) effects.sendLinked(peer, notice);
+      effects.send(peer, notice);
+    }
+  }
+}
+
+/** The arguments of the current `handle`. */
+interface Call {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: Effects;
+}
+
+function noticeOf(process: string): ExitNotice {
+  return { type: "exitNotice", process, incarnation: 0, hasLeft: false };
+}
