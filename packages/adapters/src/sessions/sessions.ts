@@ -19,7 +19,7 @@ import type { SessionJson, StoredSession } from "./stored-session.ts";
 export interface SessionOptions {
   /** Instances with the same name share their sessions. Give each application its own if several share a cluster. @default "sessions" */
   readonly name?: string;
-  /** Which side of a cut goes on. With two instances, give an arbiter. @default "majority" */
+  /** Which side of a partition continues. @default "listed-majority" */
   readonly policy?: RingPolicy;
   /** Ms for which an unused session stays if its cookie has no `maxAge`. @default 86400000, a day */
   readonly ttlMs?: number;
@@ -44,7 +44,7 @@ export const SESSION_OPTIONS: OptionTable<Required<SessionOptions>> = optionTabl
 >(
   {
     name: option.rule("text", (value) => typeof value === "string" && value !== "", "sessions"),
-    policy: passedOption("the policy of a ring", "majority"),
+    policy: passedOption("the policy of a ring", "listed-majority"),
     // As in connect-redis.
     ttlMs: option.integer(1, YEAR_MS, DAY_MS),
     // Long enough for a failover.

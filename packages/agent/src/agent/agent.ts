@@ -115,7 +115,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       ...recording,
       ...transport,
     };
-    node = createNode({ ...options, logger, closeOnSignals: false });
+    node = createNode({ ...options, logger, closeOnSignals: false, externalWork: true });
   } catch (error) {
     recordingFile?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;

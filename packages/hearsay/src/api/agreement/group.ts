@@ -250,10 +250,12 @@ export class Group {
     if (host.running === undefined || this.isClosed) return;
     if (!this.isEligible) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
-    // A node that reaches no seed may be partitioned, and founding a ring would cause a split
-    // brain. An arbiter prevents that.
-    const isAlone =
-      readiness.by === "alone" && !["all", "arbiter"].includes(String(this.options.rule));
+    // A node that reaches no seed may be partitioned, and bootstrapping a ring would cause a split
+    // brain. An arbiter prevents that, and so does a list of all instances.
+    const isGuarded =
+      ["all", "arbiter"].includes(String(this.options.rule)) ||
+      host.running.agreement.cluster.instances.isExpected;
+    const isAlone = readiness.by === "alone" && !isGuarded;
     if (this.#phase !== "new" || readiness.by === undefined || isAlone) return;
     if (file === undefined) return this.#open(undefined);
     this.#phase = "loading";
@@ -317,6 +319,7 @@ export class Group {
     this.#command({
       type: "open",
       rule: this.options.rule,
+      dropsUnlisted: this.options.policy === "listed-majority",
       ...this.#candidacy,
       isDormant: this.#isDormant,
       ...memory,

@@ -31,6 +31,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringChanged",
   "ringLeft",
   "ringAsked",
+  "listWanted",
   "claimGranted",
   "claimEnded",
   "recorded",
@@ -197,6 +198,7 @@ export class Groups implements Subsystem {
       this.#dismissals.delete(event.id);
       return;
     }
+    if (event.type === "listWanted") return this.host.running?.seeds.listWanted?.();
     const { ring } = event;
     if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
     const entry = this.#entries.get(ring);
@@ -267,9 +269,10 @@ function memoryLost({
 }: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
   const some = names.length > 5 ? `${names.slice(0, 5).join(", ")} and others` : names.join(", ");
   const detail = {
-    restarted: `goes on without the memory of ${some}, which had ended`,
-    dismissed: `goes on without ${some}, which forceLeave has removed`,
-    foundedApart: `was founded twice, and the one of ${some} goes on; until now, both have acted`,
+    restarted: `continues without the state of ${some}, which exited`,
+    dismissed: `continues without ${some}, which forceLeave has removed`,
+    unlisted: `continues without ${some}, which discovery no longer lists. If they are only partitioned, both sides act, and a logout on one side is missed on the other`,
+    foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
   }[cause];
   const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });

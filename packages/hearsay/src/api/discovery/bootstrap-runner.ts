@@ -10,7 +10,13 @@ import type {
   BootstrapInput,
 } from "../../protocols/membership/discovery/index.ts";
 import { later, NEVER, waitFor } from "../../core/kernel/index.ts";
-import type { Address, Discovery, DiscoveryQuery, HearsayError } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Discovery,
+  DiscoveryQuery,
+  HearsayError,
+  InstanceListing,
+} from "../../core/kernel/index.ts";
 import type { ReadyBy } from "../events/node-events.ts";
 import type { Ports } from "../host/clock.ts";
 import { noSeedAnswered } from "../lifecycle/seeds.ts";
@@ -29,6 +35,8 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   join(addresses: readonly Address[]): Promise<JoinResult>;
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
+  /** For a provider that lists every instance: first `undefined`, and then each of its lists. */
+  listed(listing: InstanceListing | undefined): void;
   tried(): void;
   ready(by: ReadyBy, hasUnreached: boolean): void;
   /** Reports a trouble that may repeat; `key` identifies it. */
@@ -70,11 +78,16 @@ export class BootstrapRunner implements SeedSource {
   }
 
   start(): void {
+    if (this.#options.provider.listsAll === true) this.#options.listed(undefined);
     this.#handle({ type: "start" });
   }
 
   wanted(): void {
     if (!this.#isStopped) this.#options.ask(this.#listed);
+  }
+
+  listWanted(): void {
+    this.#handle({ type: "listWanted" });
   }
 
   joinedByHand(): void {
@@ -129,6 +142,9 @@ export class BootstrapRunner implements SeedSource {
       this.#options.trouble("hangs", error);
     },
     join: (address) => void this.#join(address),
+    listed: (listing) => {
+      if (this.#options.provider.listsAll === true) this.#options.listed(listing);
+    },
     tried: () => this.#options.tried(),
     ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
@@ -159,7 +175,7 @@ export class BootstrapRunner implements SeedSource {
     }
   }
 
-  #onListing({ addresses, malformed, unresolved }: Listing): void {
+  #onListing({ addresses, overdue, malformed, unresolved }: Listing): void {
     const { members, trouble } = this.#options;
     this.#listed = addresses;
     for (const address of this.#failures.keys()) {
@@ -167,15 +183,17 @@ export class BootstrapRunner implements SeedSource {
     }
     if (malformed !== undefined) trouble("nonsense", malformed);
     if (unresolved !== undefined && members().length === 0) trouble("unresolved", unresolved);
-    this.#handle({ type: "listed", addresses, isWhole: (malformed ?? unresolved) === undefined });
+    const isWhole = (malformed ?? unresolved) === undefined;
+    this.#handle({ type: "listed", addresses, overdue, isWhole });
   }
 
   async #join(address: Address): Promise<void> {
     // It rejects only if the node ends.
     const result = await this.#options.join([address]).catch(() => undefined);
     for (const failure of result?.failed ?? []) this.#failures.set(address, failure);
-    const hasAnswered = result?.contacted.length === 1;
-    const isSilent = result?.failed.some(({ reason }) => SILENT.has(reason)) === true;
-    this.#handle({ type: "joinEnded", address, hasAnswered, isSilent });
+    const reason = result?.failed[0]?.reason ?? "";
+    const kind = SILENT.has(reason) ? "silent" : reason === "otherCluster" ? "foreign" : "failed";
+    const failure = result?.contacted.length === 1 ? undefined : kind;
+    this.#handle({ type: "joinEnded", address, failure });
   }
 }

@@ -11,6 +11,8 @@ import { isHostPort } from "../options/discovery-options.ts";
 
 export interface Listing {
   readonly addresses: readonly Address[];
+  /** See `Discovery.overdue`. */
+  readonly overdue: readonly Address[];
   /** About entries that are no `host[:port]`. */
   readonly malformed: HearsayError | undefined;
   /** About names without an address, which may be instances that have not started. */
@@ -31,27 +33,35 @@ export async function askProvider(
   resolver: Resolver,
   defaultPort: number,
 ): Promise<Listing> {
-  const entries = await entriesOf(provider, query);
-  const [wrong] = entries.filter((entry) => !isHostPort(entry)).map(describeValue);
-  const addresses = new Set<Address>();
+  const entries = await entriesOf(provider, () => provider.find(query));
+  const overdueEntries = await entriesOf(provider, () => provider.overdue?.() ?? []);
+  const [wrong] = [...entries, ...overdueEntries]
+    .filter((one) => !isHostPort(one))
+    .map(describeValue);
   let unresolved: HearsayError | undefined;
-  for (const entry of new Set(entries.filter(isHostPort))) {
-    if (query.signal.aborted) break;
-    try {
-      for (const address of await resolver.resolve(entry, defaultPort)) addresses.add(address);
-    } catch (cause) {
-      unresolved ??= providerFailed(provider, cause);
+  const resolve = async (all: readonly unknown[]): Promise<Address[]> => {
+    const resolved = new Set<Address>();
+    for (const entry of new Set(all.filter(isHostPort))) {
+      if (query.signal.aborted) break;
+      try {
+        for (const address of await resolver.resolve(entry, defaultPort)) resolved.add(address);
+      } catch (cause) {
+        unresolved ??= providerFailed(provider, cause);
+      }
     }
-  }
+    return [...resolved];
+  };
+  const addresses = await resolve(entries);
+  const overdue = await resolve(overdueEntries);
   const malformed =
     wrong === undefined ? undefined : malformedError(provider, `the entry ${wrong}`);
-  return { addresses: [...addresses], malformed, unresolved };
+  return { addresses, overdue, malformed, unresolved };
 }
 
-async function entriesOf(provider: Discovery, query: DiscoveryQuery): Promise<unknown[]> {
+async function entriesOf(provider: Discovery, ask: () => unknown): Promise<unknown[]> {
   let answer: unknown;
   try {
-    answer = await provider.find(query);
+    answer = await ask();
   } catch (cause) {
     throw providerFailed(provider, cause);
   }

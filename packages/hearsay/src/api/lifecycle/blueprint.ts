@@ -53,6 +53,7 @@ export interface Blueprint {
   readonly hasSeeds: boolean;
   /** Only for a node with `discovery`. */
   readonly isForming?: boolean;
+  readonly hasExternalWork?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
   /** Which hooks the application has given. */
@@ -92,6 +93,7 @@ export function blueprintOf(
     serf: options.serf.config,
     hasSeeds: options.seeds.length > 0 || options.discovery !== undefined,
     ...(options.discovery && { isForming: true }),
+    ...(options.externalWork === true && { hasExternalWork: true }),
     envelopeBytes: wire.envelope.overheadBytes,
     asks: {
       admit: options.admit !== undefined,

@@ -162,7 +162,8 @@ export function makeNode(
   if (exchange !== undefined) all.push(exchange);
   const channels = new Channels(peers);
   const { probeIntervalMs } = configs.membership;
-  const agreement = new AgreementProtocol({ name, peers, probeIntervalMs });
+  const { hasExternalWork } = blueprint;
+  const agreement = new AgreementProtocol({ name, peers, probeIntervalMs, hasExternalWork });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
   const own = tenants(context);

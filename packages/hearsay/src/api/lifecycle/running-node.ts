@@ -12,6 +12,7 @@ import type { HeartbeatDetection } from "../../protocols/membership/detection/in
 import { EXITS_TENANT } from "../../protocols/membership/exits/index.ts";
 import type { Directory } from "../../core/directory/index.ts";
 import { Sfc32 } from "../../core/kernel/index.ts";
+import type { AgreementCommand } from "../../protocols/locks/agreement/index.ts";
 import type { Address, HearsayError, Rng } from "../../core/kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../protocols/membership/swim/index.ts";
 import type { Messaging } from "../../protocols/messages/messaging/index.ts";
@@ -185,7 +186,7 @@ const QUIET_START_MS = 3000;
 function seedSourceOf(
   options: Options,
   { clock, resolver, rng }: Ports,
-  { machine: { address }, membership, exchange }: MadeNode,
+  { machine: { address }, membership, exchange, agreement }: MadeNode,
   driver: Driver,
   host: NodeHost,
 ): SeedSource {
@@ -213,6 +214,10 @@ function seedSourceOf(
       aloneAfterMs,
       members: () => membership.livingPeers(),
       join: host.exchange,
+      listed: (listing) => {
+        const command: AgreementCommand = { type: "listed", listing };
+        driver.command(agreement.name, command);
+      },
       tried: () => readiness.tried(),
       ready: (by, hasUnreached) => {
         if (hasUnreached) readiness.gaveUp();

@@ -28,6 +28,8 @@ export interface JoinResult {
 export interface SeedSource {
   /** What it has not been able to join yet, for a diagnosis. */
   readonly failed: JoinResult["failed"];
+  /** A ring waits for a newer list of the instances. */
+  listWanted?(): void;
   /** Returns at once. */
   start(): void;
   /** Membership needs the addresses of the seeds, to find lost or unknown members. */

@@ -192,6 +192,11 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * has its own listener, which then exits the process. @default with `discovery`, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;
+  /**
+   * Set it if work under this node's jobs, locks or keys can outlive its process, as a child process
+   * can. After a crash, other members then wait until its lease has ended. @default false
+   */
+  readonly externalWork?: boolean;
 }
 
 type Defaulted =
@@ -258,6 +263,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     aloneAfterMs: option.orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
     closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
     closeOnSignals: option.boolean(undefined),
+    externalWork: option.boolean(undefined),
     ...WIRE_OPTIONS.rows,
     admit: option.function(undefined),
     admitMerge: option.function(undefined),

@@ -98,6 +98,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly aloneAfterMs: number;
   readonly closeTimeoutMs: number;
   readonly closeOnSignals: boolean | undefined;
+  readonly externalWork: boolean | undefined;
 }
 
 /** The default of the option `eventBuffer`. */
@@ -160,6 +161,7 @@ export function checkNodeOptions<Metadata = unknown>(
     seedRetryMs: options.seedRetryMs,
     zoneTag: options.zoneTag,
     aloneAfterMs: options.aloneAfterMs,
+    externalWork: options.externalWork,
     closeTimeoutMs: options.closeTimeoutMs,
     closeOnSignals: options.closeOnSignals,
   };

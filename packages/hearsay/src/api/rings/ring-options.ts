@@ -16,13 +16,15 @@ import type { OwnerRules } from "../../protocols/locks/ownership/index.ts";
 import { checkShortText } from "../requests/request-options.ts";
 
 /**
- * What happens in a split brain. Which sides of a partition act: all, the one with the majority of
- * the agreed members, the one with the oldest member, none, each with at least `quorum` members, or
- * the one that an arbiter names.
+ * Which sides of a partition act: all, the one with the majority of the voters, the one with the
+ * oldest voter, none, each with at least `quorum` members, or the one that an arbiter names.
+ * `"listed-majority"` is `"majority"`, except that a lost quorum also recovers 20 s after discovery
+ * has stopped listing the missing voters; if those are only partitioned, both sides can then act.
  */
 export type RingPolicy =
   | "all"
   | "majority"
+  | "listed-majority"
   | "oldest"
   | "none"
   | { readonly quorum: number }
@@ -57,7 +59,13 @@ export interface ResolvedRingOptions extends OwnerRules {
   readonly fingerprint: string;
 }
 
-const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>(["all", "majority", "oldest", "none"]);
+const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>([
+  "all",
+  "majority",
+  "listed-majority",
+  "oldest",
+  "none",
+]);
 /** The quorum of a policy. A larger one is refused. Above any cluster. */
 const MAX_QUORUM = 65_536;
 
@@ -136,6 +144,7 @@ export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
 
 function ruleOf(policy: RingPolicy): QuorumRule {
   if (typeof policy !== "object" || policy === null) {
+    if (policy === "listed-majority") return "majority";
     if (POLICIES.has(policy)) return policy;
     throw optionError("policy", EXPECTED_POLICY, policy);
   }

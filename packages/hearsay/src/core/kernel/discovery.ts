@@ -3,6 +3,8 @@
  * @see docs/discovery.md
  * @module
  */
+import type { Address } from "./address.ts";
+import type { Instant } from "./time.ts";
 import type { AbortSignalLike } from "./waiting.ts";
 
 /** The node that asks a provider. */
@@ -17,6 +19,20 @@ export interface DiscoveryQuery {
   readonly ttlMs: number;
   /** Aborts when the node no longer waits for the answer. */
   readonly signal: AbortSignalLike;
+}
+
+/** An answer of a provider that lists every instance. @internal */
+export interface InstanceListing {
+  readonly askedAt: Instant;
+  /** It has every instance that started before this time. Providers other than registries lag. */
+  readonly asOf: Instant;
+  readonly hasSelf: boolean;
+  /** The other instances, without second addresses of members. */
+  readonly addresses: readonly Address[];
+  /** Those at which the latest connection failed at once. */
+  readonly refusing: readonly Address[];
+  /** See `Discovery.overdue`. */
+  readonly overdue: readonly Address[];
 }
 
 /** A provider of addresses. A node asks it twice a second while it starts, and every few seconds from then on. */

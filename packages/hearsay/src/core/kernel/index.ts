@@ -11,7 +11,7 @@ export * from "./cidr.ts";
 export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./directory.ts";
-export type { Discovery, DiscoveryQuery } from "./discovery.ts";
+export type { Discovery, DiscoveryQuery, InstanceListing } from "./discovery.ts";
 export * from "./durations.ts";
 export * from "./errors.ts";
 export { Fifo } from "./fifo.ts";

@@ -33,6 +33,7 @@ const PEERS = {
   has: () => true,
   understands: () => true,
   nameOf: (peer: PeerId) => NAMES[peer],
+  addressOf: (peer: PeerId) => NAMES[peer],
 } as unknown as Peers;
 
 /** Random ids made canonical: the same process in the same state draws the same one on each path. */
@@ -86,6 +87,7 @@ export class ModelNode {
       post: (peer: PeerId, message: AgreementMessage) => outputs.post(index, peer, message),
       notify: (event: AgreementEvent) => outputs.notify(index, event),
       expect: () => {},
+      signal: () => {},
     } as unknown as SessionEffects<AgreementMessage>;
   }
 

@@ -17,8 +17,8 @@ import type {
   Tenant,
   TenantInput,
 } from "../../../core/kernel/index.ts";
-import type { TenantWire } from "../../../core/kernel/index.ts";
-import { askAgain, reconsider } from "./candidate.ts";
+import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts";
+import { askAgain, reconsider, retrySoon } from "./candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
 import { viewsOf } from "./ledger.ts";
@@ -26,6 +26,7 @@ import {
   advance,
   deadlineOf,
   onRingMessage,
+  onExit,
   onMemberUp,
   onMemberLost,
   onNotice,
@@ -48,6 +49,8 @@ export interface AgreementParts {
   readonly name: string;
   readonly peers: Peers;
   readonly probeIntervalMs: number;
+  /** See `MemberProcess.hasExternalWork`. */
+  readonly hasExternalWork?: boolean | undefined;
 }
 
 interface Context {
@@ -82,11 +85,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   private readonly forceLeaves = new Map<number, Set<string>>();
   private readonly notices: Notices;
 
-  constructor({ name, peers, probeIntervalMs }: AgreementParts) {
+  constructor({ name, peers, probeIntervalMs, hasExternalWork = false }: AgreementParts) {
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.cluster = new ClusterState(peers);
+    this.cluster = new ClusterState(peers, hasExternalWork);
     this.notices = new Notices({
       self: name,
       peers,
@@ -205,6 +208,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   #onCommand(command: AgreementCommand, context: Context): void {
     if (command.type === "dismiss") return this.#forceLeave(command.id, command.name, context);
+    if (command.type === "listed") return this.#onListed(command.listing, context);
     const known = this.rings.get(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
       return this.#open(command, context);
@@ -222,7 +226,25 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     });
   }
 
+  #onListed(listing: InstanceListing | undefined, context: Context): void {
+    const isChanged = this.cluster.instances.update(listing);
+    this.#eachRing(context, (step) => {
+      const { obstacle, dropsUnlisted } = step.ring;
+      const isAwaited = isChanged || obstacle?.type === "staleList";
+      if ((obstacle !== undefined && isAwaited) || dropsUnlisted) retrySoon(step);
+    });
+  }
+
   #onSignal(signal: NodeSignal, context: Context): void {
+    if (signal.type === "processNamed") {
+      this.cluster.process = signal.process;
+      return this.#eachRing(context, () => {});
+    }
+    if (signal.type === "processExited") {
+      const member = signal.peer === NO_PEER ? undefined : this.#nameOf(signal.peer);
+      if (this.cluster.onExit(signal.process, member, context.now)) this.#eachRing(context, onExit);
+      return;
+    }
     if (signal.type !== "peerUp" && signal.type !== "peerDown" && signal.type !== "channelsLearnt")
       return;
     const name = this.#nameOf(signal.peer);
@@ -315,6 +337,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
         else report({ ...event, ring: ring.name });
       },
       relink: (name) => void relinked.add(name),
+      inquire: (name, process) => {
+        if (process === "" || this.cluster.exitedAt(process) !== undefined) return;
+        effects.signal({ type: "processMissing", peer: this.cluster.peerOf(name), process });
+      },
       spreadNotice: () => void (hasNotice = true),
     };
     expireLease(step);

@@ -105,7 +105,9 @@ function tryTakeOver(step: RingStep): void {
   // first.
   const waitMs = isListed ? timing.silenceMs : Math.max(ring.graceMs, timing.graceMs);
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
-  if (seats.length > 0 && !isInvited && now < later(seenAt, waitMs)) return;
+  const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
+  const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
+  if (seats.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
   const isGone = (seat: number): boolean => {
     const member = ring.ledger?.members.find((one) => one.seat === seat);
     if (member === undefined) return true;

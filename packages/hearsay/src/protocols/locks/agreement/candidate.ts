@@ -8,7 +8,7 @@
  * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
  * @module
  */
-import { later } from "../../../core/kernel/index.ts";
+import { earlier, later } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { consultArbiter } from "./arbiter-calls.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
@@ -127,6 +127,14 @@ export function reconsider(step: RingStep): void {
   ring.campaignAt = later(now, staggerOf(step));
 }
 
+/** Evidence or a new list from discovery has arrived, for which the last attempt may have failed. */
+export function retrySoon(step: RingStep): void {
+  const { ring, now } = step;
+  if (ring.coordinator !== undefined || ring.election !== undefined || ring.isDormant) return;
+  if (ring.failures > 0)
+    ring.campaignAt = earlier(ring.campaignAt, later(now, 1 + staggerOf(step)));
+}
+
 function requestVotes(
   step: RingStep,
   term: number,
@@ -137,6 +145,7 @@ function requestVotes(
   const election: Election = {
     term,
     isWide,
+    startedAt: now,
     asked: new Set(),
     pending: new Set(),
     answers: new Map(),
@@ -195,10 +204,26 @@ function fail(step: RingStep): void {
   // The arbiter cannot tell whether the same ring runs under another policy.
   const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
   if (isNew && !mayRunOtherwise(step, election)) consultArbiter(step);
+  if (election !== undefined) askAboutMissing(step, election);
   ring.unanswered = election?.pending ?? new Set();
   ring.election = undefined;
   ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
   step.notify({ type: "ringChanged" });
+}
+
+/** Asks for what could let the next attempt succeed: evidence of exits, and a newer list. */
+function askAboutMissing(step: RingStep, { answers, isWide }: Election): void {
+  const { ring, cluster } = step;
+  const { witnesses = [], processes = [] } = cluster.hintOf(ring.name) ?? {};
+  const runs = new Set(Array.from(answers.values(), ({ run }) => run));
+  if (ring.ledger !== undefined) {
+    for (const { name, run, process } of new Set(viewsOf(ring.ledger).flat()))
+      if (process !== undefined && !runs.has(run)) step.inquire(name, process.id);
+  } else if (isWide) {
+    for (const [i, name] of witnesses.entries()) step.inquire(name, processes[i] ?? "");
+  }
+  const needsList = ring.obstacle !== undefined || (ring.dropsUnlisted && ring.failures > 1);
+  if (needsList) step.notify({ type: "listWanted" });
 }
 
 /**

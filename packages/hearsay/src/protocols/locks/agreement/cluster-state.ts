@@ -2,7 +2,7 @@
  * What a node knows of the cluster, for all of its rings: the living members, those that have gone,
  * and each ring's coordinator.
  *
- * None of this removes a voter from a quorum, except an operator's `forceLeave`.
+ * Only an operator's `forceLeave` and the rule in `roll-call.ts` remove a voter from a quorum.
  * @module
  */
 import {
@@ -11,8 +11,11 @@ import {
   NO_PEER,
   OMITS_DIRECTORY,
 } from "../../../core/kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
+import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
+import { InstanceList } from "./instance-list.ts";
+import type { ViewMember } from "./ledger.ts";
+import { remember } from "./remember.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { Notice, RingAnnouncement } from "./wire.ts";
 
@@ -22,6 +25,8 @@ export interface RingHint {
   readonly rule: string;
   /** While one of these is missing, the ring may go on where this node cannot see it. */
   readonly witnesses: readonly string[];
+  /** See `RingAnnouncement.processes`. */
+  readonly processes: readonly string[];
 }
 
 /** Where a hint stands among the others of its ring. The serial is infinite after the ring's end. */
@@ -32,11 +37,6 @@ interface Departure {
   readonly at: Instant;
 }
 
-/**
- * Members that have gone, and rings of others, that agreement remembers. Beyond it, the oldest is
- * forgotten.
- */
-const MAX_REMEMBERED = 4096;
 /** A member that is still alive this long after its `forceLeave` has refuted it. */
 const REFUTATION_MS = 6 * CONVERGENCE_MS;
 
@@ -49,6 +49,11 @@ export class ClusterState {
   startedAt: Instant = 0 as Instant;
   /** When a member last joined. */
   grownAt: Instant = -Infinity as Instant;
+  /** The id of this node's process; empty until it has one. */
+  process = "";
+  /** See `MemberProcess.hasExternalWork`. */
+  readonly hasExternalWork: boolean;
+  readonly instances: InstanceList = new InstanceList();
   readonly #peers: Peers;
   /** All other members that the failure detector counts as alive. */
   readonly living: Map<string, PeerId> = new Map();
@@ -61,14 +66,40 @@ export class ClusterState {
   private readonly orders = new Map<string, HintOrder>();
   /** Living members whose address refuses connections. */
   private readonly refusing = new Set<string>();
+  /** The latest address of each living or departed member. */
+  private readonly addresses = new Map<string, Address>();
+  /** Processes that have certainly exited, and when this node learned of it. */
+  private readonly exits = new Map<string, Instant>();
+  /** Members whose latest process has certainly exited. */
+  private readonly exitedMembers = new Map<string, Instant>();
 
-  constructor(peers: Peers) {
+  constructor(peers: Peers, hasExternalWork = false) {
+    this.hasExternalWork = hasExternalWork;
     this.#peers = peers;
   }
 
   /** The living members that take part in agreement. */
   get participants(): string[] {
     return [...this.living.keys()].filter((name) => this.participates(name));
+  }
+
+  /** Addresses that never answer an election: of dismissed members, and of plain Serf or memberlist. */
+  get bystanders(): Address[] {
+    const dismissed = [...this.departed.keys()].filter((name) => this.isDismissed(name));
+    const others = [...this.living.keys()].filter((name) => !this.participates(name));
+    const taken = new Set(this.participants.map((name) => this.addressOf(name)));
+    const addresses = [...dismissed, ...others].flatMap((name) => this.addressOf(name) ?? []);
+    return addresses.filter((address) => !taken.has(address));
+  }
+
+  /** Addresses whose latest known member has certainly exited. */
+  get vacatedAddresses(): Set<Address> {
+    const vacated = new Set<Address>();
+    for (const [name, address] of this.addresses) {
+      if (this.exitedMembers.has(name)) vacated.add(address);
+      else vacated.delete(address);
+    }
+    return vacated;
   }
 
   /** Whether it costs too much to send each member a message. */
@@ -87,6 +118,37 @@ export class ClusterState {
     return peer !== NO_PEER && this.#peers.has(peer) ? peer : NO_PEER;
   }
 
+  addressOf(name: string): Address | undefined {
+    return this.addresses.get(name);
+  }
+
+  exitedAt(process: string): Instant | undefined {
+    return this.exits.get(process);
+  }
+
+  hasExited({ process }: Pick<ViewMember, "process">): boolean {
+    return process !== undefined && this.exits.has(process.id);
+  }
+
+  /** Returns false if the exit was known. @param name of the member, if that was this process */
+  onExit(process: string, name: string | undefined, now: Instant): boolean {
+    if (name !== undefined) remember(this.exitedMembers, name, now);
+    if (process === "" || this.exits.has(process)) return false;
+    remember(this.exits, process, now);
+    return true;
+  }
+
+  /** Whether the latest process of a member has certainly exited. */
+  isExitedMember(name: string): boolean {
+    return this.exitedMembers.has(name);
+  }
+
+  /** The process of a voter that the ring's last announcement names, if its votes end with it. */
+  witnessProcess(ring: string, name: string): string | undefined {
+    const { witnesses = [], processes = [] } = this.hints.get(ring) ?? {};
+    return processes[witnesses.indexOf(name)] || undefined;
+  }
+
   /** For a peer whose row is freed already. */
   nameOf(peer: PeerId): string | undefined {
     return [...this.living, ...this.senders].find(([, one]) => one === peer)?.[0];
@@ -102,7 +164,7 @@ export class ClusterState {
 
   /** Departed, or its process has ended. */
   isGone(name: string): boolean {
-    return this.departed.has(name) || this.refusing.has(name);
+    return this.departed.has(name) || this.refusing.has(name) || this.exitedMembers.has(name);
   }
 
   /** Whether it is known to act no more, on any side. */
@@ -117,7 +179,7 @@ export class ClusterState {
   /** Members that have failed since then, and may only be partitioned. */
   failedSince(since: number): string[] {
     const failed = [...this.departed].filter(([, { how, at }]) => how === "failed" && at >= since);
-    return failed.map(([name]) => name);
+    return failed.map(([name]) => name).filter((name) => !this.exitedMembers.has(name));
   }
 
   hintOf(ring: string): RingHint | undefined {
@@ -126,18 +188,18 @@ export class ClusterState {
 
   /** A coordinator's own announcements come in order. */
   onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
-    const { ring, lineage, term, rule, witnesses, isOver } = announcement;
+    const { ring, lineage, term, rule, witnesses, processes, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
-    else remember(this.hints, ring, { coordinator, rule, witnesses });
+    else remember(this.hints, ring, { coordinator, rule, witnesses, processes });
     const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
     const isKnown = this.orders.get(ring)?.term === term && this.#isLate(ring, order);
     if (this.isLarge && !isKnown) remember(this.orders, ring, order);
   }
 
   /** Returns false if a later one has overtaken it. */
-  takeNotice({ ring, rule, witnesses, ...order }: Notice): boolean {
+  takeNotice({ ring, rule, witnesses, processes, ...order }: Notice): boolean {
     if (this.#isLate(ring, order)) return false;
-    remember(this.hints, ring, { coordinator: order.coordinator, rule, witnesses });
+    remember(this.hints, ring, { coordinator: order.coordinator, rule, witnesses, processes });
     remember(this.orders, ring, order);
     return true;
   }
@@ -160,6 +222,8 @@ export class ClusterState {
     if (signal.type === "peerUp") {
       this.living.set(name, signal.peer);
       this.departed.delete(name);
+      this.exitedMembers.delete(name);
+      remember(this.addresses, name, this.#peers.addressOf(signal.peer));
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
       const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
@@ -177,6 +241,7 @@ export class ClusterState {
   onMessageFrom(name: string, peer: PeerId): void {
     if (!this.living.has(name)) remember(this.senders, name, peer);
     this.refusing.delete(name);
+    if (this.living.has(name)) this.exitedMembers.delete(name);
   }
 
   refused(name: string): void {
@@ -212,10 +277,4 @@ export class ClusterState {
     if (known?.lineage !== lineage || term > known.term) return false;
     return term < known.term || (coordinator === known.coordinator && serial < known.serial);
   }
-}
-
-function remember<Value>(memory: Map<string, Value>, key: string, value: Value): void {
-  memory.delete(key);
-  memory.set(key, value);
-  if (memory.size > MAX_REMEMBERED) memory.delete(memory.keys().next().value as string);
 }

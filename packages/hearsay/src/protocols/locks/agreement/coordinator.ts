@@ -13,19 +13,21 @@ import {
   countRound,
   scheduleExtraRound,
   isAnswering,
+  isSilent,
   hasQuorum,
   unlistedUntil,
 } from "./leases.ts";
-import { snapshotOf } from "./ledger.ts";
-import type { Ledger } from "./ledger.ts";
+import { snapshotOf, viewsOf } from "./ledger.ts";
+import type { Ledger, ViewMember } from "./ledger.ts";
 import { nextGrants } from "./next-grants.ts";
 import { followerOf, nextView } from "./next-view.ts";
 import { publish, witnessesOf } from "./leadership.ts";
-import { isLeased } from "./quorums.ts";
+import { isLeased, isQuorum } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, endLedger } from "./roles.ts";
-import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
+import { announceTo, announceToAll, askStatus, describeWitnesses } from "./status-messages.ts";
+import { votersOf } from "./tally.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
 export function onFollowerMessage(
@@ -92,10 +94,19 @@ export function coordinate(step: RingStep, lead: CoordinatorState): void {
   const ledger = ring.ledger as Ledger;
   beat(step, lead);
   if (ring.lead !== lead) return;
+  if (lead.isDue && hasLostQuorum(step, ledger)) return becomeLeaderless(step);
   if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
   if (!ring.isCommitted) commit(step, lead, ledger);
   if (ring.isCommitted && lead.isDue) proceed(step, lead, ledger);
   if (ring.rule === "arbiter" && ring.lead === lead) keepLeaderRecord(step, lead);
+}
+
+/** Whether so many voters have exited that only a recovery can continue the ring. */
+function hasLostQuorum({ ring: { rule }, cluster }: RingStep, ledger: Ledger): boolean {
+  if (!isLeased(rule) || rule === "arbiter") return false;
+  const remains = (voter: ViewMember): boolean =>
+    !cluster.hasExited(voter) || voter.process?.hasDisk === true;
+  return viewsOf(ledger).some((view) => !isQuorum(rule, votersOf(view, remains)));
 }
 
 function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enrol: Enrol): void {
@@ -165,7 +176,7 @@ function commit(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const isChosen =
     ring.rule === "arbiter"
       ? isWithAllListed(step, lead, hasAccepted)
-      : hasQuorum(step, lead, hasAccepted);
+      : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, ledger, hasAccepted);
   if (!isChosen) {
     // A leaving coordinator may exit before the new voters answer. They could then never get the
     // votes of the previous view.
@@ -182,6 +193,25 @@ function commit(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   }
   const message = { type: "commit", version, isPriorOnly: !isChosen } as const;
   for (const name of lead.followers.keys()) if (name !== step.self) sendTo(step, name, message);
+}
+
+/**
+ * Half of the voters can be a quorum, such as the older of two. A commit still waits for one more
+ * voter while any answers, so that it survives the crash of that half.
+ */
+function awaitsOtherHalf(
+  step: RingStep,
+  lead: CoordinatorState,
+  { members }: Ledger,
+  hasAccepted: (one: Follower) => boolean,
+): boolean {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const lacking = voters.filter((member) => {
+    const follower = followerOf(lead, member);
+    return follower === undefined || !hasAccepted(follower);
+  });
+  if (!isLeased(step.ring.rule) || 2 * lacking.length !== voters.length) return false;
+  return lacking.some((member) => lead.followers.has(member.name) && !isSilent(step, lead, member));
 }
 
 /** The coordinator's own lease proves that no unlisted seat has taken over the record. */
@@ -249,7 +279,8 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
 
 function renewWitnesses(step: RingStep, lead: CoordinatorState): void {
   const witnesses = witnessesOf(step);
-  if (witnesses.join("\n") === lead.witnesses.join("\n")) return;
+  const [now, before] = [witnesses, lead.witnesses].map(describeWitnesses);
+  if (JSON.stringify(now) === JSON.stringify(before)) return;
   lead.witnesses = witnesses;
   announceToAll(step, new Set());
 }
@@ -283,6 +314,7 @@ function pollMissing(step: RingStep, lead: CoordinatorState, { members }: Ledger
   const { ring, cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
   const names = absent.map(({ name }) => name).filter((name) => cluster.participates(name));
+  for (const { name, process } of absent) if (process !== undefined) step.inquire(name, process.id);
   const isFirst = lead.reviewAt === lead.electedAt;
   lead.isDue = true;
   lead.reviewAt =

@@ -2,7 +2,7 @@
  * Commands and events of agreement.
  * @module
  */
-import type { ArbiterRecord } from "../../../core/kernel/index.ts";
+import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
 import type { Checkpoints, LedgerRecord } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { KeyClaim } from "./wire.ts";
@@ -25,6 +25,8 @@ export interface OpenRingCommand {
   readonly isDormant: boolean;
   /** Whether `ringSave` must be done before the node's votes count. */
   readonly hasDisk: boolean;
+  /** Whether a lost quorum also recovers without the voters that discovery no longer lists. */
+  readonly dropsUnlisted?: boolean;
   /** The bytes of the last `ringSave`. */
   readonly saved: Uint8Array | undefined;
 }
@@ -69,6 +71,8 @@ export type RingCommand =
 
 export type AgreementCommand =
   | RingCommand
+  /** From a provider that lists every instance; `undefined` before its first answer. */
+  | { readonly type: "listed"; readonly listing: InstanceListing | undefined }
   /** An operator says that a member has ended for good. `memberDismissed` follows. */
   | { readonly type: "dismiss"; readonly id: number; readonly name: string };
 
@@ -107,11 +111,13 @@ export type RingEvent =
   /** The ring goes on, but has lost some agreed state. */
   | {
       readonly type: "ringMemoryLost";
-      readonly cause: "restarted" | "dismissed" | "foundedApart";
+      readonly cause: "restarted" | "dismissed" | "unlisted" | "foundedApart";
       readonly names: readonly string[];
     }
   /** Another member founds or coordinates a ring that is not open here. */
   | { readonly type: "ringAsked"; readonly rule: string }
+  /** An election has failed, and the next may succeed with a newer list from discovery. */
+  | { readonly type: "listWanted" }
   | { readonly type: "ringRuleDiffers"; readonly member: string; readonly rule: string }
   | { readonly type: "ringSave"; readonly count: number; readonly bytes: Uint8Array }
   /** A read; with `value`, a swap. */

@@ -88,6 +88,7 @@ function follow(step: RingStep, coordinator: string, term: number): void {
   ring.term = term;
   ring.coordinator = coordinator;
   ring.awaited = undefined;
+  ring.obstacle = undefined;
   ring.unanswered.clear();
   ring.contacts.clear();
   ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;

@@ -8,7 +8,7 @@ import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
 import type { QuorumRule } from "./quorums.ts";
-import type { RingState } from "./ring-state.ts";
+import type { ListObstacle, RingState } from "./ring-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { votersOf } from "./tally.ts";
 
@@ -48,6 +48,7 @@ export function oldMembersHalt(names: readonly string[]): Halt {
 export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: string): Halt {
   const { rule, ledger, awaited } = ring;
   if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
+  if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, seat }: ViewMember): boolean => {
     if (name === self) return seat === ring.seat;
@@ -97,6 +98,24 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   }
   const lack = isLeased(rule) ? "the lease of this node has ended" : "this node has no coordinator";
   return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
+}
+
+function listHalt(obstacle: ListObstacle): Halt {
+  const halt = { why: "notAgreed", missing: [] } as const;
+  if (obstacle.type === "unanswered") {
+    const words = `discovery lists ${listed(obstacle.addresses)}, where no member of this cluster answers`;
+    const cure = "Restore the connection to these instances, or remove them from the platform";
+    return { ...halt, words, cure };
+  }
+  const words =
+    obstacle.type === "noList"
+      ? "discovery has not answered, so other instances may be acting"
+      : "discovery has not given a current list that includes this instance";
+  return {
+    ...halt,
+    words,
+    cure: "Check that it lists all instances, also those that are not ready",
+  };
 }
 
 function arbitratedHalt({ arbitration: { leader }, run, committed }: Readonly<RingState>): Halt {

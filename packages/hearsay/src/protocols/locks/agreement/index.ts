@@ -5,6 +5,7 @@
  *     agreement, ring-inputs                    the protocol of a node, and the inputs of one ring
  *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
  *     candidate, tally, leadership               elections
+ *     roll-call, instance-list                  when a ring may be bootstrapped or recovered
  *     status-messages, notices                  how the other members learn of a coordinator
  *     coordinator, next-view, next-grants       changes of the ledger
  *     checkpoints                               how records leave it

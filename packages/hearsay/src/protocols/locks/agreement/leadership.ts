@@ -26,6 +26,8 @@ interface TermStart {
   readonly members?: readonly ViewMember[];
   /** What its voters remember of a ring that has ended. */
   readonly ticks?: readonly Grant[];
+  /** See `CoordinatorState.grantsAt`. */
+  readonly grantsAt?: Instant;
 }
 
 /**
@@ -63,17 +65,17 @@ export function winElection(step: RingStep, election: Election, result: Election
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, { seat, run, wish }]) => {
       const settledWeight = before.length === 0 ? wish.weight : 0;
-      return { name, seat, run, weight: wish.weight, settledWeight, isVoter: true };
+      const { weight, process } = wish;
+      return { name, seat, run, weight, settledWeight, isVoter: true, process };
     });
-  if (result.type === "recovered" && result.lost.length > 0) {
-    const cause = result.isByOperator ? "dismissed" : "restarted";
-    step.notify({ type: "ringMemoryLost", cause, names: result.lost });
-  }
+  const { loss } = result;
+  if (loss !== undefined) step.notify({ type: "ringMemoryLost", ...loss });
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
   const ticks = supporters.flatMap(([, status]) => status.ticks);
-  becomeCoordinator(step, { leasesEndAt, members: [...remaining, ...newcomers], ticks });
+  const grantsAt = loss === undefined ? now : later(now, timing.graceMs);
+  becomeCoordinator(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers], ticks });
 }
 
 /**
@@ -82,11 +84,11 @@ export function winElection(step: RingStep, election: Election, result: Election
  */
 export function becomeCoordinator(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
-  const { leasesEndAt, members, ticks = ring.ledger === undefined ? ring.ticks : [] } = start;
+  const { members, ticks = ring.ledger === undefined ? ring.ticks : [] } = start;
   const near = new Set(ring.election?.asked);
   ring.election = undefined;
   ring.campaignAt = NEVER;
-  ring.lead = newLead(now, leasesEndAt, ring.floor, isLeased(ring.rule));
+  ring.lead = newLead(now, start, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
   for (const tick of ticks) if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
   const elders = cluster.oldMembers;
@@ -127,15 +129,14 @@ export function publish(
 }
 
 /** The voters that announcements name, so that a ring with quorums is not founded twice. */
-export function witnessesOf({ ring: { rule, ledger } }: RingStep): string[] {
+export function witnessesOf({ ring: { rule, ledger } }: RingStep): ViewMember[] {
   if (rule === "all" || rule === "arbiter" || ledger === undefined) return [];
-  const voters = ledger.members.filter(({ isVoter }) => isVoter);
-  return voters.slice(0, MAX_WITNESSES).map(({ name }) => name);
+  return ledger.members.filter(({ isVoter }) => isVoter).slice(0, MAX_WITNESSES);
 }
 
 function newLead(
   now: Instant,
-  inheritedEndAt: Instant,
+  { leasesEndAt: inheritedEndAt, grantsAt = now }: TermStart,
   floor: number,
   hasBeats: boolean,
 ): CoordinatorState {
@@ -165,6 +166,7 @@ function newLead(
     extraRoundAt: NEVER,
     finalPoll: undefined,
     admitsAt: -Infinity as Instant,
+    grantsAt,
     inheritedEndAt,
     leasesEndAt: new Map(),
   };

@@ -29,7 +29,10 @@ export function beat(step: RingStep, lead: CoordinatorState): void {
     lead.beatAt = later(now, timing.beatMs);
     lead.beats++;
     lead.isDue = true;
-    for (const follower of lead.followers.values()) follower.missedBeats++;
+    for (const follower of lead.followers.values()) {
+      const { name, wish } = follower;
+      if (follower.missedBeats++ > 0 && wish.process) step.inquire(name, wish.process.id);
+    }
   }
   lead.extraRoundAt = NEVER;
   const round = ++lead.round;
@@ -125,8 +128,10 @@ export function isAnswering({ missedBeats }: Follower): boolean {
 export function isSilent(
   { cluster }: RingStep,
   lead: CoordinatorState,
-  { name, run }: ViewMember,
+  member: ViewMember,
 ): boolean {
+  const { name, run } = member;
+  if (cluster.hasExited(member)) return true;
   const follower = lead.followers.get(name);
   if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
   return cluster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;

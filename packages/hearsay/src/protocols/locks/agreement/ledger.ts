@@ -6,6 +6,16 @@
  * @module
  */
 
+/** What follows when the process of a member exits. */
+export interface MemberProcess {
+  /** Evidence of an exit names this id. */
+  readonly id: string;
+  /** Its votes are on a disk, so another process may return with them. */
+  readonly hasDisk: boolean;
+  /** Work under its leases can continue after it has exited, as that of an agent's clients does. */
+  readonly hasExternalWork: boolean;
+}
+
 /** One process in a view. */
 export interface ViewMember {
   readonly name: string;
@@ -21,6 +31,8 @@ export interface ViewMember {
   readonly settledWeight: number;
   /** A silent member loses its vote at once, and its keys only when its lease has ended. */
   readonly isVoter: boolean;
+  /** Missing if the member runs 0.3, or if a leader of 0.3 has admitted it. */
+  readonly process?: MemberProcess | undefined;
 }
 
 /** A job, a lock or a tick that was granted to one claim. `token` is its fencing token. */

@@ -63,6 +63,7 @@ export function nextGrants(
     const resolved = resolveConflicts(step, grant, queue);
     if (resolved !== grant) next.changes.set(key, resolved);
     if (resolved !== undefined || !mayGrant) continue;
+    if (step.now < lead.grantsAt && !key.startsWith("tick:")) continue;
     if (before === undefined && room-- <= 0) {
       const oldest = ticks.shift();
       if (oldest === undefined) continue;

@@ -4,7 +4,7 @@
  * - A member that joins votes at once. It gets its keys when all members have accepted a view with
  *   it, because they have then given up those keys.
  * - A silent member loses its vote at once, so that killed members do not use up the quorum. It
- *   loses its keys when its lease ends.
+ *   loses its keys when its lease ends, or at once if its process has certainly exited.
  * - A member that leaves is removed at once: it stopped acting before it asked.
  *
  * @module
@@ -35,8 +35,11 @@ export function nextView(step: RingStep, lead: CoordinatorState, ledger: Ledger)
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
     const next = withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
     // A process that has given up its ledger votes with a new seat.
-    const { seat } = followerOf(lead, member) ?? member;
-    return seat === member.seat ? next : { ...next, seat };
+    const follower = followerOf(lead, member);
+    if (follower === undefined) return next;
+    const { seat, wish } = follower;
+    const isSame = seat === member.seat && wish.process?.id === member.process?.id;
+    return isSame ? next : { ...next, seat, process: wish.process };
   });
   admit(step, lead, ledger, view);
   if (view.some(({ isVoter }) => isVoter)) return view;
@@ -64,6 +67,7 @@ export function followerOf(
 function mayEvict(step: RingStep, lead: CoordinatorState, member: ViewMember): boolean {
   const { ring, cluster, now, timing } = step;
   const { name, run } = member;
+  if (cluster.hasExited(member) && member.process?.hasExternalWork === false) return true;
   let endsAt = leaseEndOf(lead, run);
   if (isLeased(ring.rule)) {
     if (!isSilent(step, lead, member)) return false;
@@ -97,7 +101,7 @@ function reweigh(
 }
 
 function admit(
-  { now, timing }: RingStep,
+  { cluster, now, timing }: RingStep,
   lead: CoordinatorState,
   ledger: Ledger,
   view: ViewMember[],
@@ -108,6 +112,7 @@ function admit(
     const { name, seat, run, wish } = follower;
     if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
       continue;
+    if (cluster.hasExited(wish)) continue;
     // A process with the seat of a member runs on its disk, and so has its store, too.
     if (!hasKeptBase(ledger, wish) && ledger.members.every((one) => one.seat !== seat)) continue;
     const former = view.findIndex((member) => member.seat === seat && member.isVoter);
@@ -119,7 +124,8 @@ function admit(
       return;
     }
     if (holder !== undefined) view[former] = { ...holder, isVoter: false };
-    view.push({ name, seat, run, weight: wish.weight, settledWeight: 0, isVoter: true });
+    const { weight, process } = wish;
+    view.push({ name, seat, run, weight, settledWeight: 0, isVoter: true, process });
   }
   // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
   if (view.length > before && lead.followers.size > FEW_FOLLOWERS)

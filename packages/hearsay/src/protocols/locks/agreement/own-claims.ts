@@ -7,6 +7,7 @@
  * @module
  */
 import type { ClaimEnd } from "./events.ts";
+import type { MemberProcess } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { OwnClaim, RingStep } from "./ring-state.ts";
@@ -62,11 +63,18 @@ export function sendWish(step: RingStep): void {
   const isClosing = wanted.isClosing && !isEligible;
   const { weight, kept } = wanted;
   const isSame = isEligible === told.isEligible && isClosing === told.isClosing;
-  if (isSame && weight === told.weight && kept === told.kept) return;
+  const process = processOf(step);
+  if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
   if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
-  ring.told = { isEligible, weight, isClosing, ...(kept !== undefined && { kept }) };
+  ring.told = { isEligible, weight, isClosing, kept, process };
   if (ring.coordinator === undefined) return;
   sendTo(step, ring.coordinator, { type: "wish", wish: ring.told });
+}
+
+function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
+  const { process: id, hasExternalWork } = cluster;
+  if (ring.told.process !== undefined || id === "") return ring.told.process;
+  return { id, hasDisk: ring.disk.isUsed, hasExternalWork };
 }
 
 function isAtWork({ phase, ttlMs }: OwnClaim): boolean {

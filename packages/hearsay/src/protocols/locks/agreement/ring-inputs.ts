@@ -5,7 +5,14 @@
 import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { onArbiterAnswer } from "./arbitration.ts";
-import { campaign, countAnswers, onVoteRequest, onStatus, reconsider } from "./candidate.ts";
+import {
+  campaign,
+  countAnswers,
+  onVoteRequest,
+  onStatus,
+  reconsider,
+  retrySoon,
+} from "./candidate.ts";
 import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from "./coordinator.ts";
 import type { RingCommand } from "./events.ts";
 import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
@@ -44,6 +51,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
       return;
     case "open":
       if (!command.isDormant) wake(step, 0);
+      ring.dropsUnlisted = command.dropsUnlisted === true;
       // The ring was still closing, and its new user needs all records.
       ring.changedRecords = undefined;
       reportRecords(step);
@@ -120,8 +128,23 @@ export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.election?.pending.delete(name);
   ring.contacts.delete(name);
+  for (const { name: member, process } of ring.ledger?.members ?? [])
+    if (member === name && process !== undefined) step.inquire(name, process.id);
   if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
   else if (ring.coordinator === name) becomeLeaderless(step);
+}
+
+/** A process has certainly exited. Membership may not have declared its member dead yet. */
+export function onExit(step: RingStep): void {
+  const { ring, cluster } = step;
+  for (const member of ring.ledger?.members ?? []) {
+    if (!cluster.hasExited(member)) continue;
+    const { name, run } = member;
+    // Another process may have the same name by now.
+    if (ring.lead?.followers.get(name)?.run === run) dropFollower(step, ring.lead, name);
+  }
+  if (ring.lead === undefined) retrySoon(step);
+  else ring.lead.isDue = true;
 }
 
 export function advance(step: RingStep): void {

@@ -8,7 +8,7 @@
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
-import type { Instant, Rng } from "../../../core/kernel/index.ts";
+import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
 import { NO_POSITION } from "./ledger.ts";
 import type {
@@ -24,12 +24,19 @@ import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
+/** Why discovery's list forbids a bootstrap or a recovery. */
+export type ListObstacle =
+  | { readonly type: "noList" | "staleList" }
+  | { readonly type: "unanswered"; readonly addresses: readonly Address[] };
+
 export interface RingState {
   readonly name: string;
   readonly rule: QuorumRule;
   readonly run: number;
   /** The wall clock when the monotonic one was 0. */
   readonly wallOrigin: number;
+  /** See `OpenRingCommand.dropsUnlisted`. */
+  dropsUnlisted: boolean;
   isDormant: boolean;
   hasLeft: boolean;
 
@@ -87,6 +94,7 @@ export interface RingState {
   readonly contacts: Set<string>;
   /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
   awaited: readonly string[] | undefined;
+  obstacle: ListObstacle | undefined;
 
   lead: CoordinatorState | undefined;
   readonly arbitration: Arbitration;
@@ -107,6 +115,7 @@ export interface Election {
   readonly term: number;
   /** Whether all members of the cluster are asked. */
   readonly isWide: boolean;
+  readonly startedAt: Instant;
   readonly asked: Set<string>;
   readonly pending: Set<string>;
   readonly answers: Map<string, RingStatus>;
@@ -155,7 +164,7 @@ export interface CoordinatorState {
   isPriorCommitSent: boolean;
   /** When the coordinator next checks its timeouts. */
   reviewAt: Instant;
-  witnesses: readonly string[];
+  witnesses: readonly ViewMember[];
   /**
    * Before the last member leaves: the members that were asked whether they have just opened the
    * ring.
@@ -163,6 +172,8 @@ export interface CoordinatorState {
   finalPoll: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
   /** It admits no member before this. */
   admitsAt: Instant;
+  /** It grants no job or lock before this: a lost commit may have granted it to another member. */
+  readonly grantsAt: Instant;
   /** New tokens must exceed this. */
   floor: number;
   /** The last token that a follower has brought from the other side of a split brain. */
@@ -242,6 +253,8 @@ export interface RingStep {
   readonly notify: (event: RingEvent) => void;
   /** This node has begun or ceased to depend on that member. */
   readonly relink: (name: string) => void;
+  /** Asks for evidence that the process of a member has exited. */
+  readonly inquire: (name: string, process: string) => void;
   /** Sends all members a notice of this coordinator. */
   readonly spreadNotice: () => void;
 }
@@ -289,6 +302,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     rule,
     run: drawId(rng),
     wallOrigin: command.wallMs - now,
+    dropsUnlisted: command.dropsUnlisted === true,
     isDormant,
     hasLeft: false,
     seat: drawId(rng),
@@ -320,6 +334,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     unanswered: new Set(),
     contacts: new Set(),
     awaited: undefined,
+    obstacle: undefined,
     lead: undefined,
     arbitration: { ...nothingRead, ...noCall },
     disk: { isUsed: command.hasDisk, count: 0, asked: 0, saved: 0 },

@@ -6,6 +6,7 @@
 import type { Instant } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { NO_POSITION } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -83,11 +84,11 @@ export function closedStatus(
 export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
   const { ring } = step;
   const { lineage } = ledgerPositionOf(ring);
-  const witnesses = ring.lead?.witnesses ?? [];
+  const witnesses = describeWitnesses(ring.lead?.witnesses ?? []);
   const rule = String(ring.rule);
   const lastToken = ring.ledger?.lastToken ?? 0;
   for (const name of names)
-    sendTo(step, name, { type: "announce", rule, lineage, witnesses, isOver, lastToken });
+    sendTo(step, name, { type: "announce", rule, lineage, ...witnesses, isOver, lastToken });
 }
 
 /**
@@ -108,7 +109,15 @@ export function noticeOf(ring: RingState, self: string, serial: number): Notice 
   const { name, term, lead } = ring;
   const { lineage } = ledgerPositionOf(ring);
   const rule = String(ring.rule);
-  return { ring: name, term, lineage, coordinator: self, serial, rule, witnesses: lead.witnesses };
+  const witnesses = describeWitnesses(lead.witnesses);
+  return { ring: name, term, lineage, coordinator: self, serial, rule, ...witnesses };
+}
+
+export function describeWitnesses(
+  voters: readonly ViewMember[],
+): Pick<Notice, "witnesses" | "processes"> {
+  const processes = voters.map(({ process }) => (process?.hasDisk === false ? process.id : ""));
+  return { witnesses: voters.map(({ name }) => name), processes };
 }
 
 function witnessesOf(cluster: ClusterState, ring: string): string[] {

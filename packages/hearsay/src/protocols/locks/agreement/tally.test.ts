@@ -13,7 +13,10 @@ import type { RingStatus } from "./wire.ts";
 /** The candidate a among the members b and c. */
 function candidate(): RingStep {
   const [now, rng] = [0 as Instant, new Sfc32(1)];
-  const cluster = new ClusterState({ understands: () => true } as unknown as Peers);
+  const cluster = new ClusterState({
+    understands: () => true,
+    addressOf: String,
+  } as unknown as Peers);
   for (const [i, name] of ["b", "c"].entries()) {
     cluster.handle({ type: "peerUp", peer: i as PeerId } as NodeSignal, name, now);
   }
@@ -21,7 +24,7 @@ function candidate(): RingStep {
   const memory = { wallMs: 0, hasDisk: false, saved: undefined };
   const command = { type: "open", ring: "work", rule: "majority", ...wish, ...memory } as const;
   const ring = newRingState(command, now, rng);
-  const ports = { notify() {}, relink() {}, spreadNotice() {} };
+  const ports = { notify() {}, relink() {}, inquire() {}, spreadNotice() {} };
   return { self: "a", ring, cluster, timing: timingOf(1000), now, rng, ...ports };
 }
 
@@ -36,7 +39,14 @@ test("a living member that has not answered does not count at a founding", () =>
   // The session with b has ended, and c has come after the question.
   const answers = new Map([["a", own]]);
   const asked = new Set(["a", "b"]);
-  const election = { term: 0, isWide: true, asked, pending: new Set<string>(), answers };
+  const election = {
+    term: 0,
+    isWide: true,
+    startedAt: step.now,
+    asked,
+    pending: new Set<string>(),
+    answers,
+  };
   expect(tally(step, election)).toBeUndefined();
   answers.set("b", own);
   expect(tally(step, election)).toEqual({ type: "founded" });
@@ -55,7 +65,14 @@ test("a recovery is worth a question to all if voters have restarted, and not if
     if (other !== undefined) answers.set("b", { ...own, seat: 1, ...other });
     if (other !== undefined) answers.set("c", { ...own, seat: 2, ...other });
     const [asked, pending] = [new Set(["a", "b", "c"]), new Set<string>()];
-    return mayRecover(step, { term: 0, isWide: false, asked, pending, answers });
+    return mayRecover(step, {
+      term: 0,
+      isWide: false,
+      startedAt: step.now,
+      asked,
+      pending,
+      answers,
+    });
   };
   expect([mayWith({ seat: 9 }), mayWith({ coordinator: "d" }), mayWith()]).toEqual([
     true,

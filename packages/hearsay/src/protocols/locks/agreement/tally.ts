@@ -2,29 +2,32 @@
  * Counts the answers of an election. The pre-vote and the vote use the same rules.
  *
  *     elected     a quorum of the candidate's view, and of the one before if that may still be in force
- *     recovered   no quorum can exist any more: its voters have restarted without a disk, or an operator has removed them
+ *     recovered   no quorum can exist any more: its voters have exited or restarted without a disk, or an operator has removed them
  *     founded     no living member has a ledger, and none that is missing is known to have had one
  *
  * Only the first keeps all that was agreed. The other two need an answer from every living member
- * of the cluster.
+ * of the cluster, and from every instance that discovery lists (`roll-call.ts`).
  * @module
  */
 import { OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
+import { exitOf, isUnlisted, mayBootstrap, mayRecoverByList } from "./roll-call.ts";
 import type { RingStatus } from "./wire.ts";
 
 export type ElectionResult =
-  | { readonly type: "elected" | "founded" }
-  | {
-      readonly type: "recovered";
-      /** Voters that lost their state, if they may have been the only ones with some commit. */
-      readonly lost: readonly string[];
-      readonly isByOperator: boolean;
-    };
+  | { readonly type: "elected" }
+  | { readonly type: "founded" | "recovered"; readonly loss: MemoryLoss | undefined };
+
+/** Voters that are gone with their state, and may have been the only ones with some commit. */
+interface MemoryLoss {
+  readonly cause: "restarted" | "dismissed" | "unlisted";
+  readonly names: readonly string[];
+}
 
 /**
  * Members that failed longer than this before a ring was opened do not count at its founding. A
@@ -59,10 +62,7 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
   if (!election.isWide) return undefined;
   if (ledger !== undefined) return recovery(step, election, ledger);
   const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
-  const awaited = isLeased(rule) ? awaitedAtFounding(step, election) : [];
-  ring.awaited = awaited.length > 0 ? awaited : undefined;
-  const mayFound = awaited.length === 0 && founders.length >= Math.max(1, minMembers(rule));
-  return mayFound ? { type: "founded" } : undefined;
+  return founding(step, election, founders.length);
 }
 
 function supports(
@@ -76,18 +76,20 @@ function supports(
   const { coordinator, position } = status;
   const hasResigned = (answers.get(coordinator)?.coordinator ?? coordinator) !== coordinator;
   const isFree = coordinator === "" || coordinator === self || hasResigned;
-  // Without leases there are no beats, so only the failure detector shows that a coordinator is
-  // gone.
-  const isAbandoned = !isLeased(ring.rule) && cluster.isGone(coordinator);
+  // Without leases there are no beats, so only the failure detector shows that a leader is gone.
+  const isAbandoned = isLeased(ring.rule)
+    ? cluster.isExitedMember(coordinator)
+    : cluster.isGone(coordinator);
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
 }
 
 /** Whether the ring may go on under another policy: at a member that has answered, or at one that is missing. */
-export function mayRunOtherwise(step: RingStep, { answers, pending }: Election): boolean {
+export function mayRunOtherwise(step: RingStep, election: Election): boolean {
+  const { answers, pending } = election;
   const { ring, cluster } = step;
   const own = String(ring.rule);
   const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
-  const missing = [...witnesses].filter((name) => !answers.has(name) && !cluster.hasEnded(name));
+  const missing = [...witnesses].filter((name) => isAwaited(step, election, name));
   ring.awaited = missing.length > 0 ? missing : undefined;
   const hint = cluster.hintOf(ring.name);
   const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
@@ -118,12 +120,15 @@ function recovery(step: RingStep, election: Election, ledger: Ledger): ElectionR
   const named = [...answers.values()].flatMap((status) =>
     status.rule === "" ? status.witnesses : [],
   );
-  const successors = named.filter(
-    (name) => !known.has(name) && !answers.has(name) && !cluster.hasEnded(name),
-  );
+  const successors = named.filter((name) => !known.has(name) && isAwaited(step, election, name));
   ring.awaited = successors.length > 0 ? [...new Set(successors)] : undefined;
-  if (successors.length > 0) return undefined;
-  return withoutLostVoters(step, election, ledger);
+  ring.obstacle = undefined;
+  const absence = successors.length > 0 ? undefined : explainAbsence(step, election, ledger);
+  if (absence === undefined) return undefined;
+  const { loss, isByOperator, since } = absence;
+  const isRuled = cluster.instances.isExpected && !isByOperator;
+  if (isRuled && !mayRecoverByList(step, election, since)) return undefined;
+  return { type: "recovered", loss };
 }
 
 /** Whether the answers of a few members show that a recovery may succeed, which needs those of all. */
@@ -131,16 +136,22 @@ export function mayRecover(step: RingStep, election: Election): boolean {
   const { ledger, rule } = step.ring;
   if (ledger === undefined || rule === "arbiter" || !isLeased(rule)) return false;
   if (hasObjection(step, election, supportersOf(step, election))) return false;
-  return withoutLostVoters(step, election, ledger) !== undefined;
+  return explainAbsence(step, election, ledger) !== undefined;
 }
 
-function withoutLostVoters(
-  step: RingStep,
-  election: Election,
-  ledger: Ledger,
-): ElectionResult | undefined {
-  const { cluster } = step;
-  const { rule } = step.ring;
+/** What became of the voters that a quorum lacks. */
+interface Absence {
+  readonly loss: MemoryLoss | undefined;
+  /** Whether `forceLeave` alone has restored the quorum. */
+  readonly isByOperator: boolean;
+  /** From then on, they have certainly or presumably committed nothing. */
+  readonly since: Instant;
+}
+
+/** `undefined` while the absent voters could still be a quorum somewhere, or return with their votes. */
+function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Absence | undefined {
+  const { ring, cluster } = step;
+  const { rule } = ring;
   const { answers } = election;
   const seats = new Set(Array.from(supportersOf(step, election).values(), ({ seat }) => seat));
   const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
@@ -151,55 +162,101 @@ function withoutLostVoters(
     const isBack = answers.get(one.name)?.isStarting === false || formerSeats.has(one.seat);
     return isBack && !isPresent(one);
   };
-  const isLost = (one: ViewMember): boolean => isRestarted(one) || isDismissed(one);
-  const mayGoOn = (whole: readonly ViewMember[]): boolean => {
-    const view = whole.filter((one) => !isDismissed(one));
-    if (isQuorum(rule, votersOf(view, isPresent))) return true;
-    // While the others could still be a quorum somewhere, a restarted voter has no vote.
-    if (
-      isQuorum(
-        rule,
-        votersOf(view, (one) => !isRestarted(one)),
-      )
-    )
-      return false;
-    return isQuorum(
-      rule,
-      votersOf(view, (one) => isPresent(one) || isRestarted(one)),
-    );
-  };
+  const decides = (view: readonly ViewMember[], passes: (one: ViewMember) => boolean): boolean =>
+    isQuorum(rule, votersOf(view, passes));
   const views = viewsOf(ledger);
-  if (!views.every(mayGoOn)) return undefined;
-  const lostView = views.find((view) =>
-    isQuorum(
-      rule,
-      votersOf(view, (one) => !isPresent(one)),
-    ),
-  );
+  const remaining = views.map((view) => view.filter((one) => !isDismissed(one)));
+  const isByOperator = remaining.every((view) => decides(view, isPresent));
+  const areBack = remaining.every((view) => {
+    if (decides(view, isPresent)) return true;
+    // While the others could still be a quorum somewhere, a restarted voter has no vote.
+    if (decides(view, (one) => !isRestarted(one))) return false;
+    return decides(view, (one) => isPresent(one) || isRestarted(one));
+  });
+  const missing = areBack
+    ? []
+    : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
+  const unproven = missing.filter((one) => exitOf(step, one) === undefined);
+  if (!areBack) {
+    // A member of 0.3 has no process, and could still elect a leader by its own rules.
+    const isCovered = cluster.instances.isExpected && rule !== "none";
+    if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
+      return undefined;
+    const isGivenUp = ({ name, isVoter, process }: ViewMember): boolean =>
+      !(isVoter && process?.hasDisk === true) && isUnlisted(step, election, name);
+    if (!unproven.every(isGivenUp)) return undefined;
+  }
+  const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
+  const isLost = (one: ViewMember): boolean =>
+    isRestarted(one) || isDismissed(one) || missing.includes(one);
+  const lostView = views.find((view) => decides(view, (one) => !isPresent(one)));
   const lost = lostView?.filter((one) => one.isVoter && isLost(one)) ?? [];
+  const cause =
+    unproven.length > 0 ? "unlisted" : lost.some(isDismissed) ? "dismissed" : "restarted";
+  const names = lost.map(({ name }) => name);
   return {
-    type: "recovered",
-    lost: lost.map(({ name }) => name),
-    isByOperator: lost.some(isDismissed),
+    loss: names.length > 0 ? { cause, names } : undefined,
+    isByOperator,
+    since: since as Instant,
   };
 }
 
-/**
- * Missing members that block a founding: they had the ring, or could found it on the other side of
- * a partition.
- */
-function awaitedAtFounding({ ring, cluster, self }: RingStep, { answers }: Election): string[] {
-  const isMissing = (name: string): boolean => !answers.has(name) && !cluster.hasEnded(name);
-  const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
-  const missing = [...witnesses].filter(isMissing);
-  if (missing.length > 0 || typeof ring.rule === "number") return missing;
-  const failed = cluster.failedSince(ring.leaderlessSince - FAILED_COUNT_MS);
+/** Whether the ring may continue at a voter that an announcement has named. */
+function isAwaited(step: RingStep, election: Election, name: string): boolean {
+  const { ring, cluster } = step;
+  if (election.answers.has(name) || cluster.hasEnded(name)) return false;
+  const isCovered = cluster.instances.isExpected && ring.rule !== "none";
+  const process = cluster.witnessProcess(ring.name, name);
+  if (!isCovered || process === undefined) return true;
+  return cluster.exitedAt(process) === undefined && !isUnlisted(step, election, name);
+}
+
+function founding(
+  step: RingStep,
+  election: Election,
+  founders: number,
+): ElectionResult | undefined {
+  const { ring, cluster } = step;
+  const { rule } = ring;
+  const { answers } = election;
+  if (!isLeased(rule)) return founders > 0 ? { type: "founded", loss: undefined } : undefined;
+  const witnesses = [...new Set([...answers.values()].flatMap((status) => status.witnesses))];
+  const missing = witnesses.filter((name) => isAwaited(step, election, name));
+  const awaited = missing.length > 0 ? missing : otherSide(step, election);
+  ring.awaited = awaited.length > 0 ? awaited : undefined;
+  ring.obstacle = undefined;
+  if (awaited.length > 0 || founders < Math.max(1, minMembers(rule))) return undefined;
+  const names = witnesses.filter((name) => !answers.has(name) && !cluster.hasEnded(name));
+  if (names.length === 0)
+    return mayBootstrap(step, election) ? { type: "founded", loss: undefined } : undefined;
+  // The ring has died with all its voters, which may have admitted others before.
+  const exits = names.map((name) =>
+    cluster.exitedAt(cluster.witnessProcess(ring.name, name) ?? ""),
+  );
+  const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
+  if (!mayRecoverByList(step, election, since)) return undefined;
+  return {
+    type: "founded",
+    loss: { cause: exits.includes(undefined) ? "unlisted" : "restarted", names },
+  };
+}
+
+/** Missing members that could bootstrap the ring on the other side of a partition. */
+function otherSide(step: RingStep, election: Election): string[] {
+  const { ring, cluster, self } = step;
+  if (typeof ring.rule === "number") return [];
+  const isMissing = (name: string): boolean =>
+    !election.answers.has(name) && !cluster.hasEnded(name);
+  const failed = cluster
+    .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
+    .filter((name) => !isUnlisted(step, election, name));
   // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
   const cannotAnswer = (name: string): boolean =>
     !cluster.isGone(name) && !cluster.participates(name);
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
-  const all = [self, ...cluster.living.keys(), ...failed];
+  const living = [...cluster.living.keys()].filter((name) => !cluster.isExitedMember(name));
+  const all = [self, ...living, ...failed];
   if (all.every(isPresent)) return [];
   const known = [...new Set(all)].toSorted();
   const present = known.map(isPresent);

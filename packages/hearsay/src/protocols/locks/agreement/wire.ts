@@ -17,7 +17,8 @@ import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
-import type { Grant, LedgerChange, LedgerPosition, LedgerRecord, ViewMember } from "./ledger.ts";
+import type { Grant, LedgerChange, LedgerPosition, LedgerRecord } from "./ledger.ts";
+import type { MemberProcess, ViewMember } from "./ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
@@ -30,6 +31,7 @@ export interface RingWish {
   readonly isClosing: boolean;
   /** The latest checkpoint that its store has. */
   readonly kept?: string | undefined;
+  readonly process?: MemberProcess | undefined;
 }
 
 /** A request for a job, a lock or a tick. */
@@ -102,6 +104,8 @@ export interface RingAnnouncement extends OfTerm<"announce"> {
   readonly isOver: boolean;
   /** For the ring that follows it, also under another policy. */
   readonly lastToken: number;
+  /** For each witness, the id of its process; empty if its exit would not end its vote. */
+  readonly processes: readonly string[];
 }
 
 export interface Enrol extends OfTerm<"enrol"> {
@@ -184,6 +188,7 @@ export interface Notice {
   readonly serial: number;
   readonly rule: string;
   readonly witnesses: readonly string[];
+  readonly processes: readonly string[];
 }
 
 export interface NoticeWave {
@@ -244,9 +249,12 @@ const key = text(MAX_CLAIM_KEY_BYTES + "lock:".length);
 const ring = text(MAX_GROUP_BYTES);
 const head = { ring, term: count };
 
+const process = optional(
+  record<MemberProcess>({ id: name, hasDisk: bool(), hasExternalWork: bool() }),
+);
 const wish = record<RingWish>(
-  { isEligible: bool(), weight, isClosing: bool(), kept: optional(text(64)) },
-  1,
+  { isEligible: bool(), weight, isClosing: bool(), kept: optional(text(64)), process },
+  2,
 );
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
 const claim = record<ReportedClaim>({
@@ -258,14 +266,10 @@ const claim = record<ReportedClaim>({
   waitedMs: count,
   token: count,
 });
-const member = record<ViewMember>({
-  name,
-  seat: count,
-  run: count,
-  weight,
-  settledWeight: weight,
-  isVoter: bool(),
-});
+const member = record<ViewMember>(
+  { name, seat: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },
+  1,
+);
 const grant = record<Grant>({
   key,
   run: count,
@@ -296,6 +300,7 @@ const notice = record<Notice>({
   serial: count,
   rule,
   witnesses: names,
+  processes: names,
 });
 const place = int(0, WHOLE_RING);
 
@@ -326,6 +331,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     witnesses: names,
     isOver: bool(),
     lastToken: count,
+    processes: names,
   }),
   channelMessage<Enrol>(channel, 35, "enrol", {
     ...head,

@@ -13,22 +13,28 @@
  * @module
  */
 import { assertNever, earlier, later, NEVER, SECOND_MS } from "../../../core/kernel/index.ts";
-import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
+import type { Address, InstanceListing, Instant, Rng } from "../../../core/kernel/index.ts";
 import { Candidates } from "./candidates.ts";
-import type { KnownMember } from "./candidates.ts";
+import type { JoinFailureKind, KnownMember } from "./candidates.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
   /** The answer to `ask`. `isWhole` is false if some entries could not be read or resolved. */
-  | { readonly type: "listed"; readonly addresses: readonly Address[]; readonly isWhole: boolean }
+  | {
+      readonly type: "listed";
+      readonly addresses: readonly Address[];
+      readonly overdue: readonly Address[];
+      readonly isWhole: boolean;
+    }
+  /** A ring waits for a newer list. */
+  | { readonly type: "listWanted" }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
-  /** `isSilent`: the join has timed out or was cut off, so a process may be there. */
   | {
       readonly type: "joinEnded";
       readonly address: Address;
-      readonly hasAnswered: boolean;
-      readonly isSilent: boolean;
+      /** `undefined` if a node has answered. */
+      readonly failure: JoinFailureKind | undefined;
     }
   /** The program has joined a member by itself. */
   | { readonly type: "joinedByHand" };
@@ -39,6 +45,8 @@ export interface BootstrapEffects {
   giveUp(): void;
   /** `joinEnded` follows. */
   join(address: Address): void;
+  /** A new list has come, or a join has shown what is at a listed address. */
+  listed(listing: InstanceListing): void;
   /** The first answer has come, and its first joins are over. */
   tried(): void;
   /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
@@ -65,6 +73,8 @@ export const ANSWER_MS: number = MARGIN_MS;
  * from a large cluster.
  */
 const ASK_MS = { starting: 500, min: 5000, perMember: 200 } as const;
+/** While a ring waits for a list, the node asks so many times as often. */
+const HASTE = 20;
 /**
  * For so long after its start, a node asks often, and does not warn of an empty list. Providers can
  * lag for many seconds.
@@ -98,6 +108,11 @@ export class Bootstrap {
   #firstAt: Instant = NEVER;
   #aloneAt: Instant = NEVER;
   #isKnown = false;
+  #isListWanted = false;
+  /** The latest list without malformed entries. */
+  #list:
+    | { askedAt: Instant; addresses: readonly Address[]; overdue: readonly Address[] }
+    | undefined;
 
   constructor(options: BootstrapOptions) {
     this.#options = options;
@@ -117,8 +132,13 @@ export class Bootstrap {
       case "timeout":
         return this.#onTimeout(members, now, effects);
       case "listed":
+        if (input.isWhole) this.#list = { ...input, askedAt: this.#askedAt };
         this.#onListed(input.addresses, input.isWhole, members, now, effects);
+        this.#report(effects);
         return this.#advance(members, now, rng, effects);
+      case "listWanted":
+        this.#isListWanted = true;
+        return this.#hasten(members, now);
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
       case "joinEnded":
@@ -145,6 +165,7 @@ export class Bootstrap {
 
   #ask(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#isAsking = true;
+    this.#isListWanted = false;
     this.#askedAt = now;
     this.#dueAt = later(now, ANSWER_MS);
     effects.ask(TTL_ASKS * steadyMs(members));
@@ -186,6 +207,7 @@ export class Bootstrap {
   #awaitNext(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#isAsking = false;
     this.#dueAt = later(now, this.#pauseMs(members, now));
+    this.#hasten(members, now);
     if (this.#phase === "formed") return;
     for (const at of [this.#wholeAt, this.#firstAt]) {
       if (at > this.#askedAt) this.#dueAt = earlier(this.#dueAt, at > now ? at : now);
@@ -196,20 +218,50 @@ export class Bootstrap {
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
 
+  #hasten(members: readonly KnownMember[], now: Instant): void {
+    if (!this.#isListWanted || this.#isAsking) return;
+    // A provider that lags gains nothing from being asked more often than at the start.
+    const leastMs = this.#options.isRegistry ? 0 : ASK_MS.starting;
+    const at = Math.max(now + 1, this.#askedAt + Math.max(leastMs, steadyMs(members) / HASTE));
+    this.#dueAt = earlier(this.#dueAt, at as Instant);
+  }
+
+  #report(effects: BootstrapEffects): void {
+    if (this.#list === undefined) return;
+    const { self, isRegistry } = this.#options;
+    const { askedAt, addresses: all, overdue } = this.#list;
+    const outcomeOf = (address: Address): string | undefined =>
+      address === self ? "own" : this.#candidates.outcomeOf(address);
+    const addresses = all.filter(
+      (one) => !["own", "alias", "foreign"].includes(outcomeOf(one) ?? ""),
+    );
+    effects.listed({
+      askedAt,
+      asOf: later(askedAt, isRegistry ? 0 : -MARGIN_MS),
+      hasSelf: isRegistry || all.some((address) => outcomeOf(address) === "own"),
+      addresses,
+      refusing: addresses.filter((address) => outcomeOf(address) === "failed"),
+      overdue: overdue.filter((address) => address !== self),
+    });
+  }
+
   #pauseMs(members: readonly KnownMember[], now: Instant): number {
     const isStarting = this.#phase === "forming" && now < this.#startedAt + STARTING_MS;
     return isStarting ? ASK_MS.starting : steadyMs(members);
   }
 
   #onJoinEnded(
-    { address, hasAnswered, isSilent }: Extract<BootstrapInput, { type: "joinEnded" }>,
+    { address, failure }: Extract<BootstrapInput, { type: "joinEnded" }>,
     members: readonly KnownMember[],
     now: Instant,
     effects: BootstrapEffects,
   ): void {
     const candidates = this.#candidates;
-    const failure = isSilent ? "silent" : "failed";
-    candidates.end(address, hasAnswered ? (members.length > 0 ? "alias" : "own") : failure);
+    const hasAnswered = failure === undefined;
+    const before = candidates.outcomeOf(address);
+    candidates.end(address, failure ?? (members.length > 0 ? "alias" : "own"));
+    candidates.removeMembers(members);
+    if (candidates.outcomeOf(address) !== before) this.#report(effects);
     if (hasAnswered && members.length > 0) {
       effects.tried();
       const partners = members.filter((member) => member.address === address);

@@ -13,11 +13,14 @@ export interface KnownMember {
   readonly wasForming?: boolean;
 }
 
-/** `silent`: a process may be there, unlike with `failed`. `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
-type Outcome = "untried" | "silent" | "failed" | "own" | "alias";
+/** `silent`: a process may be there, unlike with `failed`. `foreign`: a node of another cluster is there. */
+export type JoinFailureKind = "silent" | "failed" | "foreign";
+
+/** `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
+type Outcome = JoinFailureKind | "untried" | "own" | "alias";
 
 function isFailure(outcome: Outcome): boolean {
-  return outcome === "failed" || outcome === "silent";
+  return outcome === "failed" || outcome === "silent" || outcome === "foreign";
 }
 
 export class Candidates {
@@ -25,6 +28,8 @@ export class Candidates {
   /** Those that have not been tried since the latest list. */
   #due: Address[] = [];
   readonly #underWay = new Set<Address>();
+  /** The addresses of the members at the latest list. */
+  #members: readonly Address[] = [];
 
   /** Whether nothing is listed that could be another node. */
   get areNone(): boolean {
@@ -44,11 +49,20 @@ export class Candidates {
     return [...this.#outcomes].filter(([, outcome]) => isFailure(outcome)).map(([one]) => one);
   }
 
+  /** `undefined` for the address of a member. */
+  outcomeOf(address: Address): Outcome | undefined {
+    return this.#outcomes.get(address);
+  }
+
   /** Follows a new list. */
   renew(listed: readonly Address[], members: readonly KnownMember[]): void {
+    const current = new Set(members.map(({ address }) => address));
+    // An alias may be the address of the member that has gone.
+    const hasLostMember = current.size === 0 || this.#members.some((one) => !current.has(one));
+    this.#members = [...current];
     const outcomeOf = (address: Address): Outcome => {
       const known = this.#outcomes.get(address) ?? "untried";
-      return known === "alias" && members.length === 0 ? "untried" : known;
+      return known === "alias" && hasLostMember ? "untried" : known;
     };
     this.#outcomes = new Map(listed.map((address) => [address, outcomeOf(address)]));
     this.#due = [...this.#outcomes]

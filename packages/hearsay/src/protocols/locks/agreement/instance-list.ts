@@ -1,0 +1,47 @@
+/**
+ * The latest list of a discovery provider that lists every instance, and when addresses left it.
+ * @module
+ */
+import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
+import { remember } from "./remember.ts";
+
+export class InstanceList {
+  /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */
+  isExpected = false;
+  latest: InstanceListing | undefined = undefined;
+  /** When the first list was asked for. */
+  since: Instant = Infinity as Instant;
+  private readonly droppedAt = new Map<Address, Instant>();
+  /** The addresses of the latest list that had this node. A list without it proves no absence. */
+  private trusted = new Set<Address>();
+
+  /** Returns whether the list differs from the previous one in more than its time. */
+  update(listing: InstanceListing | undefined): boolean {
+    const before = this.latest;
+    this.isExpected = true;
+    if (listing === undefined) return false;
+    this.latest = listing;
+    this.since = Math.min(this.since, listing.askedAt) as Instant;
+    if (listing.hasSelf) {
+      const listed = new Set(listing.addresses);
+      for (const address of this.trusted)
+        if (!listed.has(address)) remember(this.droppedAt, address, listing.askedAt);
+      for (const address of listed) this.droppedAt.delete(address);
+      this.trusted = listed;
+    }
+    return before === undefined || contentOf(before) !== contentOf(listing);
+  }
+
+  has(address: Address): boolean {
+    return this.trusted.has(address);
+  }
+
+  /** `undefined` if the address is listed, or never was. */
+  unlistedSince(address: Address): Instant | undefined {
+    return this.droppedAt.get(address);
+  }
+}
+
+function contentOf({ hasSelf, addresses, refusing, overdue }: InstanceListing): string {
+  return [hasSelf, addresses.toSorted(), refusing.toSorted(), overdue.toSorted()].join(" ");
+}

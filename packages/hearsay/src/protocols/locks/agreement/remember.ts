@@ -1,0 +1,16 @@
+/**
+ * A bounded memory of members, processes and rings.
+ * @module
+ */
+
+/**
+ * Departed members, exited processes, and rings of other nodes that agreement remembers. Beyond it,
+ * the oldest is forgotten.
+ */
+const MAX_REMEMBERED = 4096;
+
+export function remember<Key, Value>(memory: Map<Key, Value>, key: Key, value: Value): void {
+  memory.delete(key);
+  memory.set(key, value);
+  if (memory.size > MAX_REMEMBERED) memory.delete(memory.keys().next().value as Key);
+}
