@@ -17,6 +17,8 @@ import type { VirtualPlatform } from "./virtual-platform.ts";
 export class VirtualArbiter {
   /** Whether calls fail without an effect. */
   isDown = false;
+  /** Whether swaps fail without an effect, while reads work. */
+  isReadOnly = false;
   /** Whether swaps take effect, and then fail. */
   losesAnswers = false;
   /** Ms that a call takes on its way there, and again on its way back. A call that its node has given up still arrives. */
@@ -40,7 +42,8 @@ export class VirtualArbiter {
         if (this.cutOff.has(node.name)) return;
         this.#cluster.setTimeout(() => {
           this.calls++;
-          const result = this.isDown ? undefined : { value: act() };
+          const isRefused = this.isDown || (isSwap && this.isReadOnly);
+          const result = isRefused ? undefined : { value: act() };
           const isLost = result === undefined || (isSwap && this.losesAnswers);
           const fail = (): void => reject(new Error("ECONNRESET: the virtual arbiter has failed"));
           platform.setTimeout(isLost ? fail : () => resolve(result.value), this.delayMs);
@@ -58,9 +61,15 @@ export class VirtualArbiter {
     return this.#records.get(name);
   }
 
+  /** Removes a record, as an operator or a cleanup job could. */
+  delete(name: string): void {
+    this.#records.delete(name);
+  }
+
   /** Ends the faults. */
   mend(): void {
     this.isDown = false;
+    this.isReadOnly = false;
     this.losesAnswers = false;
     this.delayMs = 1;
     this.cutOff.clear();

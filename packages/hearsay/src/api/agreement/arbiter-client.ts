@@ -30,6 +30,7 @@ export class ArbiterClient {
   readonly #leaseMs: number;
   readonly #trouble: (error: Error) => void;
   #reportedAt = -Infinity;
+  #hasRecord = false;
   /** Aborts the call that is in flight. */
   #controller: AbortController | undefined;
 
@@ -70,6 +71,9 @@ export class ArbiterClient {
       } else if (tookMs > slowMs) {
         this.#report(`took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases end and jobs move`);
       }
+      if (failure === undefined && (record !== undefined || request.value === undefined)) {
+        this.#noteRecord(record !== undefined);
+      }
       done({ record, hasFailed: failure !== undefined });
     };
     const deadline = { clock, at: later(calledAt, limitMs), onTimeout };
@@ -90,6 +94,14 @@ export class ArbiterClient {
     if (value === undefined) return checked(await this.#arbiter.read(this.#ring, { signal }));
     const next = await this.#arbiter.swap(this.#ring, version, value, { signal });
     return checked(next === undefined ? undefined : { version: next, value });
+  }
+
+  #noteRecord(exists: boolean): void {
+    const hasVanished = this.#hasRecord && !exists;
+    this.#hasRecord = exists;
+    if (!hasVanished) return;
+    const message = `the record of ring ${this.#ring} has vanished from its arbiter, and will be created again. Find out what has deleted it`;
+    this.#trouble(new HearsayError("ERR_ARBITER", message));
   }
 
   #report(what: string, cause?: unknown): void {

@@ -16,6 +16,8 @@ import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { Group } from "./group.ts";
+import { SkippedTicks } from "./skipped-ticks.ts";
+import type { SkipReason } from "./skipped-ticks.ts";
 import { VoterFile } from "./voter-file.ts";
 
 /** Kept until the machine has left the ring. */
@@ -25,6 +27,7 @@ interface Entry {
   readonly arbiter: ArbiterClient | undefined;
   /** Policies of other members that were reported. */
   readonly otherRules: Set<string>;
+  readonly skipped: SkippedTicks;
 }
 
 const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
@@ -116,7 +119,8 @@ export class Groups implements Subsystem {
     const arbiter =
       given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
     const group = new Group(name, options, isDormant, this, file);
-    this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
+    const skipped = new SkippedTicks(name, clock, trouble);
+    this.#entries.set(name, { group, file, arbiter, otherRules: new Set(), skipped });
     if (this.#isOver) group.close();
     else group.refresh();
     return group;
@@ -125,6 +129,10 @@ export class Groups implements Subsystem {
   /** Calls back when another member founds or coordinates a ring that is not open here. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;
+  }
+
+  reportSkipped(ring: string, key: string, why: SkipReason): void {
+    this.#entries.get(ring)?.skipped.add(key, why);
   }
 
   /** The policy of a ring that other members have founded. */
@@ -267,7 +275,8 @@ function memoryLost({
   cause,
   names,
 }: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
-  const some = names.length > 5 ? `${names.slice(0, 5).join(", ")} and others` : names.join(", ");
+  // An arbiter's record that was deleted names no leader.
+  const some = listed(names) || "its previous leader";
   const detail = {
     restarted: `continues without the state of ${some}, which exited`,
     dismissed: `continues without ${some}, which forceLeave has removed`,

@@ -14,14 +14,17 @@ import {
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, OptionTable, Waiter } from "../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
-import type { Clock } from "../host/clock.ts";
+import type { Groups } from "../agreement/groups.ts";
 import { SIGNAL_OPTION } from "../rings/ring-options.ts";
 import type { Resolved } from "../rings/ring-options.ts";
 import { checkShortText } from "../requests/request-options.ts";
 
 /** Options of `ring.once`. */
 export interface OnceOptions extends AbortOptions {
-  /** Ms for which the members remember the key, and for which a call waits at most. @default 300000 */
+  /**
+   * Ms for which a call waits at most, and by which the calls of two members may be apart, as when
+   * their wall clocks differ. The members remember the key for three times as long. @default 300000
+   */
   readonly ttlMs?: number;
 }
 
@@ -41,11 +44,13 @@ export async function runsOnce(
   group: Group,
   name: string,
   options: OnceOptions,
-  clock: Clock,
+  groups: Groups,
 ): Promise<boolean> {
   checkShortText("key", name, MAX_CLAIM_KEY_BYTES);
   const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
   const key = `tick:${name}`;
+  const { clock } = groups;
+  const askedAt = clock.now();
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
     // An old member may run the tick now, so this node must not run it when that member has gone.
     if (group.isBlocked) {
@@ -59,7 +64,10 @@ export async function runsOnce(
           key,
           ttlMs,
           granted: () => resolve(true),
-          ended: () => resolve(false),
+          ended: (why) => {
+            if (why === "late" || why === "uncovered") groups.reportSkipped(group.name, name, why);
+            resolve(false);
+          },
         });
       } catch (error) {
         reject(error);
@@ -79,6 +87,10 @@ export async function runsOnce(
       handle?.release();
     };
   };
-  const deadline = { clock, at: later(clock.now(), ttlMs), onTimeout: () => false };
+  const onTimeout = (): boolean => {
+    groups.reportSkipped(group.name, name, "late");
+    return false;
+  };
+  const deadline = { clock, at: later(askedAt, ttlMs), onTimeout };
   return waitFor(start, { signal, deadline });
 }

@@ -150,12 +150,13 @@ export class Ring {
 
   /**
    * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
-   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, it waits. While a member of hearsay 0.1 or 0.2 is alive, it
-   * resolves with false.
+   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, the call waits. A call that the ring cannot
+   * answer safely is false, and a `trouble` event with `ERR_TICK_SKIPPED` reports it. While a member of hearsay 0.1 or 0.2 is alive, every
+   * call is false.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
    */
   once(key: string, options: OnceOptions = {}): Promise<boolean> {
-    return runsOnce(this.group, key, options, this.#rings.clock);
+    return runsOnce(this.group, key, options, this.#rings.groups);
   }
 
   /** Names of the members that can own keys, in order. */

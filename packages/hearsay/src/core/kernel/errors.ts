@@ -93,6 +93,8 @@ export type ErrorCode =
    * what jobs have written.
    */
   | "ERR_MEMORY_LOST"
+  /** A tick was skipped, because the ring could not tell whether it had run. Check whether its work was done. */
+  | "ERR_TICK_SKIPPED"
   /** Two protocols of a node want the same name or channel letter. Choose a free one; the message lists them. */
   | "ERR_TENANT"
   /** In the simulator: the program waits for something that cannot happen. */

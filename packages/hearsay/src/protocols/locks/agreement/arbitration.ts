@@ -6,15 +6,19 @@
  *     commits    need all seats that the record lists. A silent one is first removed from the record
  *
  * So each listed seat has all commits, like an in-sync replica of Kafka, and can go on alone. The
- * arbiter sees one swap for each beat, whatever the number of members, locks and ticks.
+ * arbiter sees one swap for each beat, and one for each batch of ticks, whatever the number of
+ * members and locks.
  * @module
  */
 import { later } from "../../../core/kernel/index.ts";
-import { callArbiter, readLeaderRecord } from "./arbiter-calls.ts";
+import { callArbiter } from "./arbiter-calls.ts";
 import type { ArbiterAnswer } from "./events.ts";
 import { confirmRound, isSilent } from "./leases.ts";
 import { becomeCoordinator } from "./leadership.ts";
-import { drawTimed } from "./ring-state.ts";
+import { defersTakeOver, mayRestoreRecord } from "./record-watch.ts";
+import { observeRecord, onArbiterFailure } from "./record-watch.ts";
+import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
+import { drawTimed, ledgerPositionOf } from "./ring-state.ts";
 import type { CoordinatorState, RingStep, LeaderRecord } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 
@@ -27,23 +31,28 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
   const { call, leader: before, seenAt } = arbitration;
   if (call === undefined || id !== arbitration.calls) return;
   arbitration.call = undefined;
-  if (hasFailed) arbitration.pausedUntil = later(now, timing.beatMs / 2);
-  if (hasFailed || (call.leader !== undefined && record === undefined)) {
+  if (hasFailed) onArbiterFailure(step);
+  if (hasFailed || (call.isSwap && record === undefined)) {
     arbitration.inDoubt ??= call.leader;
     return;
   }
-  if (record?.version !== arbitration.version) arbitration.seenAt = now;
-  arbitration.version = record?.version;
-  arbitration.leader = record && readLeaderRecord(record.value);
   const { lead } = ring;
+  if (lead !== undefined && record === undefined && mayRestoreRecord(step)) {
+    arbitration.version = undefined;
+    return renew(step, lead);
+  }
+  observeRecord(step, record);
+  if (call.leader !== undefined) arbitration.wroteAt = call.at;
   if (lead !== undefined) {
     const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
     if (!isOwn) return becomeLeaderless(step, timing.beatMs);
     // A failed swap may still reach the arbiter. Only a successful one rules that out.
     if (call.leader === undefined) return renew(step, lead);
     arbitration.inDoubt = undefined;
+    lead.ticks.recorded = lead.ticks.recording;
     confirmRound(step, lead, call.leader.round);
-  } else if (call.leader === undefined) tryTakeOver(step);
+  } else if (!call.isSwap) tryTakeOver(step);
+  else if (call.leader === undefined) arbitration.touchedAt = now;
   else if (call.leader.round === 0 && call.leader.term > ring.term) {
     arbitration.inDoubt = undefined;
     completeTakeOver(step, call.leader, before, seenAt);
@@ -51,8 +60,8 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
 }
 
 /**
- * As the coordinator: swaps the record if there is a new round, or if the seats in sync have
- * changed.
+ * As the leader: swaps the record if there is a new round or a new tick, or if the seats in sync
+ * have changed.
  */
 export function keepLeaderRecord(step: RingStep, lead: CoordinatorState): void {
   const { call, leader, inDoubt, pausedUntil } = step.ring.arbitration;
@@ -61,7 +70,11 @@ export function keepLeaderRecord(step: RingStep, lead: CoordinatorState): void {
   const seats = seatsInSync(step, lead);
   const isSame =
     seats.length === leader.seats.length && seats.every((s) => leader.seats.includes(s));
-  if (leader.round < lead.round || !isSame) renew(step, lead);
+  if (leader.round < lead.round || !isSame || !areTicksRecorded(lead)) renew(step, lead);
+}
+
+export function areTicksRecorded({ ticks }: CoordinatorState): boolean {
+  return ticks.recorded >= ticks.granted;
 }
 
 /** The seats whose answers a commit needs: all that the record lists, or may list by now. */
@@ -78,7 +91,9 @@ function renew(step: RingStep, lead: CoordinatorState): void {
   const lastToken = Math.max(ring.ledger?.lastToken ?? 0, lead.floor);
   const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
   const own = { term: ring.term, coordinator: step.self, run: ring.run };
-  callArbiter(step, { ...own, round: Math.max(1, lead.round), seats, ceiling });
+  const memory = recordTicks(step, seats.length);
+  lead.ticks.recording = ledgerPositionOf(ring).version;
+  callArbiter(step, { ...own, round: Math.max(1, lead.round), seats, ceiling, memory });
 }
 
 function seatsInSync(step: RingStep, lead: CoordinatorState): number[] {
@@ -105,6 +120,7 @@ function tryTakeOver(step: RingStep): void {
   // first.
   const waitMs = isListed ? timing.silenceMs : Math.max(ring.graceMs, timing.graceMs);
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
+  if (seats.length > 0 && !isListed && defersTakeOver(step)) return;
   const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
   const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
   if (seats.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
@@ -125,7 +141,8 @@ function tryTakeOver(step: RingStep): void {
   // An unlisted seat adds itself only as the coordinator. Otherwise, after a swap in doubt, it
   // could take its stale ledger for the latest.
   const next = isListed ? [ring.seat, ...others] : seats;
-  callArbiter(step, { ...own, seats: next, ceiling: floor + RESERVED_TOKENS });
+  const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
+  callArbiter(step, { ...own, seats: next, ceiling: floor + RESERVED_TOKENS, memory });
 }
 
 /** @param seenAt since when the record `before` was known */
@@ -143,11 +160,12 @@ function completeTakeOver(
   const leasesEndAt = hasSeenLastRound ? ring.leasesEndAt : later(seenAt, graceMs);
   becomeLeaderless(step);
   ring.term = leader.term;
-  ring.floor = leader.ceiling - RESERVED_TOKENS;
+  ring.floor = Math.max(ring.floor, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return becomeCoordinator(step, { leasesEndAt });
   if (before !== undefined && before.seats.length > 0) {
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
+  inheritRecord(step, before, seenAt);
   // Greater tokens may have been granted since, so jobs and locks end. Ticks stay, so that they do
   // not run again.
   for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])

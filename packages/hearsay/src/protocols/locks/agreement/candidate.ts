@@ -13,12 +13,14 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { consultArbiter } from "./arbiter-calls.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
+import { onRivalStatus } from "./record-watch.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
+import { inheritAnswers, onHolderStatus } from "./tick-memory.ts";
 import type { VoteRequest, RingStatus } from "./wire.ts";
 
 /** Members that a node asks for the coordinator. One may be down. */
@@ -87,6 +89,8 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   const { ring, cluster } = step;
   const { election } = ring;
   ring.highestTerm = Math.max(ring.highestTerm, status.term);
+  onHolderStatus(step, status);
+  onRivalStatus(step, status);
   if (election === undefined || status.attempt !== ring.attempts) return;
   if (!election.pending.delete(from)) return;
   election.answers.set(from, status);
@@ -203,7 +207,10 @@ function fail(step: RingStep): void {
   const { election } = ring;
   // The arbiter cannot tell whether the same ring runs under another policy.
   const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
-  if (isNew && !mayRunOtherwise(step, election)) consultArbiter(step);
+  if (isNew && !mayRunOtherwise(step, election)) {
+    inheritAnswers(step, election.answers.values());
+    consultArbiter(step);
+  }
   if (election !== undefined) askAboutMissing(step, election);
   ring.unanswered = election?.pending ?? new Set();
   ring.election = undefined;

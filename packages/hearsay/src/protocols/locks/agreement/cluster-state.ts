@@ -92,6 +92,11 @@ export class ClusterState {
     return addresses.filter((address) => !taken.has(address));
   }
 
+  /** When discovery last dropped an instance that this node has never met. */
+  get strangerDroppedAt(): Instant {
+    return this.instances.lastDroppedAt(new Set(this.addresses.values()));
+  }
+
   /** Addresses whose latest known member has certainly exited. */
   get vacatedAddresses(): Set<Address> {
     const vacated = new Set<Address>();

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertNever, earlier, later, NEVER } from "../../../core/kernel/index.ts";
-import { keepLeaderRecord, listedSeats } from "./arbitration.ts";
+import { areTicksRecorded, keepLeaderRecord, listedSeats } from "./arbitration.ts";
 import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
@@ -19,6 +19,7 @@ import {
 } from "./leases.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "./limits.ts";
 import { nextGrants } from "./next-grants.ts";
 import { followerOf, nextView } from "./next-view.ts";
 import { publish, witnessesOf } from "./leadership.ts";
@@ -28,6 +29,7 @@ import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, endLedger } from "./roles.ts";
 import { announceTo, announceToAll, askStatus, describeWitnesses } from "./status-messages.ts";
 import { votersOf } from "./tally.ts";
+import { forgetHolder } from "./tick-memory.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
 export function onFollowerMessage(
@@ -66,6 +68,7 @@ export function onOutsiderStatus(
 ): void {
   const { ring } = step;
   lead.isDue = true;
+  if (status.rule !== "" && lead.finalPoll !== undefined) lead.ticks.heirs.add(from);
   if (status.rule !== String(ring.rule) || !status.wish.isEligible)
     lead.finalPoll?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
@@ -132,6 +135,7 @@ function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enr
   lead.finalPoll?.pending.delete(name);
   lead.closed.delete(name);
   lead.floor = Math.max(lead.floor, floor);
+  lead.ticks.offered = lead.ticks.offered.concat(enrol.ticks).slice(-MAX_GRANTS);
   lead.strangersFloor = Math.max(lead.strangersFloor, enrol.strangersFloor);
   lead.isDue = true;
   step.relink(name);
@@ -220,7 +224,7 @@ function isWithAllListed(
   lead: CoordinatorState,
   passes: (one: Follower) => boolean,
 ): boolean {
-  if (step.ring.leaseUntil === undefined) return false;
+  if (step.ring.leaseUntil === undefined || !areTicksRecorded(lead)) return false;
   const missing = listedSeats(step);
   for (const follower of lead.followers.values())
     if (passes(follower)) missing.delete(follower.seat);
@@ -364,4 +368,5 @@ function announceRingEnd(step: RingStep, lead: CoordinatorState): void {
   announceTo(step, others, true);
   cluster.forgetHint(ring.name);
   endLedger(step);
+  forgetHolder(step);
 }

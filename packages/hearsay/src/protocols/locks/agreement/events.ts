@@ -54,7 +54,13 @@ export type RingCommand =
     }
   /** Takes part in this node's own removal, once its grants are released. `ringLeft` follows. */
   | { readonly type: "close"; readonly ring: string }
-  | { readonly type: "claim"; readonly ring: string; readonly claim: KeyClaim }
+  | {
+      readonly type: "claim";
+      readonly ring: string;
+      readonly claim: KeyClaim;
+      /** How long the call has waited before this command. @default 0 */
+      readonly waitedMs?: number;
+    }
   /** The work has ended, or is no longer wanted. */
   | { readonly type: "release"; readonly ring: string; readonly id: number }
   /** At the coordinator: commits records, or with none proves that it still is the coordinator. `recorded` follows. */
@@ -80,8 +86,10 @@ export type AgreementCommand =
 export type ClaimEnd =
   /** Another member has run the tick. */
   | "taken"
-  /** The tick is older than the time for which ticks are remembered. */
+  /** The call has waited for its whole `ttlMs`. */
   | "late"
+  /** The call began before the ring's memory does, so another ring may have run the tick. */
+  | "uncovered"
   /** This node lacks the tags, or closes the ring. */
   | "ineligible"
   | "leaseEnded"

@@ -17,6 +17,7 @@ import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, endLedger, isLongLeaderless } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
+import { adoptMemory } from "./tick-memory.ts";
 import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
 
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
@@ -30,7 +31,7 @@ export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncem
     : term === ring.term && ring.coordinator !== undefined && ring.coordinator < from;
   if (isOutranked) return ring.lead === undefined ? undefined : announceTo(step, [from]);
   if (isForeign) abandonHistory(step, from);
-  if (term >= ring.term) follow(step, from, term);
+  if (term >= ring.term) follow(step, from, announce);
   else if (ring.lead === undefined) sendStatus(step, from);
   else announceTo(step, [from]);
 }
@@ -79,7 +80,7 @@ function endRing(step: RingStep): void {
   step.ring.hasLeft = step.ring.told.isClosing;
 }
 
-function follow(step: RingStep, coordinator: string, term: number): void {
+function follow(step: RingStep, coordinator: string, { term, memoryMs }: RingAnnouncement): void {
   const { ring, now, timing } = step;
   const isSelf = coordinator === step.self;
   if (isSelf && ring.lead === undefined) return;
@@ -87,6 +88,7 @@ function follow(step: RingStep, coordinator: string, term: number): void {
   if (term !== ring.term) persist(ring);
   ring.term = term;
   ring.coordinator = coordinator;
+  adoptMemory(step, memoryMs);
   ring.awaited = undefined;
   ring.obstacle = undefined;
   ring.unanswered.clear();
@@ -98,7 +100,7 @@ function follow(step: RingStep, coordinator: string, term: number): void {
 }
 
 function enrol(step: RingStep, coordinator: string): void {
-  const { seat, run, told: wish, floor, strangersFloor } = step.ring;
+  const { seat, run, told: wish, floor, strangersFloor, ticks } = step.ring;
   const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
   const { id } = ledgerPositionOf(step.ring);
   const floors = { floor, strangersFloor };
@@ -111,6 +113,7 @@ function enrol(step: RingStep, coordinator: string): void {
     ...floors,
     stamp: step.now,
     claims,
+    ticks,
   });
 }
 
@@ -162,7 +165,7 @@ function onCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void 
 export function takeCommit(step: RingStep): void {
   const { ring } = step;
   if (ring.ledger === undefined) return;
-  const { members } = ring.ledger;
+  const { members, grants } = ring.ledger;
   // Also for a repeated commit: if the node was no member when it retired, no further commit may
   // come.
   if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
@@ -171,7 +174,7 @@ export function takeCommit(step: RingStep): void {
   if (members.length === 0 && ring.lead === undefined) return endRing(step);
   dropPrior(step);
   ring.isCommitted = true;
-  ring.ticks = [];
+  ring.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
   ring.committed = members;
   reportRecords(step);
   reviewClaims(step);

@@ -10,7 +10,8 @@
  *     coordinator, next-view, next-grants       changes of the ledger
  *     checkpoints                               how records leave it
  *     leases, follower, own-claims              who may act now
- *     arbitration                               a store outside the cluster in place of quorums
+ *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
+ *     arbitration, record-watch                 a store outside the cluster in place of quorums
  *
  * @module
  */

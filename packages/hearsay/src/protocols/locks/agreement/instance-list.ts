@@ -40,6 +40,12 @@ export class InstanceList {
   unlistedSince(address: Address): Instant | undefined {
     return this.droppedAt.get(address);
   }
+
+  /** When an address other than these last left the list. */
+  lastDroppedAt(except: ReadonlySet<Address>): Instant {
+    const drops = [...this.droppedAt].filter(([address]) => !except.has(address));
+    return Math.max(...drops.map(([, at]) => at)) as Instant;
+  }
 }
 
 function contentOf({ hasSelf, addresses, refusing, overdue }: InstanceListing): string {

@@ -7,7 +7,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, snapshotOf } from "./ledger.ts";
-import type { Grant, LedgerChange, ViewMember } from "./ledger.ts";
+import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
@@ -15,6 +15,7 @@ import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
+import { inheritAnswers, limitMemory, ticksOf } from "./tick-memory.ts";
 
 /** What a publication changes. */
 export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
@@ -24,8 +25,6 @@ interface TermStart {
   readonly leasesEndAt: Instant;
   /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
   readonly members?: readonly ViewMember[];
-  /** What its voters remember of a ring that has ended. */
-  readonly ticks?: readonly Grant[];
   /** See `CoordinatorState.grantsAt`. */
   readonly grantsAt?: Instant;
 }
@@ -69,13 +68,16 @@ export function winElection(step: RingStep, election: Election, result: Election
       return { name, seat, run, weight, settledWeight, isVoter: true, process };
     });
   const { loss } = result;
-  if (loss !== undefined) step.notify({ type: "ringMemoryLost", ...loss });
+  if (loss !== undefined) {
+    step.notify({ type: "ringMemoryLost", ...loss });
+    limitMemory(step, now);
+  }
   // Voters that lost their state cannot report the leases that they helped to grant. All such
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
-  const ticks = supporters.flatMap(([, status]) => status.ticks);
+  inheritAnswers(step, election.answers.values());
   const grantsAt = loss === undefined ? now : later(now, timing.graceMs);
-  becomeCoordinator(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers], ticks });
+  becomeCoordinator(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers] });
 }
 
 /**
@@ -84,13 +86,14 @@ export function winElection(step: RingStep, election: Election, result: Election
  */
 export function becomeCoordinator(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
-  const { members, ticks = ring.ledger === undefined ? ring.ticks : [] } = start;
+  const { members } = start;
   const near = new Set(ring.election?.asked);
   ring.election = undefined;
   ring.campaignAt = NEVER;
   ring.lead = newLead(now, start, ring.floor, isLeased(ring.rule));
   const ledger = ring.ledger ?? emptyLedger();
-  for (const tick of ticks) if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
+  // An earlier leader may have crashed before the arbiter had its last ticks.
+  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) ring.lead.ticks.granted = 1;
   const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
@@ -101,6 +104,10 @@ export function becomeCoordinator(step: RingStep, start: TermStart): void {
     const { lineage, version } = ledger.position;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { lineage: lineage === 0 ? founded : lineage, ...next };
+    for (const tick of ring.ticks) {
+      if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
+      else limitMemory(step, now);
+    }
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
     if (lacksStore(ledger, ring.told)) ledger.records.delete(CHECKPOINTS_KEY);
@@ -124,6 +131,8 @@ export function publish(
   const change = { ...edit, position, baseId, prior };
   takeChange(step, change);
   lead.isPriorCommitSent = false;
+  if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
+    lead.ticks.granted = position.version;
   if (lead.committedVersion === 0) lead.opening = change;
   for (const name of lead.followers.keys()) sendTo(step, name, { type: "publish", change });
 }
@@ -154,6 +163,7 @@ function newLead(
     strangersFloor: 0,
     reweighedIn: new Map(),
     ticksEndAt: new Map(),
+    ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
     writes: [],
     writing: [],
     checkpoint: { series: "", number: 0, covered: undefined, dueAt: now },

@@ -20,6 +20,11 @@ export const MAX_CLAIMS = 4096;
  */
 export const MAX_GRANTS = 65_536;
 /**
+ * Bytes of the keys of ticks in an arbiter's record. Beyond it, the record lists only the newest
+ * ticks, and a cluster that takes it over skips its waiting calls. Half of what an arbiter stores.
+ */
+export const MAX_RECORDED_TICK_BYTES: number = 32 << 10;
+/**
  * Bytes of the name under which members agree: that of a ring, or one that the library makes.
  * Longer ones are dropped. Room for a ring's or a map's name with a prefix.
  */

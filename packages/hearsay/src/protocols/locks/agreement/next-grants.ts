@@ -16,6 +16,7 @@ import { followerOf } from "./next-view.ts";
 import { isLeased } from "./quorums.ts";
 import { drawTimed } from "./ring-state.ts";
 import type { Follower, CoordinatorState, QueuedClaim, RingStep } from "./ring-state.ts";
+import { limitMemory, TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 
 interface Claimant {
   readonly follower: Follower;
@@ -57,6 +58,10 @@ export function nextGrants(
     }
   }
   let room = MAX_GRANTS - ledger.grants.size;
+  for (const tick of lead.ticks.offered.splice(0)) {
+    if (ledger.grants.has(tick.key) || next.changes.has(tick.key)) continue;
+    if (room-- > 0) next.changes.set(tick.key, tick);
+  }
   for (const [key, queue] of queues) {
     const before = ledger.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
@@ -68,6 +73,9 @@ export function nextGrants(
       const oldest = ticks.shift();
       if (oldest === undefined) continue;
       next.changes.set(oldest.key, undefined);
+      const endsAt = lead.ticksEndAt.get(oldest.key);
+      const memoryMs = TICK_MEMORY_FACTOR * oldest.ttlMs;
+      limitMemory(step, endsAt === undefined ? lead.electedAt : later(endsAt, -memoryMs));
     }
     const token = nextToken(step, next.lastToken);
     if (token === undefined) continue;
@@ -84,7 +92,7 @@ export function nextGrants(
 
 /** The claims of members that answer, by key. */
 function queuesOf(
-  { now }: RingStep,
+  { ring, now }: RingStep,
   lead: CoordinatorState,
   view: readonly ViewMember[],
 ): Map<string, Claimant[]> {
@@ -94,7 +102,8 @@ function queuesOf(
     if (follower === undefined || !isAnswering(follower)) continue;
     for (const claim of follower.claims.values()) {
       // Its tick may have run, and been forgotten.
-      if (claim.ttlMs > 0 && now - claim.since >= claim.ttlMs) continue;
+      const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
+      if (claim.ttlMs > 0 && isTooOld) continue;
       const queue = queues.get(claim.key);
       if (queue === undefined) queues.set(claim.key, [{ follower, claim }]);
       else queue.push({ follower, claim });
@@ -181,7 +190,7 @@ function sweep(
   const endsAt = new Map(lead.ticksEndAt);
   lead.ticksEndAt.clear();
   for (const { key, ttlMs } of ticks) {
-    const end = endsAt.get(key) ?? later(now, ttlMs);
+    const end = endsAt.get(key) ?? later(now, TICK_MEMORY_FACTOR * ttlMs);
     if (now < end) lead.ticksEndAt.set(key, end);
     else next.changes.set(key, undefined);
   }

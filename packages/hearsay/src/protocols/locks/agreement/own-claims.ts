@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { later } from "../../../core/kernel/index.ts";
 import type { ClaimEnd } from "./events.ts";
 import type { MemberProcess } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
@@ -13,10 +14,10 @@ import { sendTo } from "./ring-state.ts";
 import type { OwnClaim, RingStep } from "./ring-state.ts";
 import type { KeyClaim, ReportedClaim } from "./wire.ts";
 
-export function addClaim(step: RingStep, asked: KeyClaim): void {
+export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
   const { ring } = step;
   const { id, key, ttlMs, replaces, rebalances } = asked;
-  const since = step.now;
+  const since = later(step.now, -waitedMs);
   const claim: OwnClaim = {
     id,
     key,
@@ -122,10 +123,11 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
     return undefined;
   }
   if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
+  const isMine = grant?.run === ring.run && grant.claim === claim.id;
+  if (!isMine && grant?.isTaken === true) return "taken";
   if (isLate) return "late";
-  if (grant?.run !== ring.run || grant.claim !== claim.id) {
-    return grant?.isTaken === true ? "taken" : undefined;
-  }
+  if (ring.isCommitted && claim.since < ring.memory.since) return "uncovered";
+  if (!isMine) return undefined;
   take(step, claim, grant.token);
   sendClaim(step, claim);
   return undefined;

@@ -22,6 +22,7 @@ import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./quorums.ts";
 import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
 import { announceTo, askStatus } from "./status-messages.ts";
+import { inheritEnded, watchHolder } from "./tick-memory.ts";
 import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
 export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
@@ -35,7 +36,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
   const { ring } = step;
   switch (command.type) {
     case "claim":
-      return addClaim(step, command.claim);
+      return addClaim(step, command.claim, command.waitedMs);
     case "release":
       return releaseClaim(step, command.id);
     case "record":
@@ -93,7 +94,7 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
     case "announce":
       if (isAlike) onAnnounce(step, from, message);
       if (!message.isOver) return;
-      ring.floor = Math.max(ring.floor, message.lastToken);
+      inheritEnded(step, message);
       return reconsider(step);
     case "enrol":
     case "wish":
@@ -150,6 +151,7 @@ export function onExit(step: RingStep): void {
 export function advance(step: RingStep): void {
   const { ring } = step;
   if (ring.hasLeft) return;
+  watchHolder(step);
   sendWish(step);
   if (ring.told.isClosing && ring.ledger === undefined && ring.coordinator === undefined) {
     ring.hasLeft = true;

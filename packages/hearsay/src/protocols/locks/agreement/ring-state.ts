@@ -48,8 +48,10 @@ export interface RingState {
   ledger: Ledger | undefined;
   /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
   floor: number;
-  /** The ticks of a ledger that it has left, for the case that the ring is founded again. */
+  /** Ticks of other ledgers that no committed ledger of this ring is known to have. */
   ticks: readonly Grant[];
+
+  readonly memory: TickMemory;
 
   // As a follower.
   /** Like `floor`, for a ledger from the other side of a split brain. */
@@ -101,6 +103,20 @@ export interface RingState {
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
   readonly outbox: { readonly to: string; readonly message: RingMessage; readonly count: number }[];
+}
+
+/** See `tick-memory.ts`. */
+export interface TickMemory {
+  /** Calls that began before this instant are skipped. */
+  since: Instant;
+  /** The policy of a ring that was seen with this name, and not seen to end; else empty. */
+  heldUnder: string;
+  /** An upper bound of that ring's tokens, extrapolated back to the monotonic time 0. */
+  tokenOrigin: number;
+  /** Members that this node has waited for, because they may have had the ring. */
+  readonly awaited: Set<string>;
+  /** The last ring that has ended. Late messages from its members are no evidence. */
+  ended: Pick<LedgerPosition, "lineage" | "term">;
 }
 
 export interface OwnClaim extends KeyClaim {
@@ -182,6 +198,16 @@ export interface CoordinatorState {
   readonly reweighedIn: Map<number, number>;
   /** By key, when a tick may be forgotten. */
   readonly ticksEndAt: Map<string, Instant>;
+  readonly ticks: {
+    /** Ticks of other ledgers that followers have brought. */
+    offered: Grant[];
+    /** Members outside the ring that have it open, and get its ticks when it ends. */
+    readonly heirs: Set<string>;
+    /** Versions: the last that granted a tick, that of the swap in flight, and that of the arbiter's record. */
+    granted: number;
+    recording: number;
+    recorded: number;
+  };
   /** Commands `record` that wait, and the ids of those in the publication under way. */
   writes: { readonly id: number; readonly records: readonly LedgerRecord[] }[];
   writing: number[];
@@ -216,16 +242,36 @@ export interface LeaderRecord {
   readonly seats: readonly number[];
   /** No greater token was given. */
   readonly ceiling: number;
+  /** Version 0.3 ignores it, and writes none. */
+  readonly memory?: RecordedTicks | undefined;
+}
+
+export interface RecordedTicks {
+  /** The period before the write for which `ticks` is complete; absent if ticks are missing. */
+  readonly memoryMs?: number;
+  /** The writer's wall clock, by which the ticks of an abandoned record expire. */
+  readonly wallMs?: number;
+  /** Names by their `ttlMs`, the newest first. */
+  readonly ticks?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface Arbitration {
-  /** The latest record that this node has read or written, and since when it knows that version. */
+  /** The latest record that this node has read or written, and since when it knows that value. */
   version: string | undefined;
+  value: string | undefined;
   leader: LeaderRecord | undefined;
   seenAt: Instant;
+  /** Whether members with more state may be alive although the record does not change. */
+  isDoubted: boolean;
+  /** When this node last wrote that value again, without a failed call since. */
+  touchedAt: Instant | undefined;
+  /** When its last successful swap as a leader began. */
+  wroteAt: Instant;
   calls: number;
-  /** The call under way: a read, or a compare-and-swap for this record. */
-  call: { readonly leader: LeaderRecord | undefined } | undefined;
+  /** The call in flight: a read, a touch, or a compare-and-swap for `leader`. */
+  call:
+    | { readonly leader: LeaderRecord | undefined; readonly isSwap: boolean; readonly at: Instant }
+    | undefined;
   /** A swap without an answer, which may have taken effect. */
   inDoubt: LeaderRecord | undefined;
   /** After a failure, no call before this. */
@@ -285,7 +331,7 @@ export function drawId(rng: Rng): number {
  * Random low bits, because two sides of a partition can draw in the same ms. With 10 bits, the
  * numbers stay safe integers until the year 2248.
  */
-const DRAWS_PER_MS = 1024;
+export const DRAWS_PER_MS = 1024;
 
 /** A number that grows with the wall clock. */
 export function drawTimed({ ring, now, rng }: RingStep): number {
@@ -296,6 +342,8 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
   const { ring: name, rule, isEligible, weight, isDormant } = command;
   const wish = { isEligible, weight, isClosing: false };
   const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
+  const never = -Infinity as Instant;
+  const unwatched = { value: undefined, isDoubted: false, touchedAt: undefined, wroteAt: never };
   const noCall = { calls: 0, call: undefined, inDoubt: undefined, pausedUntil: now };
   return {
     name,
@@ -311,6 +359,13 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     ledger: undefined,
     floor: 0,
     ticks: [],
+    memory: {
+      since: never,
+      heldUnder: "",
+      tokenOrigin: -Infinity,
+      awaited: new Set(),
+      ended: NO_POSITION,
+    },
     strangersFloor: 0,
     wanted: wish,
     told: wish,
@@ -336,7 +391,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     awaited: undefined,
     obstacle: undefined,
     lead: undefined,
-    arbitration: { ...nothingRead, ...noCall },
+    arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: { isUsed: command.hasDisk, count: 0, asked: 0, saved: 0 },
     outbox: [],
   };

@@ -9,6 +9,7 @@ import { isLeased } from "./quorums.ts";
 import { drawId, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { sendStatus } from "./status-messages.ts";
+import { keepTicks, limitMemory, ticksOf } from "./tick-memory.ts";
 
 /**
  * Ranks among the founders of a ring. Later ones share the last rank. They would wait only a little
@@ -37,12 +38,16 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
   step.notify({ type: "ringChanged" });
 }
 
-/** Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same one. */
-function forgetLedger(step: RingStep): void {
+/**
+ * Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same
+ * one. The node keeps the ticks and the last token for the next ring.
+ */
+export function endLedger(step: RingStep): void {
   const { ring } = step;
   becomeLeaderless(step);
   if (ring.ledger === undefined) return;
   ring.floor = Math.max(ring.floor, ring.ledger.lastToken);
+  keepTicks(step, ticksOf(ring.ledger));
   ring.formerSeat = ring.seat;
   ring.seat = drawId(step.rng);
   ring.ledger = undefined;
@@ -55,19 +60,12 @@ function forgetLedger(step: RingStep): void {
   step.notify({ type: "ringChanged" });
 }
 
-/** The node has left the ring gracefully, or the ring has ended. */
-export function endLedger(step: RingStep): void {
-  const { ring } = step;
-  if (ring.ledger !== undefined)
-    ring.ticks = [...ring.ledger.grants.values()].filter(({ isTaken }) => isTaken);
-  forgetLedger(step);
-}
-
 /** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */
 export function abandonHistory(step: RingStep, winner: string): void {
   const hasActed = step.ring.committed !== undefined && isLeased(step.ring.rule);
   const followers = [...(step.ring.lead?.followers.keys() ?? [])];
-  forgetLedger(step);
+  if (step.ring.ledger !== undefined && isLeased(step.ring.rule)) limitMemory(step, step.now);
+  endLedger(step);
   for (const name of followers) denyLeadership(step, name);
   if (hasActed) step.ring.strangersFloor = step.ring.floor;
   reviewClaims(step);

@@ -10,6 +10,7 @@ import type { ViewMember } from "./ledger.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "./tick-memory.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { Notice, RingStatus } from "./wire.ts";
 
@@ -37,7 +38,10 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
     witnesses: witnessesOf(cluster, ring.name),
     isStarting: false,
-    ticks: isVote ? ring.ticks : [],
+    // With an arbiter there are no votes.
+    ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
+    memoryMs: reportedMemoryMs(step),
+    floor: reportedFloor(step),
   });
 }
 
@@ -78,6 +82,8 @@ export function closedStatus(
     witnesses: witnessesOf(cluster, ring),
     isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
     ticks: [],
+    memoryMs: 0,
+    floor: 0,
   };
 }
 
@@ -87,8 +93,14 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
   const witnesses = describeWitnesses(ring.lead?.witnesses ?? []);
   const rule = String(ring.rule);
   const lastToken = ring.ledger?.lastToken ?? 0;
-  for (const name of names)
-    sendTo(step, name, { type: "announce", rule, lineage, ...witnesses, isOver, lastToken });
+  const head = { type: "announce", rule, lineage, ...witnesses, isOver, lastToken } as const;
+  const ticks = isOver ? ticksOf(ring.ledger) : [];
+  const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
+  const { followers, ticks: { heirs } = {} } = ring.lead ?? {};
+  for (const name of names) {
+    const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;
+    sendTo(step, name, isHeir ? { ...head, memoryMs, ticks } : { ...head, memoryMs: 0, ticks: [] });
+  }
 }
 
 /**

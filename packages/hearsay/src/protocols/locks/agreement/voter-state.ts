@@ -5,6 +5,7 @@
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
 import type { RingStep } from "./ring-state.ts";
+import { keepTicks } from "./tick-memory.ts";
 import { VOTER_STATE } from "./wire.ts";
 import type { VoterState } from "./wire.ts";
 
@@ -31,14 +32,16 @@ export function saveVoter({ ring, notify }: RingStep): void {
   notify({ type: "ringSave", count: disk.count, bytes });
 }
 
-/** Restores the state of an earlier process. If that had another policy, only its tokens count. */
-export function restoreVoter({ ring, now, timing }: RingStep, bytes: Uint8Array): void {
+/** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
+export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
+  const { ring, now, timing } = step;
   const state = decode(bytes);
   if (state?.ring !== ring.name) return;
   ring.floor = state.floor;
   ring.ticks = state.ticks;
   if (state.rule !== String(ring.rule)) {
     ring.floor = Math.max(state.floor, state.ledger?.lastToken ?? 0);
+    keepTicks(step, state.ledger?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
     return;
   }
   ring.seat = state.seat;

@@ -91,8 +91,12 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly witnesses: readonly string[];
   /** Its process is so young that it may yet open the ring, with its votes on a disk. */
   readonly isStarting: boolean;
-  /** With a vote: the ticks of a ledger that it has left. */
+  /** With a vote, or with an arbiter: see `RingState.ticks`. */
   readonly ticks: readonly Grant[];
+  /** The period for which it knows all ticks; 0 if it knows of no earlier ring. */
+  readonly memoryMs: number;
+  /** No token that it can know of is greater. */
+  readonly floor: number;
 }
 
 /** Goes to all members, itself or as a notice, so that none founds the ring again. */
@@ -106,6 +110,13 @@ export interface RingAnnouncement extends OfTerm<"announce"> {
   readonly lastToken: number;
   /** For each witness, the id of its process; empty if its exit would not end its vote. */
   readonly processes: readonly string[];
+  /**
+   * The period for which the ring knows all ticks. 0 if it knows of no earlier ring; with `isOver`,
+   * 0 if `ticks` is left out.
+   */
+  readonly memoryMs: number;
+  /** With `isOver`: the ticks that the next ring inherits. */
+  readonly ticks: readonly Grant[];
 }
 
 export interface Enrol extends OfTerm<"enrol"> {
@@ -119,6 +130,8 @@ export interface Enrol extends OfTerm<"enrol"> {
   readonly strangersFloor: number;
   readonly stamp: number;
   readonly claims: readonly ReportedClaim[];
+  /** See `RingState.ticks`. */
+  readonly ticks: readonly Grant[];
 }
 
 export interface Beat extends OfTerm<"beat"> {
@@ -323,6 +336,8 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     witnesses: names,
     isStarting: bool(),
     ticks: list(grant, MAX_GRANTS),
+    memoryMs: count,
+    floor: count,
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
@@ -332,6 +347,8 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     isOver: bool(),
     lastToken: count,
     processes: names,
+    memoryMs: count,
+    ticks: list(grant, MAX_GRANTS),
   }),
   channelMessage<Enrol>(channel, 35, "enrol", {
     ...head,
@@ -343,6 +360,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     strangersFloor: count,
     stamp: float64(),
     claims: list(claim, MAX_CLAIMS),
+    ticks: list(grant, MAX_GRANTS),
   }),
   channelMessage<WishMessage>(channel, 36, "wish", { ...head, wish }),
   channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
