@@ -3,6 +3,7 @@
  * @module
  */
 import type { PeerId } from "../../../core/kernel/index.ts";
+import { crash, living, neverMet, respawn, victimSets } from "./crashes.ts";
 import { NAMES } from "./model-node.ts";
 import { ARBITER, DISK } from "./network.ts";
 import type { ArbiterCall } from "./network.ts";
@@ -60,6 +61,23 @@ export const FAULTS = {
       restart(model, i);
     }),
   kill: (model) => each(model, "kill", (i) => kill(model, i)),
+  /** Some processes exit, and the platform reports it. */
+  crash: (model) =>
+    victimSets(model).map((set) => fault(`crash ${named(set)}`, () => crash(model, set))),
+  respawn: (model) =>
+    [...model.nodes.keys()]
+      .filter((i) => !living(model).includes(i))
+      .map((i) => fault(`respawn ${NAMES[i]}`, () => respawn(model, i))),
+  /** Before the ring exists: two sides that know each other only from discovery's list. */
+  estrange: (model) =>
+    sides(model)
+      .filter(() => model.nodes.every(({ ring }) => ring?.attempts === 1))
+      .map((side) =>
+        fault(`estrange ${named(side)}`, () => {
+          cut(model, side);
+          for (const [one, other] of across(model, side)) neverMet(model, one, other);
+        }),
+      ),
   join: (model) =>
     running(model)
       .filter((i) => model.nodes[i]!.ring === undefined)
@@ -107,6 +125,7 @@ export function heal(model: ModelState): void {
   for (const [i, { protocol, name }] of model.nodes.entries()) {
     for (const [peer, other] of model.nodes.entries()) {
       if (other.name === name || protocol.cluster.living.has(other.name)) continue;
+      if (hosts[peer]!.state === "dead") continue;
       model.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
     }
   }

@@ -102,12 +102,16 @@ export class ModelNode {
     return at * this.#rate < deadline ? at + 1 : at;
   }
 
+  clockAt(time: number): Instant {
+    return (time * this.#rate) as Instant;
+  }
+
   mayAct(time: number): boolean {
-    return this.protocol.mayAct(RING, (time * this.#rate) as Instant);
+    return this.protocol.mayAct(RING, this.clockAt(time));
   }
 
   handle(input: NodeInput, time: number): void {
-    const now = (time * this.#rate) as Instant;
+    const now = this.clockAt(time);
     this.#draws = 0;
     if (input.type !== "sessionDown") this.protocol.handle(input, now, this.#rng, this.#effects);
     else this.protocol.handleSession({ ...input, unsent: [] }, now, this.#rng, this.#effects);

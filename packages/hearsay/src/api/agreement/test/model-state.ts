@@ -14,7 +14,7 @@ import type { ViewMember } from "../../../protocols/locks/agreement/index.ts";
 import { viewsOf } from "../../../protocols/locks/agreement/ledger.ts";
 import { isLeased, isQuorum } from "../../../protocols/locks/agreement/quorums.ts";
 import { votersOf } from "../../../protocols/locks/agreement/tally.ts";
-import type { ArbiterRecord, PeerId, Saved } from "../../../core/kernel/index.ts";
+import type { Address, ArbiterRecord, PeerId, Saved } from "../../../core/kernel/index.ts";
 import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
 import { ARBITER, DISK, Network } from "./network.ts";
@@ -28,6 +28,10 @@ export interface Setting {
   /** The last of them, which do not have the ring open at first. */
   readonly spares?: number;
   readonly hasDisks?: boolean;
+  /** Whether a provider lists all instances, and the platform reports exits. */
+  readonly hasDiscovery?: boolean;
+  /** Whether no commit may be lost, even if a quorum is. */
+  readonly losesNothing?: boolean;
   /** The first one. @default "a", the oldest */
   readonly coordinator?: string;
   /** The node whose clock is slow: all others are a fifth faster. */
@@ -123,6 +127,14 @@ export class ModelState implements NodeOutputs {
     this.nodes[i] = node;
     this.updateHost(i, { state: "running", call: undefined });
     this.handle(i, { type: "start" } as NodeInput);
+    if (this.setting.hasDiscovery === true) {
+      const process = `${node.name}${node.openings}`;
+      this.handle(i, {
+        type: "signal",
+        signal: { type: "processNamed", peer: i as PeerId, process },
+      });
+      this.handle(i, this.#listFor(i));
+    }
     for (const peer of this.nodes.keys())
       if (peer !== i)
         this.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
@@ -171,8 +183,8 @@ export class ModelState implements NodeOutputs {
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
       ring.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
-    if (isRefounded && !this.#remembers(history.view)) this.around.isVoid = true;
-    else this.properties.checkLedger(history, ring);
+    if (isRefounded && !this.#remembers(history.view)) this.#loseQuorum();
+    if (!this.around.isVoid) this.properties.checkLedger(history, ring);
     if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
   }
 
@@ -269,7 +281,8 @@ export class ModelState implements NodeOutputs {
       network.send(i, i, commandOf({ type: "release", id: event.id }));
       if (LOCKS.includes(key) && event.why !== "ineligible")
         network.send(i, i, commandOf(this.claim(i, key)));
-    } else if (event.type === "ringMemoryLost") this.#loseMemory(node);
+    } else if (event.type === "listWanted") network.send(i, i, this.#listFor(i));
+    else if (event.type === "ringMemoryLost") this.#loseMemory(node);
   }
 
   /** Under `all`, each side acts. The only promise is that a whole network settles. */
@@ -280,11 +293,40 @@ export class ModelState implements NodeOutputs {
   /** With an arbiter, leases and tokens are still promised. With quorums, nothing is. */
   #loseMemory({ name, ring }: ModelNode): void {
     const { around } = this;
-    const views = ring?.ledger === undefined ? [] : viewsOf(ring.ledger);
+    const views = ring?.ledger === undefined ? [around.history.view] : viewsOf(ring.ledger);
     this.properties.reached.add("memory lost");
     if (this.setting.rule === "arbiter") beginAnew(around.history);
-    else if (views.some((view) => !this.#remembers(view))) around.isVoid = true;
+    else if (views.some((view) => !this.#remembers(view))) this.#loseQuorum();
     else throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
+  }
+
+  /**
+   * With discovery, the ring must still have one leader and one holder, and must continue from the
+   * latest commit if any living node has it.
+   */
+  #loseQuorum(): void {
+    const { around, nodes, setting } = this;
+    const { history } = around;
+    around.isVoid = setting.hasDiscovery !== true;
+    const isKept = nodes.some(({ ring }) => {
+      return (
+        ring?.lead === undefined && this.#ids.descends(ring?.ledger?.position.id ?? 0, history.tip)
+      );
+    });
+    // The dead voters may have used terms that no living node has seen.
+    history.coordinators.clear();
+    if (around.isVoid || isKept || setting.losesNothing === true) return;
+    Object.assign(history, emptyHistory());
+  }
+
+  /** In the model, an address is a name. */
+  #listFor(i: number): NodeInput {
+    const { hosts, time } = this.around;
+    const names = NAMES.filter((_, k) => k !== i && (hosts[k]?.state ?? "dead") !== "dead");
+    const now = this.nodes[i]!.clockAt(time);
+    const lists = { addresses: names as Address[], refusing: [], overdue: [] };
+    const listing = { askedAt: now, asOf: now, hasSelf: true, ...lists };
+    return { type: "command", command: { type: "listed", listing } };
   }
 
   #remembers(view: readonly ViewMember[]): boolean {

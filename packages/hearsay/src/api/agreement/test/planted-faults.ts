@@ -25,6 +25,8 @@ export interface PlantedFault {
 const THREE = { rule: "majority", nodes: 3 } as const;
 const PAIR = { rule: "arbiter", nodes: 2 } as const;
 
+const LISTED = { ...THREE, hasDiscovery: true };
+
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the prior view needs no quorum",
@@ -95,7 +97,44 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     file: "agreement/agreement.ts",
     right: "count > disk.saved",
     wrong: "count < 0",
-    scope: { ...THREE, nodes: 2, hasDisks: true, faults: [["release a"], ["restart a"]] },
+    scope: {
+      ...THREE,
+      nodes: 2,
+      hasDisks: true,
+      faults: [["cut a"], ["restart a"]],
+    },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "evidence alone recovers a ring, although a listed instance has not answered",
+    file: "agreement/roll-call.ts",
+    right: "haveAllAnswered(step, election) && election.startedAt > since",
+    wrong: "true",
+    scope: { ...LISTED, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["crash ab"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "a ring is bootstrapped although a listed instance has not answered",
+    file: "agreement/roll-call.ts",
+    right: "if (!isExpected) return true;",
+    wrong: "return true;",
+    scope: { ...LISTED, isCold: true, faults: [["estrange"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "evidence removes a voter whose votes are on a disk",
+    file: "agreement/roll-call.ts",
+    right: "(isVoter && process.hasDisk)",
+    wrong: "false",
+    scope: { ...LISTED, hasDisks: true, faults: [["crash ab"]] },
+    breaks: "no commit is lost",
+  },
+  {
+    name: "the older of two voters commits without the younger",
+    file: "agreement/coordinator.ts",
+    right: "2 * lacking.length !== voters.length",
+    wrong: "true",
+    scope: { ...LISTED, nodes: 2, losesNothing: true, faults: [["release a"], ["crash a"]] },
     breaks: "no commit is lost",
   },
   {

@@ -18,6 +18,8 @@ const PROCESSES: FaultKind[] = ["restart", "wipe", "kill"];
 const MEMBERS: FaultKind[] = ["join", "leave", "retag", "reweigh"];
 const ANY: FaultKind[] = [...NETWORK, ...PROCESSES, ...MEMBERS, "release"];
 
+const ANY_LISTED: FaultKind[] = [...NETWORK, ...MEMBERS, "release", "crash", "respawn"];
+
 const FAILOVER: Milestone[] = ["commit", "new coordinator", "grant moves", "view shrinks"];
 const REPLACEMENT: Milestone[] = [...FAILOVER, "view grows"];
 
@@ -30,7 +32,34 @@ const SINGLE: Scope[] = [3, 4, 5].flatMap((nodes) =>
   }),
 );
 
+const LISTED = { ...MAJORITY, hasDiscovery: true } as const;
+const RECOVERY: Milestone[] = ["commit", "new coordinator", "view shrinks", "memory lost"];
+
+/** The rule for bootstrapping and recovering a ring. */
+const WITH_DISCOVERY: NamedScope[] = [
+  ...(["majority", "oldest", 2, "arbiter"] as const).map((rule) =>
+    named(
+      { ...LISTED, rule, nodes: 4, coordinator: "b", slow: "b", faults: [["crash"]] },
+      FAILOVER,
+    ),
+  ),
+  named({ ...LISTED, faults: [["crash"], ["crash", "respawn", "split"]] }, RECOVERY),
+  named(
+    { ...LISTED, nodes: 2, losesNothing: true, faults: [["release", "tick"], ["crash"]] },
+    RECOVERY,
+  ),
+  named({ ...LISTED, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["crash ab"]] }, [
+    "view grows",
+  ]),
+  named(
+    { ...LISTED, hasDisks: true, faults: [["release a"], ["crash ab"], ["respawn"]] },
+    FAILOVER,
+  ),
+  named({ ...LISTED, isCold: true, faults: [["estrange"], ["heal", "crash"]] }, ["view grows"]),
+];
+
 export const GATE_SCOPES: readonly NamedScope[] = [
+  ...WITH_DISCOVERY,
   ...SINGLE.map((scope) => named(scope, REPLACEMENT)),
   named(
     {
@@ -140,6 +169,8 @@ export const GATE_SCOPES: readonly NamedScope[] = [
 ];
 
 export const NIGHTLY_SCOPES: readonly NamedScope[] = [
+  named({ ...LISTED, faults: [ANY_LISTED, ANY_LISTED] }, RECOVERY),
+  named({ ...LISTED, nodes: 4, spares: 1, faults: [["split"], ["join"], ["crash"]] }, RECOVERY),
   ...(["majority", "oldest", "none", 2, "arbiter"] as const).map((rule) =>
     named({ rule, nodes: 3, slow: "a", faults: [ANY, ANY] }, REPLACEMENT),
   ),
@@ -191,8 +222,13 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
 ];
 
 function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
-  const { rule, nodes, hasDisks, isCold, isAnyOrder, faults } = scope;
-  const traits = [hasDisks && "disks", isCold && "from the founding", isAnyOrder && "any order"];
+  const { rule, nodes, hasDiscovery, hasDisks, isCold, isAnyOrder, faults } = scope;
+  const traits = [
+    hasDiscovery && "discovery",
+    hasDisks && "disks",
+    isCold && "from the founding",
+    isAnyOrder && "any order",
+  ];
   const setting = [typeof rule === "number" ? `quorum ${rule}` : rule, nodes, ...traits];
   const plot = faults.map((kinds) => (kinds === ANY ? "any" : kinds.join("/"))).join(", then ");
   return { ...scope, reaches, name: `${setting.filter(Boolean).join(", ")}: ${plot}` };

@@ -169,7 +169,9 @@ class Search {
     );
     const isAble = wanting.length >= (typeof rule === "number" ? rule : 1);
     const hasDead = model.around.hosts.some(({ state }) => state === "dead");
-    if (!model.network.isWhole || hasDead || !isAble) return true;
+    const { hasDiscovery, hasDisks } = this.#scope;
+    const recovers = hasDiscovery === true && hasDisks !== true && rule !== "none";
+    if (!model.network.isWhole || (hasDead && !recovers) || !isAble) return true;
     if (dueAt <= since + SETTLING_MS) return false;
     throw new Violation("a whole network settles", `not in ${SETTLING_MS} ms`);
   }
