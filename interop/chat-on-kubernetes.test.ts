@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
+import type { StagedProcess } from "hearsay/conformance";
 import { kubernetesDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { DEPLOYMENT, fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
@@ -37,11 +38,55 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     }
   }
 
+  /** Creates a pod, whose methods play its kubelet. The clock of that kubelet runs ahead by a minute at each change. */
+  async function startPod(app: string, name = `${app}-${++apps}`) {
+    const spec = {
+      serviceAccountName: "chat",
+      nodeName: "n",
+      containers: [{ name: "app", image: "none" }],
+    };
+    const body = JSON.stringify({ metadata: { name, labels: { app } }, spec });
+    const { uid } = JSON.parse(await kubernetes.call("POST", PODS, body)).metadata;
+    let changes = 0;
+    const setState = async (stateAt: (time: string) => object): Promise<void> => {
+      const pod = JSON.parse(await kubernetes.call("GET", `${PODS}/${name}`));
+      const time = new Date(Date.now() + 60_000 * changes++).toISOString().replace(/\.\d+/u, "");
+      const container = { name: "app", image: "none", imageID: "", state: stateAt(time) };
+      const status = { phase: "Running", podIP: "192.0.2.9", containerStatuses: [container] };
+      await kubernetes.call("PUT", `${PODS}/${name}/status`, JSON.stringify({ ...pod, status }));
+    };
+    /** Starts a process with a token that is bound to the pod, as the projected token is. */
+    const startProcess = async (): Promise<StagedProcess> => {
+      const directory = await kubernetes.mountAccount("shop", "chat");
+      const boundObjectRef = { apiVersion: "v1", kind: "Pod", name, uid };
+      const path = "/api/v1/namespaces/shop/serviceaccounts/chat/token";
+      const answer = await kubernetes.call(
+        "POST",
+        path,
+        JSON.stringify({ spec: { boundObjectRef } }),
+      );
+      writeFileSync(join(directory, "token"), JSON.parse(answer).status.token);
+      const provider = connect(`app=${app}`, directory);
+      await provider.find(query());
+      await provider.withdraw?.(query());
+      return {
+        description: provider.describeProcess?.() as string,
+        kill: () => setState((finishedAt) => ({ terminated: { exitCode: 137, finishedAt } })),
+        // The status still shows the terminated predecessor.
+        replace: startProcess,
+      };
+    };
+    await setState((startedAt) => ({ running: { startedAt } }));
+    const remove = (seconds: number) =>
+      kubernetes.call("DELETE", `${PODS}/${name}?gracePeriodSeconds=${seconds}`);
+    return { ...(await startProcess()), name, remove };
+  }
+
   const connect = (selector: string, serviceAccountDirectory = account) =>
     kubernetesDiscovery({ selector, server: kubernetes.url, serviceAccountDirectory });
   const QUERY = { name: "a", address: "192.0.2.1:1", cluster: undefined, ttlMs: 1 };
-  const ask = async (directory: string) =>
-    connect("app=none", directory).find({ ...QUERY, signal: new AbortController().signal });
+  const query = () => ({ ...QUERY, signal: new AbortController().signal });
+  const ask = async (directory: string) => connect("app=none", directory).find(query());
 
   beforeAll(async () => {
     kubernetes = await KubernetesServer.create(4);
@@ -62,11 +107,53 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
       return {
         connect: () => connect(`app=${app}`, own),
         show: (addresses) => show(app, new Map(addresses.map(podOf))),
+        spawn: () => startPod(app),
         fail: () => writeFileSync(join(own, "token"), "expired"),
       };
     },
   });
   test.each(cases)("$name", ({ run }) => run());
+
+  test("the watch reports a container whose pod is deleted as it terminates", async () => {
+    const [pod, provider] = [await startPod("rolled"), connect("app=rolled")];
+    await provider.find(query());
+    await pod.remove(30);
+    await pod.kill();
+    await pod.remove(0);
+    await expect.poll(() => provider.hasExited?.(pod.description, query())).toBe(true);
+    await provider.withdraw?.(query());
+  });
+
+  test("a force-deleted pod is not reported, even when its namesake terminates", async () => {
+    const [pod, provider] = [await startPod("forced"), connect("app=forced")];
+    await provider.find(query());
+    await pod.remove(0);
+    const namesake = await startPod("forced", pod.name);
+    await namesake.kill();
+    await expect.poll(() => provider.hasExited?.(namesake.description, query())).toBe(true);
+    expect(await provider.hasExited?.(pod.description, query())).toBe(false);
+    await provider.withdraw?.(query());
+  });
+
+  test("a Role with only get and list suffices to report a terminated container", async () => {
+    const manifests = fileOfChat("kubernetes.yaml").split(/^---$/mu).slice(0, 3).join("---");
+    await kubernetes.apply("shop", manifests.replaceAll("chat", "old").replace(", watch", ""));
+    const directory = await kubernetes.mountAccount("shop", "old");
+    await until("the Role counts", START_MS, () => ask(directory).then(Boolean, () => false));
+    const [pod, provider] = [await startPod("polled"), connect("app=polled", directory)];
+    await provider.find(query());
+    await pod.kill();
+    await expect.poll(() => provider.hasExited?.(pod.description, query())).toBe(true);
+  });
+
+  test("a pod past its deletion deadline is overdue", async () => {
+    const [pod, provider] = [await startPod("stuck"), connect("app=stuck")];
+    await pod.remove(1);
+    await expect.poll(() => provider.find(query())).toEqual([]);
+    expect(provider.overdue?.()).toEqual(["192.0.2.9"]);
+    expect(await provider.hasExited?.(pod.description, query())).toBe(false);
+    await provider.withdraw?.(query());
+  });
 
   test("an account without the Role is told which one it needs", async () => {
     await kubernetes.apply(

@@ -25,7 +25,10 @@ test.each([
     { app: "shop", "app.kubernetes.io/component": "web", team: "red" },
     "app=shop,app.kubernetes.io/component=web",
   ],
-  [{ team: "red", "pod-template-hash": "5d4", version: "2" }, "team=red"],
+  [
+    { team: "red", "pod-template-hash": "5d4", version: "2" },
+    "team=red,!app.kubernetes.io/component",
+  ],
 ])("a pod with the labels %j looks for %s, and reads them once", async (labels, selector) => {
   vi.stubEnv("POD_NAME", "shop-1");
   const { options, calls } = await apiServer(() => [200, { metadata: { labels }, items: [] }]);
@@ -50,4 +53,37 @@ test.each([
   const { options } = await apiServer(() => [status, body]);
   const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
   await expect(provider.find(queryOf())).rejects.toThrow(words);
+});
+
+test("a pod whose containers do not run is no instance, and one past its deletion deadline is overdue", async () => {
+  const podWith = (podIP: string, state: object, metadata = {}) => ({
+    metadata,
+    status: { phase: "Running", podIP, containerStatuses: [{ name: "app", state }] },
+  });
+  const deleted = (inMs: number) => ({ deletionTimestamp: new Date(Date.now() + inMs) });
+  const items = [
+    podWith("192.0.2.1", { running: {} }, deleted(3_600_000)),
+    podWith("192.0.2.2", { waiting: { reason: "CrashLoopBackOff" } }),
+    podWith("192.0.2.3", { running: {} }, deleted(-1000)),
+    podWith("192.0.2.4", { terminated: {} }, deleted(-1000)),
+  ];
+  const { options } = await apiServer(() => [200, { items }]);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  expect(await provider.find(queryOf())).toEqual(["192.0.2.1"]);
+  expect(provider.overdue?.()).toEqual(["192.0.2.3"]);
+});
+
+test.each([
+  ["192.0.2.1:7946", expect.stringMatching(/^pod:u1::4102444800000$/u)],
+  ["192.0.2.2:7946", undefined],
+])("with a token that names no pod, the process at %s is described as %o", async (address, as) => {
+  vi.stubEnv("POD_NAME", "shop-1");
+  const state = { running: { startedAt: "2100-01-01T00:00:00Z" } };
+  const status = { podIP: "192.0.2.1", containerStatuses: [{ name: "app", state }] };
+  const items = [{ metadata: { name: "shop-1", uid: "u1" }, status }];
+  const { options } = await apiServer(() => [200, { items }]);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  expect(provider.describeProcess?.()).toBeUndefined();
+  await provider.find({ ...queryOf(), address });
+  expect(provider.describeProcess?.()).toEqual(as);
 });

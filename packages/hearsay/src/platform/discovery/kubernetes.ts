@@ -2,17 +2,23 @@
  * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
  * @module
  */
-import { cutText, option, optionTable } from "../../core/kernel/index.ts";
-import type { AbortOptions, Discovery, OptionTable } from "../../core/kernel/index.ts";
+import { option, optionTable, splitHostPort } from "../../core/kernel/index.ts";
+import type { Discovery, OptionTable } from "../../core/kernel/index.ts";
 import { os } from "../builtins.ts";
-import { KubernetesApi } from "../services/kubernetes-api.ts";
-import {
-  KUBERNETES_ARBITER_OPTIONS,
-  resolveKubernetesOptions,
-} from "../services/kubernetes-options.ts";
+import { KUBERNETES_ARBITER_OPTIONS } from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { withPort } from "./dns.ts";
+import {
+  formatPodProcess,
+  mayRun,
+  ownContainer,
+  ownPodUid,
+  parsePodProcess,
+  PodHistory,
+} from "./kubernetes-exits.ts";
+import type { Pod } from "./kubernetes-exits.ts";
+import { Pods } from "./kubernetes-pods.ts";
 
 /** Options of `kubernetesDiscovery`. In a pod, all have a default. */
 export interface KubernetesDiscoveryOptions extends Pick<
@@ -25,14 +31,6 @@ export interface KubernetesDiscoveryOptions extends Pick<
   readonly namespace?: string | undefined;
   /** The port of the nodes. @default that of this node's `bind`, or 7946 */
   readonly port?: number | undefined;
-}
-
-/** The fields that are read of a Pod, a PodList and a Status. */
-interface ApiObject {
-  readonly metadata?: { readonly labels?: Record<string, string>; readonly continue?: string };
-  readonly status?: { readonly phase?: string; readonly podIP?: string };
-  readonly items?: readonly ApiObject[];
-  readonly message?: string;
 }
 
 export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOptions> =
@@ -52,85 +50,93 @@ export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOption
   );
 
 /**
- * Pods in one answer. Each has up to some ten kilobytes. A page stays well below
- * `MAX_API_ANSWER_BYTES`.
- */
-const PAGE_PODS = 50;
-/**
  * The first is recommended by Kubernetes, the second is older. `PART_LABELS` distinguish the parts
  * of an application.
  */
 const NAME_LABELS = ["app.kubernetes.io/name", "app"];
-const PART_LABELS = ["app.kubernetes.io/instance", "app.kubernetes.io/component"];
+const COMPONENT_LABEL = "app.kubernetes.io/component";
+const PART_LABELS = ["app.kubernetes.io/instance", COMPONENT_LABEL];
 /** Labels that differ between the pods of one workload, or between its revisions. */
 const UNSTABLE_LABELS =
   /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
 
+/** Without a watch, the pod of a missing process is read at most once in this time. */
+const POLL_MS = 200;
+
 /**
- * Finds the pods of an application. The pod's service account needs the verbs `get` and `list` on `pods`.
+ * Finds the pods of an application, and reports the exits of their containers. The pod's service account needs the verbs `get`
+ * and `list` on `pods`. With `watch`, it also reports containers whose pod is deleted as they terminate.
  * @throws HearsayError `ERR_OPTION`
  */
 export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {
   const { selector: given, port, ...target } = KUBERNETES_DISCOVERY_OPTIONS.resolve(options);
+  const history = new PodHistory();
+  const container = ownContainer();
+  let uid = ownPodUid(target.serviceAccountDirectory as string);
   let pods: Pods | undefined;
   let selector = given;
+  let overdue: readonly string[] = [];
+  let mayDescribe = false;
+  /** When the pods of recently missed processes were last read. */
+  const polledAt = new Map<string, number>();
+  const addressesOf = (some: readonly Pod[]): string[] =>
+    withPort(
+      some.flatMap(({ status }) => status?.podIP ?? []),
+      port,
+    );
   return {
     name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
-    async find({ signal }) {
-      pods ??= new Pods(target);
-      selector ??= selectorOf(await pods.get(`/${encodeURIComponent(podName())}`, { signal }));
-      const ips = await pods.ips(selector, { signal });
-      return withPort(ips, port);
+    listsAll: true,
+    async find({ signal, address }) {
+      pods ??= new Pods(target, (pod) => history.observe(pod));
+      selector ??= selectorOf(await pods.get(podName(), { signal }));
+      const all = await pods.list(selector, { signal });
+      uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;
+      mayDescribe = true;
+      // A pod that has ended keeps its address in the list, and another pod may have it by now.
+      const running = all.filter((pod) => !hasEnded(pod) && mayRun(pod, container));
+      const late = running.filter(isOverdue);
+      overdue = addressesOf(late);
+      return addressesOf(running.filter((pod) => !late.includes(pod)));
     },
+    overdue: () => overdue,
+    describeProcess() {
+      // The first call waits for the pod's status, which corrects a process whose clock is faked.
+      const isKnown = mayDescribe;
+      mayDescribe = true;
+      if (!isKnown || uid === undefined) return undefined;
+      const runningAt = Math.max(Date.now(), history.latestChangeOf(uid));
+      return formatPodProcess({ uid, container, runningAt });
+    },
+    async hasExited(description, abort) {
+      const other = parsePodProcess(description);
+      if (other === undefined) return false;
+      const [name, now] = [history.nameOf(other.uid), performance.now()];
+      for (const [pod, at] of polledAt) if (now - at >= POLL_MS) polledAt.delete(pod);
+      const isCurrent = pods?.isWatching === true || history.hasExited(other);
+      if (!isCurrent && name !== undefined && !polledAt.has(name)) {
+        polledAt.set(name, now);
+        await pods?.refresh(name, abort);
+      }
+      return history.hasExited(other);
+    },
+    withdraw: () => pods?.stopWatching(),
   };
 }
 
-class Pods {
-  readonly #api: KubernetesApi;
-  readonly #namespace: string;
+function hasEnded({ status }: Pod): boolean {
+  return status?.phase === "Succeeded" || status?.phase === "Failed";
+}
 
-  constructor(options: KubernetesArbiterOptions) {
-    const target = resolveKubernetesOptions(options);
-    this.#api = new KubernetesApi(target);
-    this.#namespace = target.namespace;
-  }
+/** `deletionTimestamp` is the end of the grace period. */
+function isOverdue({ metadata }: Pod): boolean {
+  return Date.parse(metadata?.deletionTimestamp ?? "") < Date.now();
+}
 
-  /** A pod that has ended keeps its address in the list, and another pod may have it by now. */
-  async ips(labelSelector: string, abort: AbortOptions): Promise<string[]> {
-    const ips: string[] = [];
-    const query = new URLSearchParams({ labelSelector, limit: `${PAGE_PODS}` });
-    for (;;) {
-      const { items, metadata } = await this.get(`?${query}`, abort);
-      if (!Array.isArray(items)) throw this.#failure(200, "no list");
-      for (const { status: { phase, podIP } = {} } of items as readonly ApiObject[]) {
-        if (podIP && phase !== "Succeeded" && phase !== "Failed") ips.push(podIP);
-      }
-      if (!metadata?.continue) return ips;
-      query.set("continue", metadata.continue);
-    }
-  }
-
-  async get(rest: string, abort: AbortOptions): Promise<ApiObject> {
-    const path = `/api/v1/namespaces/${this.#namespace}/pods${rest}`;
-    const { status, text } = await this.#api.send({ method: "GET", path }, abort);
-    const answer = parse(text);
-    if (status === 200 && answer !== undefined) return answer;
-    throw this.#failure(status, String(answer?.message ?? text));
-  }
-
-  #failure(status: number, detail: string): ServiceFailure {
-    const cures: Record<number, string> = {
-      400: "check the selector",
-      401: "check that the service account exists, and that its token has not expired",
-      403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
-      404: "set POD_NAME to the name of this pod, or HEARSAY_DISCOVERY=kubernetes:SELECTOR",
-    };
-    return new ServiceFailure({
-      expected: `pods of the namespace ${this.#namespace}`,
-      received: `status ${status} (${cutText(detail, 300)})`,
-      cure: cures[status] ?? "check the health of the API server",
-    });
-  }
+/** For a token that names no pod. The name alone may belong to the replacement of a force-deleted pod. */
+function isOwn({ metadata, status }: Pod, address: string): boolean {
+  const ips = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
+  return metadata?.name === podName() && ips.includes(splitHostPort(address)?.host ?? "");
 }
 
 /** Not `HOSTNAME`: the usual Dockerfile of Next.js sets that to 0.0.0.0. */
@@ -138,24 +144,19 @@ function podName(): string {
   return process.env["POD_NAME"] || os().hostname();
 }
 
-function selectorOf({ metadata }: ApiObject): string {
+function selectorOf({ metadata }: Pod): string {
   const labels = Object.entries(metadata?.labels ?? {});
   const isNamed = labels.some(([key]) => NAME_LABELS.includes(key));
   const chosen = labels.filter(([key]) => {
     return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !UNSTABLE_LABELS.test(key);
   });
-  if (chosen.length > 0) return chosen.map(([key, value]) => `${key}=${value}`).join(",");
+  const terms = chosen.map(([key, value]) => `${key}=${value}`);
+  // Pods with a component would not select this pod either.
+  if (!chosen.some(([key]) => key === COMPONENT_LABEL)) terms.push(`!${COMPONENT_LABEL}`);
+  if (chosen.length > 0) return terms.join(",");
   throw new ServiceFailure({
     expected: "a label that names this pod's application",
     received: "none",
     cure: "give the pod the label app, or set HEARSAY_DISCOVERY=kubernetes:SELECTOR",
   });
-}
-
-function parse(text: string): ApiObject | undefined {
-  try {
-    return (JSON.parse(text) as ApiObject | null) ?? undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -23,6 +23,12 @@ export interface ApiAnswer {
   readonly text: string;
 }
 
+export interface WatchListener {
+  line(line: string): void;
+  /** The answer has ended or failed. It may be called twice. `status` is `undefined` if no answer came. */
+  end(status: number | undefined): void;
+}
+
 /**
  * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Above the 1.5
  * MiB that etcd stores for one object by default.
@@ -61,6 +67,31 @@ export class KubernetesApi {
     };
     const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
     return waitFor(start, { signal, deadline });
+  }
+
+  /**
+   * Reads an answer that consists of lines and has no end. It does not keep the process alive.
+   * @returns a function that ends it
+   * @throws ServiceFailure if the files of the service account cannot be read
+   */
+  watch(path: string, listener: WatchListener): () => void {
+    const request = this.#begin({ method: "GET", path });
+    let status: number | undefined;
+    const read = async (response: IncomingMessage): Promise<void> => {
+      status = response.statusCode;
+      let rest = "";
+      for await (const chunk of response.setEncoding("utf8") as AsyncIterable<string>) {
+        const lines = (rest + chunk).split("\n");
+        rest = lines.pop() as string;
+        if (rest.length > MAX_API_ANSWER_BYTES) return;
+        if (status === 200) for (const line of lines) listener.line(line);
+      }
+    };
+    const end = (): void => listener.end(status);
+    request.on("socket", (socket) => socket.unref());
+    request.on("error", end);
+    request.once("response", (response) => void read(response).then(end, end));
+    return () => void request.destroy();
   }
 
   #begin({ method, path, body }: ApiRequest): ClientRequest {

@@ -1,0 +1,135 @@
+/**
+ * Reads and watches the pods of one namespace.
+ * @module
+ */
+import { cutText, MINUTE_MS } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import { KubernetesApi } from "../services/kubernetes-api.ts";
+import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
+import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import type { Pod } from "./kubernetes-exits.ts";
+
+/** The fields that are read of a PodList, a Status and a WatchEvent. */
+interface ApiObject {
+  readonly metadata?: { readonly continue?: string; readonly resourceVersion?: string };
+  readonly items?: readonly Pod[];
+  readonly message?: string;
+  readonly object?: Pod | null;
+}
+
+/**
+ * Pods in one answer. Each has up to some ten kilobytes. A page stays well below
+ * `MAX_API_ANSWER_BYTES`.
+ */
+const PAGE_PODS = 50;
+/** A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch is retried then. */
+const WATCH_MS = 5 * MINUTE_MS;
+
+export class Pods {
+  readonly #api: KubernetesApi;
+  readonly #namespace: string;
+  readonly #observe: (pod: Pod) => void;
+  /** The latest watch, until it ends normally or is due for renewal. */
+  #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
+
+  /** @param observe gets every pod that is read or that changes */
+  constructor(options: KubernetesArbiterOptions, observe: (pod: Pod) => void) {
+    const target = resolveKubernetesOptions(options);
+    this.#api = new KubernetesApi(target);
+    this.#namespace = target.namespace;
+    this.#observe = observe;
+  }
+
+  /** Whether changes of the listed pods arrive by themselves. */
+  get isWatching(): boolean {
+    return this.#watch?.isOpen === true;
+  }
+
+  /** Lists the pods, and watches them from then on if the Role allows it. */
+  async list(labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
+    const pods: Pod[] = [];
+    const query = new URLSearchParams({ labelSelector, limit: `${PAGE_PODS}` });
+    for (;;) {
+      const { items, metadata } = await this.#get(`?${query}`, abort);
+      if (!Array.isArray(items)) throw this.#failure(200, "no list");
+      pods.push(...(items as readonly Pod[]));
+      if (metadata?.continue) {
+        query.set("continue", metadata.continue);
+        continue;
+      }
+      for (const pod of pods) this.#observe(pod);
+      if (metadata?.resourceVersion) this.#keepWatching(labelSelector, metadata.resourceVersion);
+      return pods;
+    }
+  }
+
+  async get(name: string, abort: AbortOptions): Promise<Pod> {
+    const pod = (await this.#get(`/${encodeURIComponent(name)}`, abort)) as Pod;
+    this.#observe(pod);
+    return pod;
+  }
+
+  /** Reads a pod that may have been deleted. */
+  async refresh(name: string, abort: AbortOptions): Promise<void> {
+    this.#observe((await this.#get(`/${encodeURIComponent(name)}`, abort, true)) as Pod);
+  }
+
+  stopWatching(): void {
+    this.#watch?.stop();
+    this.#watch = undefined;
+  }
+
+  /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
+  #keepWatching(labelSelector: string, resourceVersion: string): void {
+    if (this.#watch !== undefined && performance.now() < this.#watch.until) return;
+    this.stopWatching();
+    const query = new URLSearchParams({ labelSelector, resourceVersion, watch: "true" });
+    const stop = this.#api.watch(`${this.#path}?${query}`, {
+      line: (line) => this.#observe(parse(line)?.object ?? {}),
+      end: (status) => {
+        watch.isOpen = false;
+        if (status !== 403 && this.#watch === watch) this.#watch = undefined;
+      },
+    });
+    const watch = { until: performance.now() + WATCH_MS, isOpen: true, stop };
+    this.#watch = watch;
+  }
+
+  get #path(): string {
+    return `/api/v1/namespaces/${this.#namespace}/pods`;
+  }
+
+  async #get(rest: string, abort: AbortOptions, mayBeMissing = false): Promise<ApiObject> {
+    const { status, text } = await this.#api.send(
+      { method: "GET", path: this.#path + rest },
+      abort,
+    );
+    const answer = parse(text);
+    if (status === 200 && answer !== undefined) return answer;
+    if (status === 404 && mayBeMissing) return {};
+    throw this.#failure(status, String(answer?.message ?? text));
+  }
+
+  #failure(status: number, detail: string): ServiceFailure {
+    const cures: Record<number, string> = {
+      400: "check the selector",
+      401: "check that the service account exists, and that its token has not expired",
+      403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs watch, get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
+      404: "set POD_NAME to the name of this pod, or HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+    };
+    return new ServiceFailure({
+      expected: `pods of the namespace ${this.#namespace}`,
+      received: `status ${status} (${cutText(detail, 300)})`,
+      cure: cures[status] ?? "check the health of the API server",
+    });
+  }
+}
+
+function parse(text: string): ApiObject | undefined {
+  try {
+    return (JSON.parse(text) as ApiObject | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
