@@ -7,7 +7,9 @@ import { nodeAead, PooledNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
+import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
+import { hostProcess } from "./host-process.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
 import { closeOnSignals } from "./signals.ts";
@@ -39,6 +41,8 @@ export function nodePorts(): Ports {
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
     onUnencrypted: warnOfUnusedSecret,
     onSignal: closeOnSignals,
+    process: hostProcess,
+    onExit: beforeProcessExit,
     crc32: nativeCrc32,
     heapBytes,
   };

@@ -138,6 +138,11 @@ export class TcpStream implements TransportStream {
   abort(): void {
     if (this.#silent) return;
     this.#silent = true;
+    // A node announces its exit in the same iteration of the event loop that aborts its links.
+    if (this.#connected && !this.#finishing) {
+      this.#writeSmall();
+      this.#socket.uncork();
+    }
     this.#reset();
   }
 

@@ -55,7 +55,7 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
     });
     return (await Promise.all(found)).flat();
   };
-  return { name: `the DNS name ${target}`, find: ({ signal }) => find(signal) };
+  return { name: `the DNS name ${target}`, listsAll: true, find: ({ signal }) => find(signal) };
 }
 
 /** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */

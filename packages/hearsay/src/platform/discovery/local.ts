@@ -3,13 +3,16 @@
  *
  *     TMPDIR/hearsay-UID/GROUP_PID_ADDRESS          its time of change is when it expires
  *
- * Calls are synchronous: the folder is tiny, and must not wait behind the program's work in Node's thread pool.
+ * A paused process cannot renew its entry, so an expired entry is listed while its process exists and its port is taken.
+ *
+ * File operations are synchronous: the folder is tiny, and must not wait behind the program's work in Node's thread pool.
  * @module
  */
 import { join } from "node:path";
-import { DAY_MS } from "../../core/kernel/index.ts";
+import { DAY_MS, splitHostPort } from "../../core/kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../core/kernel/index.ts";
-import { crypto, fs, os } from "../builtins.ts";
+import { crypto, dgram, fs, net, os } from "../builtins.ts";
+import { hasExited, namespaceOf } from "../host-process.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
@@ -19,11 +22,18 @@ import { systemCode } from "../socket-error.ts";
  */
 const STALE_MS = DAY_MS;
 
+interface Entry {
+  readonly address: string;
+  readonly path: string;
+  readonly isExpired: boolean;
+}
+
 /**
  * @param identities a node lists those that share one of these with it
  * @param name names it in messages
  */
 export function localDiscovery(identities: readonly string[], name: string): Discovery {
+  // Containers can share the folder without sharing loopback or process ids.
   const groups = identities.map((identity) => {
     const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
     return crypto().createHash("sha256").update(text).digest("hex").slice(0, 24);
@@ -33,12 +43,21 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
   return {
     name,
     isRegistry: true,
-    find: (query) =>
-      inFolder((folder) => {
+    listsAll: true,
+    async find(query) {
+      const entries = inFolder((folder) => {
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
         const files = fs().readdirSync(folder);
         return files.flatMap((file) => entryOf(folder, file, groups) ?? []);
-      }),
+      });
+      const listed = new Set<string>();
+      for (const { address, path, isExpired } of entries) {
+        if (!isExpired || (await isTaken(address))) listed.add(address);
+        // Its node was in a worker thread, or another process has its id. A running node would register again.
+        else fs().rmSync(path, { force: true });
+      }
+      return [...listed];
+    },
     withdraw: (query) =>
       inFolder((folder) => {
         for (const file of ownFiles(query)) fs().rmSync(join(folder, file), { force: true });
@@ -53,14 +72,14 @@ function register(path: string, ttlMs: number): void {
   fs().utimesSync(path, expires, expires);
 }
 
-function entryOf(folder: string, file: string, groups: readonly string[]): string | undefined {
+function entryOf(folder: string, file: string, groups: readonly string[]): Entry | undefined {
   const [, group, pid, address = ""] = /^([\da-f]+)_([1-9]\d*)_(.+)$/u.exec(file) ?? [];
   const path = join(folder, file);
   const stats = fs().statSync(path, { throwIfNoEntry: false });
   if (group === undefined || stats === undefined) return undefined;
   const [isOurs, ageMs] = [groups.includes(group), Date.now() - stats.mtimeMs];
-  if (isOurs ? !isRunning(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
-  else if (isOurs && ageMs <= 0) return decodeURIComponent(address);
+  if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
+  else if (isOurs) return { address: decodeURIComponent(address), path, isExpired: ageMs > 0 };
   return undefined;
 }
 
@@ -81,19 +100,21 @@ function inFolder<T>(act: (folder: string) => T): T {
   throw new ServiceFailure({ expected, received: "one that others can use", cure });
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
-}
-
-/** Containers can share the folder without sharing loopback or process ids. */
-function namespaceOf(kind: "net" | "pid"): string {
-  try {
-    return fs().readlinkSync(`/proc/self/ns/${kind}`);
-  } catch {
-    return "";
-  }
+/** Whether a socket has this address. Binding it sends nothing, and works while its owner is paused. */
+async function isTaken(address: string): Promise<boolean> {
+  const { host = "", port = 0 } = splitHostPort(address) ?? {};
+  const server = net().createServer((socket) => socket.destroy());
+  // Node.js binds TCP with SO_REUSEADDR, so macOS grants an address whose owner has bound a wildcard.
+  const socket = dgram().createSocket(host.includes(":") ? "udp6" : "udp4");
+  const codes = await Promise.all([
+    new Promise((resolve) => {
+      server.once("error", (error) => resolve(systemCode(error)));
+      server.listen({ host, port, exclusive: true }, () => server.close(resolve));
+    }),
+    new Promise((resolve) => {
+      socket.once("error", (error) => socket.close(() => resolve(systemCode(error))));
+      socket.bind({ address: host, port, exclusive: true }, () => socket.close(() => resolve("")));
+    }),
+  ]);
+  return codes.includes("EADDRINUSE");
 }

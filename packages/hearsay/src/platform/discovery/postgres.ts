@@ -50,6 +50,7 @@ export function postgresDiscovery(
   return {
     name: `the table ${table}`,
     isRegistry: true,
+    listsAll: true,
     async find(query) {
       const key = keyOf(query);
       // Two statements: the list must be read after the entry is committed.

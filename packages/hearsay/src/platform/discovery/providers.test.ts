@@ -1,4 +1,15 @@
-import { chmodSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import {
+  chmodSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -62,6 +73,18 @@ describe.skipIf(process.getuid === undefined)("the processes of a machine", () =
     renameSync(join(folder(), file), join(folder(), file.replace(/_\d+_/u, "_4194305_")));
     expect(await ask(local("shop"), "127.0.0.1:2")).toEqual(["127.0.0.1:2"]);
     expect(readdirSync(folder())).toHaveLength(1);
+  });
+
+  test("stay listed after their entry has expired, until their port is free", async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const paused = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await ask(local("shop"), paused);
+    for (const file of readdirSync(folder())) utimesSync(join(folder(), file), 1, 1);
+    const whilePaused = await ask(local("shop"));
+    await once(server.close(), "close");
+    expect(whilePaused).toContain(paused);
+    expect(await ask(local("shop"))).not.toContain(paused);
   });
 
   test("are not read from a folder that others can write to", async () => {

@@ -1,0 +1,109 @@
+/**
+ * What the kernel knows for certain about this process and about others.
+ *
+ * A process is described as `SCOPE.PID.START`. The scope is a hash of everything that gives a
+ * process id its meaning, and a process is judged only by another with the same scope.
+ * @see proc(5), pid_namespaces(7), time_namespaces(7); docs/protocols/exits.md
+ * @module
+ */
+import { addressHost } from "../core/kernel/index.ts";
+import type { Address } from "../core/kernel/index.ts";
+import type { HostProcess } from "../api/index.ts";
+import { isLoopback } from "./auto/network.ts";
+import { crypto, fs, os } from "./builtins.ts";
+import { systemCode } from "./socket-error.ts";
+
+/** The fields of `/proc/PID/stat` that are read. */
+interface ProcessStat {
+  readonly pid: number;
+  readonly state: string;
+  readonly threads: number;
+  /** Clock ticks from the boot to the start of the process. */
+  readonly start: string;
+}
+
+/** @param bound `undefined` if the node does not use the kernel's sockets */
+export function hostProcess(address: Address, bound: Address | undefined): HostProcess {
+  const machine = machineOf(address);
+  if (machine === undefined) return {};
+  const [pids, network] = [namespaceOf("pid"), namespaceOf("net")];
+  const isLinux = process.platform === "linux";
+  const hasSocket = bound !== undefined && (network !== "" || !isLinux);
+  const socket = hasSocket ? digest([machine, network, bound, address]) : "";
+  if (isLinux && pids === "") return { socket };
+  // Start times are relative to the time namespace of the reader.
+  const scope = digest([machine, pids, namespaceOf("time")]);
+  return {
+    socket,
+    kernel: [scope, process.pid, statOf(process.pid)?.start ?? ""].join("."),
+    hasExited: (description) => {
+      const [, itsScope, pid, start] = /^(\w+)\.([1-9]\d{0,9})\.(\d*)$/u.exec(description) ?? [];
+      return itsScope === scope && hasExited(Number(pid), start);
+    },
+  };
+}
+
+/**
+ * Whether a process of this PID namespace has certainly exited.
+ * @param start its start time, which tells it from a later process with the same id
+ */
+export function hasExited(pid: number, start = ""): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    // With `EPERM`, the process exists. Unlike a missing file in /proc, `ESRCH` does not depend on `hidepid`.
+    if (systemCode(error) === "ESRCH") return true;
+  }
+  const stat = statOf(pid);
+  if (stat === undefined) return false;
+  // The main thread becomes a zombie while other threads may still run.
+  const isZombie = (stat.state === "Z" || stat.state === "X") && stat.threads <= 1;
+  return isZombie || (start !== "" && start !== stat.start);
+}
+
+/** Empty if the system has no such namespaces, or hides them. */
+export function namespaceOf(kind: "net" | "pid" | "time"): string {
+  return attempt(() => fs().readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
+}
+
+/** Identifies the running kernel, or is `undefined` if nothing does. */
+function machineOf(address: Address): string | undefined {
+  const isLocal = isLoopback(address);
+  if (process.platform === "linux") {
+    const boot = attempt(() => fs().readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
+    // Virtual machines that are cloned from a memory snapshot share the boot id, but not their address.
+    return boot ? `${boot} ${isLocal ? "loopback" : addressHost(address)}` : undefined;
+  }
+  // Other systems have jails or zones, which hide running processes.
+  if (!isLocal || (process.platform !== "darwin" && process.platform !== "win32")) return undefined;
+  // A tunnel can join the loopback addresses of two machines with the same name.
+  const home = attempt(() => fs().statSync(os().homedir()));
+  return home && [os().hostname(), home.ino, home.birthtimeMs].join(" ");
+}
+
+/** `undefined` also if /proc shows another PID namespace, where the id means another process. */
+function statOf(pid: number): ProcessStat | undefined {
+  if (process.platform !== "linux" || readStat("self")?.pid !== process.pid) return undefined;
+  return readStat(`${pid}`);
+}
+
+function readStat(pid: string): ProcessStat | undefined {
+  const text = attempt(() => fs().readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
+  // The second field is the name of the program, which may contain spaces and parentheses.
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  const [state, threads, start] = [fields[0], fields[17], fields[19]];
+  if (state === undefined || start === undefined) return undefined;
+  return { pid: Number.parseInt(text, 10), state, threads: Number(threads), start };
+}
+
+function digest(parts: readonly string[]): string {
+  return crypto().createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 20);
+}
+
+function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
