@@ -5,20 +5,10 @@
  *
  * @module
  */
-import type {
-  AgreementEvent,
-  ClaimEnd,
-  Halt,
-  LedgerRecord,
-} from "../../protocols/locks/agreement/index.ts";
-import type {
-  CommittedRecords,
-  RingCommand,
-  RingState,
-} from "../../protocols/locks/agreement/index.ts";
+import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agreement/index.ts";
+import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
 import { MAX_CLAIMS, oldMembersHalt } from "../../protocols/locks/agreement/index.ts";
-import { HearsayError, NO_PEER } from "../../core/kernel/index.ts";
-import type { PeerId } from "../../core/kernel/index.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
@@ -71,9 +61,7 @@ export class Group {
   /** `undefined` if its votes are kept in memory only. */
   readonly #file: VoterFile | undefined;
   readonly #claims = new Map<number, Claim>();
-  readonly #records = new Map<number, (isCommitted: boolean) => void>();
   readonly #watchers = new Set<() => void>();
-  readonly #recordWatchers = new Set<(committed: CommittedRecords) => void>();
   #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Without a policy, agreement starts only with the first claim. */
@@ -155,10 +143,9 @@ export class Group {
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
   }
 
-  /** `undefined` also if it is this node. */
-  get coordinatorPeer(): PeerId | undefined {
-    const peer = this.#groups.host.running?.agreement.cluster.peerOf(this.coordinator ?? "");
-    return peer === NO_PEER ? undefined : peer;
+  /** Whether its votes and its ledger outlive the process. */
+  get hasDisk(): boolean {
+    return this.#file !== undefined;
   }
 
   /** The member that has the grant of a key, as far as this node knows. */
@@ -193,19 +180,6 @@ export class Group {
     this.#beforeRetiring = callback;
   }
 
-  /** Reports the checkpoint of the records' store; `undefined` if the store is incomplete. */
-  keep(checkpoint: string | undefined): void {
-    const { state } = this;
-    if (state !== undefined && state.wanted.kept !== checkpoint) {
-      this.#command({ type: "keep", checkpoint });
-    }
-  }
-
-  /** Calls back with the records of each commit. */
-  watchRecords(watcher: (committed: CommittedRecords) => void): void {
-    this.#recordWatchers.add(watcher);
-  }
-
   /**
    * Asks for a job, a lock or a tick. No callback comes before this has returned.
    * @throws HearsayError `ERR_QUEUE_FULL`
@@ -224,16 +198,6 @@ export class Group {
       this.wake();
     });
     return claim;
-  }
-
-  /** At the coordinator: resolves with whether the records are committed. If not, they may still be. */
-  record(records: readonly LedgerRecord[]): Promise<boolean> {
-    if (this.state === undefined) return Promise.resolve(false);
-    const id = this.#groups.nextId();
-    return new Promise((resolve) => {
-      this.#records.set(id, resolve);
-      this.#command({ type: "record", id, records });
-    });
   }
 
   /** Starts agreement, also without a policy. */
@@ -273,15 +237,6 @@ export class Group {
     this.#watchers.clear();
   }
 
-  /**
-   * The group gets no further events. Until this call, a closed group still learns whether its last
-   * records are committed.
-   */
-  end(): void {
-    for (const resolve of this.#records.values()) resolve(false);
-    this.#records.clear();
-  }
-
   deliver(event: AgreementEvent): void {
     switch (event.type) {
       case "ringChanged":
@@ -293,13 +248,6 @@ export class Group {
         return this.#grant(event.id, event.token);
       case "claimEnded":
         return this.#endClaim(event.id, event.why);
-      case "recorded":
-        this.#records.get(event.id)?.(event.isCommitted);
-        this.#records.delete(event.id);
-        return;
-      case "recordsChanged":
-        for (const watcher of this.#recordWatchers) watcher(event);
-        return;
       default:
     }
   }

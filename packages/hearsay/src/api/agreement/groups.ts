@@ -37,8 +37,6 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "listWanted",
   "claimGranted",
   "claimEnded",
-  "recorded",
-  "recordsChanged",
   "ringMemoryLost",
   "ringRuleDiffers",
   "ringSave",
@@ -109,7 +107,6 @@ export class Groups implements Subsystem {
     const { rule, policy } = options;
     this.#sweep();
     const before = this.#entries.get(name);
-    before?.group.end();
     const trouble = (error: Error): void => host.trouble(error);
     const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter";
     const file = hasVotes
@@ -185,7 +182,6 @@ export class Groups implements Subsystem {
     this.#isOver = true;
     for (const { group, file, arbiter } of this.#entries.values()) {
       group.close();
-      group.end();
       file?.end();
       arbiter?.end();
     }
@@ -240,7 +236,6 @@ export class Groups implements Subsystem {
     for (const [name, { group, file, arbiter }] of this.#entries) {
       if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
       this.#entries.delete(name);
-      group.end();
       file?.end();
       arbiter?.end();
     }

@@ -23,6 +23,7 @@ import { SerfLayer } from "../../protocols/serf/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
 import { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import { mapMachine } from "../../protocols/maps/replication/index.ts";
+import { UpdatesProtocol } from "../../protocols/maps/updates/index.ts";
 import { serfMembersOf } from "../serf/serf-members.ts";
 import type { TenantContext } from "./tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
@@ -166,6 +167,8 @@ export function makeNode(
   const agreement = new AgreementProtocol({ name, peers, probeIntervalMs, hasExternalWork });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
+  if (antiEntropy && requests)
+    all.push(new UpdatesProtocol({ name, agreement, maps: antiEntropy }));
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);

@@ -8,24 +8,17 @@
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { NoOwnerReason, Refused } from "../../protocols/locks/ownership/index.ts";
-import type { AskedUpdate } from "../../protocols/maps/replication/index.ts";
+import { GROUP_PREFIX, UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import type { Group } from "../agreement/group.ts";
 import { HaltWatch } from "../rings/halt-watch.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { ringViewOf } from "../rings/ring-view.ts";
 import type { RingView } from "../rings/ring-view.ts";
 import type { Rings } from "../rings/rings.ts";
-import { MapRecords } from "./map-records.ts";
 import { shownName } from "./map-reports.ts";
-import { UPDATE_REQUESTS } from "./update-ports.ts";
-import type { UpdatedMap } from "./update-ports.ts";
-
-/** Stands before the name of the store in that of its group. */
-export const GROUP_PREFIX: string = `${UPDATE_REQUESTS}/`;
 
 export class MapGroup {
   readonly group: Group;
-  readonly records: MapRecords;
   /** The policy, as requests name it. */
   readonly rule: string;
   readonly #rings: Rings;
@@ -35,17 +28,12 @@ export class MapGroup {
   readonly #watch: HaltWatch;
   #asked = 0;
 
-  constructor(map: UpdatedMap, options: ResolvedRingOptions, followsRing: boolean, rings: Rings) {
+  constructor(store: string, options: ResolvedRingOptions, followsRing: boolean, rings: Rings) {
     this.#rings = rings;
     this.#followsRing = followsRing;
-    this.#name = JSON.stringify(shownName(map.store));
+    this.#name = JSON.stringify(shownName(store));
     this.rule = String(options.rule);
-    this.group = rings.groups.open(
-      GROUP_PREFIX + map.store,
-      options,
-      followsRing || !this.hasPolicy,
-    );
-    this.records = new MapRecords(map, this.group);
+    this.group = rings.groups.open(GROUP_PREFIX + store, options, followsRing || !this.hasPolicy);
     this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
     this.group.watch(() => this.#review());
     if (this.hasPolicy && !this.group.isClosed) rings.others.add(this);
@@ -82,19 +70,6 @@ export class MapGroup {
     throw this.#noOwner({ why: "notAgreed", words: group.halt.words });
   }
 
-  /** Why this node must not decide on a request now. */
-  objection({ rule }: AskedUpdate): string | undefined {
-    const { self } = this.#rings;
-    const refusal = this.wake();
-    if (refusal !== undefined) return refusal.words;
-    if (rule !== this.rule) {
-      return `${self} has the policy ${this.rule} for ${this.#followsRing ? `ring ${UPDATE_REQUESTS}` : `map ${this.#name}`}, and the caller ${rule}`;
-    }
-    return this.#isCoordinator
-      ? undefined
-      : `${self} does not own this key of map ${this.#name} now`;
-  }
-
   /** Begins to agree with the other replicas. Returns why updates are forbidden here. */
   wake(): Refused<NoOwnerReason> | undefined {
     if (this.group.isBlocked) return this.group.halt;
@@ -104,18 +79,10 @@ export class MapGroup {
     return refusal;
   }
 
-  get #isCoordinator(): boolean {
-    const { state, mayAct } = this.group;
-    if (state?.lead === undefined || !state.told.isEligible || !mayAct) return false;
-    return this.hasPolicy || !this.#rings.joinTime.isAway;
-  }
-
   #review(): void {
     const { group } = this;
     this.#watch.set(this.hasPolicy && group.isHalted);
-    if (!group.isClosed) return;
-    this.#rings.others.delete(this);
-    this.records.end();
+    if (group.isClosed) this.#rings.others.delete(this);
   }
 
   /** A map with its own policy cannot distinguish a partition from an election. So a call waits, unless the halt is older than its timeout. */

@@ -1,43 +1,56 @@
 /**
  * Read-modify-write (`update`, `add`, `latest`) for all maps of a node.
  *
- *     OwnUpdates ── request ──▶ UpdateOwner ── records ──▶ MapGroup ──▶ MapRecords of each replica ──▶ its store
+ *     OwnUpdates ── request ──▶ MapUpdates of the leader ── command ──▶ the machine (protocols/maps/updates/)
  *
  * A map gets its group with its first update here, when another replica asks for the group, or when the program sets a policy.
  * @module
  */
-import { optionError } from "../../core/kernel/index.ts";
-import type { AskedUpdate } from "../../protocols/maps/replication/index.ts";
+import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import { listed } from "../../protocols/locks/agreement/index.ts";
+import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
+import { GROUP_PREFIX, UPDATE_REQUESTS, UPDATES } from "../../protocols/maps/updates/index.ts";
+import type { AskedUpdate, HostTime } from "../../protocols/maps/updates/index.ts";
+import type { UpdatesCommand, UpdatesEvent } from "../../protocols/maps/updates/index.ts";
 import { resolveRingOptions } from "../rings/ring-options.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import { HandlerRefusal } from "../requests/handlers.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
-import { GROUP_PREFIX, MapGroup } from "./map-group.ts";
+import { MapGroup } from "./map-group.ts";
+import { shownName } from "./map-reports.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import { notOwner, UpdateOwner } from "./update-owner.ts";
-import { UPDATE_REQUESTS } from "./update-ports.ts";
-import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 
 /** One open map. */
 interface Entry {
-  readonly map: UpdatedMap;
+  readonly store: string;
   /** The policy of this map, in place of that of the ring "hearsay.maps". */
   policy: ResolvedRingOptions | undefined;
   own?: OwnUpdates;
-  joined?: Joined;
+  replicas?: MapGroup;
+  /** The wait of `whenCurrent`. */
+  wait?: Readonly<Record<"callback" | "cancel" | "unwatch", () => void>>;
 }
 
-interface Joined {
-  readonly replicas: MapGroup;
-  readonly owner: UpdateOwner;
+interface OpenCall {
+  resolve(answer: unknown): void;
+  reject(error: Error): void;
 }
 
 export class MapUpdates {
   readonly #node: UpdatingNode;
+  readonly #host: NodeMapHost;
+  readonly #hosted: HostedMaps;
   readonly #entries = new Map<string, Entry>();
+  readonly #calls = new Map<number, OpenCall>();
+  #count = 0;
   #options: ResolvedRingOptions = resolveRingOptions({});
 
-  constructor(node: UpdatingNode) {
+  constructor(node: UpdatingNode, host: NodeMapHost, hosted: HostedMaps) {
     this.#node = node;
+    this.#host = host;
+    this.#hosted = hosted;
     node.requests.handle(UPDATE_REQUESTS, (value, request) => {
       return this.#serve(value as AskedUpdate, request as CancellableRequest);
     });
@@ -49,9 +62,9 @@ export class MapUpdates {
     });
   }
 
-  opened(map: UpdatedMap, policy: ResolvedRingOptions | undefined): void {
-    const entry = { map, policy };
-    this.#entries.set(map.store, entry);
+  opened(store: string, policy: ResolvedRingOptions | undefined): void {
+    const entry = { store, policy };
+    this.#entries.set(store, entry);
     this.#joinIfUsed(entry);
   }
 
@@ -70,37 +83,123 @@ export class MapUpdates {
     this.#rejoin(entry);
   }
 
-  /** A map has become ready. */
-  ready(store: string): void {
-    const joined = this.#entries.get(store)?.joined;
-    joined?.replicas.records.review();
-    joined?.owner.proceed();
+  /**
+   * A map has ended its search. After a restart, its latest updates may be only in the voters' files, and count once a quorum has
+   * confirmed them. Calls back when the store has them, or when the wait has been reported as too long.
+   */
+  whenCurrent(store: string, callback: () => void): void {
+    const { host, haltMs } = this.#node.rings;
+    const entry = this.#entries.get(store);
+    const group = entry?.replicas?.group;
+    const ready = (): void => this.#command({ type: "ready", store });
+    if (entry === undefined || group?.hasDisk !== true || group.isClosed) {
+      if (group !== undefined) ready();
+      return callback();
+    }
+    const cancel = this.#host.after(haltMs, () => {
+      const { why, words, cure } = group.halt;
+      const message = `map ${JSON.stringify(shownName(store))} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
+      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+      this.#endWait(entry)?.();
+    });
+    // A map that is closed never becomes ready.
+    const unwatch = group.watch(() => (group.isClosed ? this.#endWait(entry) : ready()));
+    entry.wait = { callback, cancel, unwatch };
+    ready();
   }
 
   /** While its store is still there. */
   closed(store: string): void {
-    const joined = this.#entries.get(store)?.joined;
+    const entry = this.#entries.get(store);
     this.#entries.delete(store);
-    joined?.replicas.group.close();
+    entry?.replicas?.group.close();
   }
 
   /** For a map that is open. */
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
-    return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry).replicas));
+    return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry)));
+  }
+
+  /** Takes the events of updates; false for any other event. */
+  deliver(given: NodeEvent): boolean {
+    const event = given as UpdatesEvent;
+    switch (event.type) {
+      case "updateSettled": {
+        const { id, answer, refusal, error } = event;
+        const call = this.#calls.get(id);
+        this.#calls.delete(id);
+        if (refusal)
+          call?.reject(new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun));
+        else if (error) call?.reject(Object.assign(new Error(error.message), error));
+        else call?.resolve(answer);
+        return true;
+      }
+      case "updatesDue":
+        this.#host.nextTurn(() => {
+          this.#command({ type: "resume", store: event.store, time: this.#time });
+        });
+        return true;
+      case "updatesCurrent":
+        this.#endWait(this.#entries.get(event.store))?.();
+        return true;
+      case "updatesMissing": {
+        const message = `map ${JSON.stringify(shownName(event.store))} continues in a new ring without the copies of ${listed(event.names)}, which did not answer. Updates from before a change of policy may be lost: check that these members run`;
+        this.#node.rings.host.trouble(
+          new HearsayError("ERR_MEMORY_LOST", message, { received: "unanswered" }),
+        );
+        return true;
+      }
+      case "snapshotWanted": {
+        const { store } = event;
+        this.#hosted.changed(store, event.isUrgent);
+        this.#command({ type: "stored", store, changes: this.#hosted.savedChanges(store) });
+        return true;
+      }
+      default:
+        return false;
+    }
+  }
+
+  /** Returns the callback of `whenCurrent`, if one waits. */
+  #endWait(entry: Entry | undefined): (() => void) | undefined {
+    const wait = entry?.wait;
+    delete entry?.wait;
+    wait?.cancel();
+    wait?.unwatch();
+    return wait?.callback;
+  }
+
+  get #time(): HostTime {
+    const { joinTime } = this.#node.rings;
+    return { wallMs: this.#host.wallMs(), cameAt: joinTime.isAway ? undefined : joinTime.cameAt };
+  }
+
+  #command(command: UpdatesCommand): void {
+    this.#node.rings.host.running?.driver.command(UPDATES, command);
   }
 
   #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
-    const { self } = this.#node.rings;
     const { store, key } = asked;
     if (typeof store !== "string" || typeof key !== "string")
       throw new Error("malformed update request");
     const entry = this.#entries.get(store);
-    if (entry === undefined) throw notOwner(`${self} does not hold the map`);
-    const { from } = request;
-    const isCancelled = (): boolean => request.isCancelled;
+    const reason = entry
+      ? this.#join(entry).wake()?.words
+      : `${this.#node.rings.self} does not hold the map`;
+    if (reason !== undefined) throw new HandlerRefusal("ERR_NO_OWNER", reason, false);
+    const id = ++this.#count;
+    request.onCancel = () => {
+      if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
+    };
     return new Promise((resolve, reject) => {
-      this.#join(entry).owner.add({ from, asked, isCancelled, resolve, reject });
+      this.#calls.set(id, { resolve, reject });
+      this.#command({
+        type: "call",
+        store,
+        call: { id, from: request.from, asked },
+        time: this.#time,
+      });
     });
   }
 
@@ -120,28 +219,24 @@ export class MapUpdates {
   }
 
   #rejoin(entry: Entry): void {
-    entry.joined?.replicas.group.close();
-    delete entry.joined;
+    const callback = this.#endWait(entry);
+    entry.replicas?.group.close();
+    delete entry.replicas;
     this.#joinIfUsed(entry);
+    if (callback !== undefined) this.whenCurrent(entry.store, callback);
   }
 
   /** With a policy, the disk may have votes and updates of an earlier process. */
   #joinIfUsed(entry: Entry): void {
-    const isUsed = this.#node.rings.groups.announcedRule(GROUP_PREFIX + entry.map.store) === "all";
+    const isUsed = this.#node.rings.groups.announcedRule(GROUP_PREFIX + entry.store) === "all";
     if (isUsed || this.#optionsOf(entry).rule !== "all") this.#join(entry);
   }
 
-  #join(entry: Entry): Joined {
-    if (entry.joined !== undefined) return entry.joined;
-    const replicas = new MapGroup(
-      entry.map,
-      this.#optionsOf(entry),
-      !entry.policy,
-      this.#node.rings,
-    );
-    return (entry.joined = {
-      replicas,
-      owner: new UpdateOwner(entry.map, replicas, this.#node.rings),
-    });
+  #join(entry: Entry): MapGroup {
+    if (entry.replicas !== undefined) return entry.replicas;
+    const { store, policy } = entry;
+    entry.replicas = new MapGroup(store, this.#optionsOf(entry), !policy, this.#node.rings);
+    entry.replicas.group.beforeRetiring(() => this.#command({ type: "flush", store }));
+    return entry.replicas;
   }
 }

@@ -28,10 +28,8 @@ import type { ClosingPorts } from "./closing-maps.ts";
 import { describeKind, MapReports, shownName } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
-import type { UpdatedMap, UpdatingNode } from "./update-ports.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";
-import type { AskedWrite } from "./map-writes.ts";
-import { WRITE_OPTIONS } from "./write-options.ts";
 import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
 import { MAP_OPTIONS } from "./open-options.ts";
@@ -113,7 +111,7 @@ export class Maps implements Subsystem {
 
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node);
+    this.#updates = new MapUpdates(node, this.#ports.host, this.#hosted);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -218,7 +216,7 @@ export class Maps implements Subsystem {
         this.#listed.resolve();
         return true;
       default:
-        return this.#reports.report(event);
+        return this.#updates?.deliver(event) === true || this.#reports.report(event);
     }
   }
 
@@ -266,26 +264,6 @@ export class Maps implements Subsystem {
     this.#stopHolding();
   }
 
-  #updated(store: string): UpdatedMap {
-    const { host, rng } = this.#ports;
-    const hosted = this.#hosted;
-    return {
-      store,
-      host,
-      ready: () => (hosted.isReady(store) ? host.store(store) : undefined),
-      write: (key, value, ttlMs) => {
-        const write: AskedWrite =
-          value === undefined ? { type: "delete", key } : { type: "set", key, value, ttlMs };
-        return this.#writes.write(store, write, WRITE_OPTIONS.defaults) as
-          | Promise<void>
-          | undefined;
-      },
-      save: (isUrgent) => hosted.changed(store, isUrgent),
-      savedChanges: () => hosted.savedChanges(store),
-      newReplica: () => newReplica(rng),
-    };
-  }
-
   /** The open value of this name, of any kind. */
   #named(name: string): OpenMap | undefined {
     for (const kind of Object.values(KIND_NAMES)) {
@@ -324,7 +302,7 @@ export class Maps implements Subsystem {
     const shared = make(this.#portsOf(name, kind, () => open));
     const open: OpenMap = { kind, store, shared, ready: new Latch(), isHeld: false };
     this.#open.set(store, open);
-    if (shared instanceof ReplicatedMap) this.#updates?.opened(this.#updated(store), policy);
+    if (shared instanceof ReplicatedMap) this.#updates?.opened(store, policy);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
       return shared;
@@ -345,11 +323,14 @@ export class Maps implements Subsystem {
   #settle(store: string, error?: Error): void {
     const open = this.#open.get(store);
     if (open === undefined) return;
-    if (error === undefined)
+    if (error !== undefined) return open.ready.reject(error);
+    const resolve = (): void => {
+      if (this.#open.get(store) !== open) return;
       this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
-    this.#updates?.ready(store);
-    if (error === undefined) open.ready.resolve();
-    else open.ready.reject(error);
+      open.ready.resolve();
+    };
+    if (this.#updates === undefined) resolve();
+    else this.#updates.whenCurrent(store, resolve);
   }
 
   /** Takes a map from the program. Returns the error for what still waits. */

@@ -8,18 +8,23 @@
  */
 import { encodeBase64 } from "../../core/codec/index.ts";
 import { cutText, HearsayError, later, RESPONSE_MS, within } from "../../core/kernel/index.ts";
-import { updatedBytes } from "../../protocols/maps/replication/index.ts";
+import { UPDATE_REQUESTS, updatedBytes } from "../../protocols/maps/updates/index.ts";
 import type {
   AskedUpdate,
-  SwapResult,
   CompareAndSwap,
-} from "../../protocols/maps/replication/index.ts";
+  SwapResult,
+} from "../../protocols/maps/updates/index.ts";
+import type { NodeRequests } from "../requests/node-requests.ts";
+import type { Rings } from "../rings/rings.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
-import { UPDATE_REQUESTS } from "./update-ports.ts";
-import type { UpdatingNode } from "./update-ports.ts";
+
+export interface UpdatingNode {
+  readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
+  readonly rings: Rings;
+}
 
 /** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
 export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;

@@ -40,8 +40,8 @@ export interface HandlerPorts {
 /** Handlers of a node. More are refused with `ERR_OPTION`. */
 const MAX_HANDLERS = 1024;
 
-/** A request as hearsay's own handlers see it: `signal` costs more. */
-export type CancellableRequest = ReceivedRequest & { readonly isCancelled: boolean };
+/** A request as hearsay's own handlers see it: they set `onCancel`, because `signal` costs more. */
+export type CancellableRequest = ReceivedRequest & { onCancel: (() => void) | undefined };
 
 /** Thrown by hearsay's own handlers, for another failure than `ERR_HANDLER`. */
 export class HandlerRefusal extends Error {
@@ -261,6 +261,7 @@ class RunningRequest implements ReceivedRequest {
   readonly key: string | undefined;
   readonly isRetry: boolean;
   isCancelled = false;
+  onCancel: (() => void) | undefined;
   /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
   #controller: AbortController | undefined;
   #resume: (() => void) | undefined;
@@ -288,6 +289,7 @@ class RunningRequest implements ReceivedRequest {
   cancel(): void {
     this.isCancelled = true;
     this.#controller?.abort();
+    this.onCancel?.();
     this.resume();
   }
 

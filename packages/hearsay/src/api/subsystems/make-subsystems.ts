@@ -13,7 +13,7 @@ import { NodeChannels } from "../channels/node-channels.ts";
 import type { SubsystemHost } from "./subsystem-host.ts";
 import { Maps, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
-import { UPDATE_REQUESTS } from "../maps/update-ports.ts";
+import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
 import { NodeState } from "../methods/node-state.ts";
 import type { StateOptions } from "../methods/node-state.ts";

@@ -5,7 +5,7 @@
 import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type { Address, DirectoryEffects, DirectoryInput, ExchangeId } from "../kernel/index.ts";
 import type { Message, NodeEvent, NodeSignal, PeerId, Peers, StreamPart } from "../kernel/index.ts";
-import type { Tenant } from "../kernel/index.ts";
+import type { Command, Tenant } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
 import type { Links } from "./links.ts";
 import type { NodeCall } from "./node-call.ts";
@@ -163,7 +163,11 @@ export class BoundEffects implements DirectoryEffects {
   }
 
   notify(event: NodeEvent): void {
-    this.#call.host.notify(event);
+    this.#call.notify(event);
+  }
+
+  command(tenant: string, command: Command): void {
+    this.#call.deliverCommand(tenant, command);
   }
 
   drop(reason: string): void {

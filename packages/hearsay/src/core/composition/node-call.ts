@@ -11,6 +11,7 @@
 import { invariant, NEVER } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryInput, Instant, Rng } from "../kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
+import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
 
@@ -22,6 +23,7 @@ const MAX_PENDING_INPUTS = 1 << 22;
 
 type Input =
   | TenantInput
+  | { readonly type: "event"; readonly event: NodeEvent }
   | { readonly type: "session"; readonly news: SessionInput }
   | { readonly type: "directory"; readonly news: DirectoryInput };
 
@@ -38,9 +40,10 @@ export class NodeCall {
   /** The earliest deadline of all tenants. A field, because every input reads it and few change it. */
   deadline: Instant;
   /** Index: tenant. */
-  readonly effects: DirectoryEffects[] = [];
+  readonly effects: (DirectoryEffects & UpperEffects)[] = [];
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
+  readonly #upper: UpperTenant | undefined;
   /** Each tenant's deadline. It only changes while the tenant handles an input. */
   readonly #deadlines: Float64Array;
   readonly #pending: Pending[] = [];
@@ -51,6 +54,7 @@ export class NodeCall {
   constructor(tenants: readonly Tenant[], drops: Drops) {
     this.#drops = drops;
     this.#tenants = tenants;
+    this.#upper = tenants.find((tenant): tenant is UpperTenant => "interestIn" in tenant);
     this.#deadlines = Float64Array.from(tenants, ({ deadline }) => deadline);
     this.deadline = this.#earliest();
   }
@@ -101,6 +105,19 @@ export class NodeCall {
     }
   }
 
+  deliverCommand(tenant: string, command: Command): void {
+    const index = this.#tenants.findIndex(({ name }) => name === tenant);
+    this.deliver(index, { type: "command", command });
+  }
+
+  /** Delivers an event to the upper tenant, to the host, or to both. */
+  notify(event: NodeEvent): void {
+    const upper = this.#upper;
+    const interest = upper?.interestIn(event);
+    if (interest !== "alone") this.host.notify(event);
+    if (upper && interest) this.deliver(this.#tenants.indexOf(upper), { type: "event", event });
+  }
+
   /** Queues all inputs that `work` delivers, and handles them when it has returned. */
   batch(work: () => void): void {
     if (this.#draining) return work();
@@ -133,12 +150,13 @@ export class NodeCall {
   }
 
   #handle(tenant: number, input: Input): void {
-    const effects = this.effects[tenant] as DirectoryEffects;
+    const effects = this.effects[tenant] as DirectoryEffects & UpperEffects;
     const machine = this.#tenants[tenant] as Tenant;
     const { now, rng } = this;
     try {
       if (input.type === "session") machine.handleSession?.(input.news, now, rng, effects);
       else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
+      else if (input.type === "event") this.#upper?.handleEvent(input.event, now, effects);
       else machine.handle(input, now, rng, effects);
     } finally {
       const { deadline } = machine;

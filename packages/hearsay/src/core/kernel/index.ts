@@ -32,6 +32,7 @@ export type { SessionEnd, SessionInput, SessionUse } from "./session.ts";
 export * from "./slab.ts";
 export * from "./stream-part.ts";
 export * from "./tenant.ts";
+export type { UpperEffects, UpperTenant } from "./upper-tenant.ts";
 export * from "./throttle.ts";
 export * from "./time.ts";
 export { describeThrown } from "./thrown.ts";

@@ -6,7 +6,7 @@ import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Group } from "../../../../hearsay/src/api/agreement/group.ts";
 import { Groups } from "../../../../hearsay/src/api/agreement/groups.ts";
 import type { Ring, RingPolicy, SingleRun } from "../../../../hearsay/src/api/index.ts";
-import { GROUP_PREFIX } from "../../../../hearsay/src/api/maps/map-group.ts";
+import { GROUP_PREFIX } from "../../../../hearsay/src/protocols/maps/updates/index.ts";
 import type { Actors, Turn } from "./actors.ts";
 import type { Fleet, Process } from "./fleet.ts";
 import type { Call } from "./linearizability.ts";

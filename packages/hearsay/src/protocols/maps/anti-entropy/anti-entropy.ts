@@ -205,6 +205,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.hosted.get(name)?.store;
   }
 
+  /** The wall clock, as last set by a command. @internal */
+  wallMs(now: Instant): number {
+    return now + (this.wallOrigin ?? 0);
+  }
+
   save(): Saved {
     return saveState(this);
   }
@@ -432,8 +437,16 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     notifyApplication(context, { type: "mutated", id, store: name, told });
   }
 
-  #reconcile({ id, store, peers = 1, peer }: Command<"reconcile">, context: InputContext): void {
-    this.hosted.find(store);
+  #reconcile(command: Command<"reconcile">, context: InputContext): void {
+    const { id, store, peers = 1, peer, pullFrom } = command;
+    const { succession } = this.hosted.find(store).comparison;
+    if (pullFrom !== undefined) {
+      const words = succession?.pull(pullFrom, this.#turn(store, context));
+      const from = this.#replicas.named(pullFrom);
+      if (from !== undefined)
+        this.throttled.sendParts([{ store, step: 0, words }], from, true, context.effects);
+      return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
+    }
     const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
     const chosen = isNamed ? [peer] : this.#drawReplicas(store, peers, context.rng);
     for (const one of chosen) this.#compare([store], one, context);
@@ -522,7 +535,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { now, rng, effects } = context;
     return {
       now,
-      wallMs: now + (this.wallOrigin ?? 0),
+      wallMs: this.wallMs(now),
       rng,
       maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
       maxRows: this.#config.maxWordsRows,

@@ -324,6 +324,8 @@ export type AntiEntropyCommand =
       readonly peers?: number;
       /** The one to compare with. @default they are chosen at random */
       readonly peer?: PeerId;
+      /** Only fetches the rows of this replica, in a session: see `StoreSuccession.pull`. @internal */
+      readonly pullFrom?: string;
     }
   /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
   | {

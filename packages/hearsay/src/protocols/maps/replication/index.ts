@@ -44,7 +44,3 @@ export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./api-0.2.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
-export { UpdateTurns } from "./update-turns.ts";
-export type { UpdateCall } from "./update-turns.ts";
-export { decideUpdate, updatedBytes } from "./compare-and-swap.ts";
-export type { AskedUpdate, SwapResult, UpdateOutcome, CompareAndSwap } from "./compare-and-swap.ts";

@@ -1,5 +1,5 @@
 /**
- * Compare-and-swap and atomic addition: the requests to the owner of a key, and the owner's decision. Values travel in base64.
+ * Compare-and-swap and atomic addition: the requests to the leader of a map, and the leader's decision. Values travel in base64.
  * @module
  */
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
