@@ -9,6 +9,7 @@ import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agree
 import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
 import { MAX_CLAIMS, oldMembersHalt } from "../../protocols/locks/agreement/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
@@ -22,6 +23,8 @@ export interface ClaimOptions {
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */
   readonly key: string;
   readonly ttlMs?: number;
+  /** When the call of a tick began. The ring may open much later, and must cover the whole wait. */
+  readonly askedAt?: Instant;
   readonly rebalances?: boolean;
   /** A granted claim that passes its grant to this one, and is released. */
   readonly replaces?: ClaimHandle | undefined;
@@ -306,7 +309,8 @@ export class Group {
     claim.phase = "sent";
     const replaces = claim.replaces?.id ?? 0;
     this.#claims.delete(replaces);
-    this.#command({ type: "claim", claim: { id, key, ttlMs, replaces, rebalances } });
+    const waitedMs = claim.askedAt === undefined ? 0 : this.#groups.clock.now() - claim.askedAt;
+    this.#command({ type: "claim", claim: { id, key, ttlMs, replaces, rebalances }, waitedMs });
   }
 
   /** The machine keeps a tick until all know that it is taken. */

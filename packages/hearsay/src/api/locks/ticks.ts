@@ -63,6 +63,7 @@ export async function runsOnce(
         handle = group.claim({
           key,
           ttlMs,
+          askedAt,
           granted: () => resolve(true),
           ended: (why) => {
             if (why === "late" || why === "uncovered") groups.reportSkipped(group.name, name, why);
