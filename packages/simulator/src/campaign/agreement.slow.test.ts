@@ -7,6 +7,7 @@ import { AgreementProtocol } from "../../../hearsay/src/protocols/locks/agreemen
 import type { AgreementEvent } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
 import { ClusterState } from "../../../hearsay/src/protocols/locks/agreement/cluster-state.ts";
 import { Group } from "../../../hearsay/src/api/agreement/group.ts";
+import { HearsayNode } from "../../../hearsay/src/api/index.ts";
 import { ReplicatedMap } from "../../../hearsay/src/api/maps/map.ts";
 import { HaltWatch } from "../../../hearsay/src/api/rings/halt-watch.ts";
 import { Ring } from "../../../hearsay/src/api/rings/ring.ts";
@@ -51,21 +52,21 @@ async function campaign(count: number, nodes: readonly [number, number], maxTrie
 afterEach(() => void vi.restoreAllMocks());
 
 test(
-  "never two act while a quorum remembers, and all work goes on after the faults",
+  "never two act, lost memory is reported, and all work continues after the faults",
   async () => {
     const count = seeds(GATE_SEEDS, 9900).length;
     const { tally, faults } = await campaign(count, [3, 7], 40);
     if (count < GATE_SEEDS) return;
     for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
     const { judged = 0, excused = 0 } = tally;
-    expect(judged).toBeGreaterThan(excused);
+    expect(judged).toBeGreaterThan(2 * excused);
     for (const name of ["acquire", "add", "update", "ticks"]) {
       expect(tally[name], name).toBeGreaterThan(count);
     }
     // A share, and what is rare, need many histories.
     if (count < 200) return;
-    expect(judged).toBeGreaterThan(2 * excused);
-    for (const name of ["forced", "memoryLost", "unknown"]) {
+    expect(judged).toBeGreaterThan(5 * excused);
+    for (const name of ["majorityLost", "allGone", "forced", "memoryLost", "unknown"]) {
       expect(tally[name], name).toBeGreaterThan(0);
     }
   },
@@ -100,10 +101,20 @@ test.each([
     "a voter dies just after it has returned under a new name",
     "cluster n1..n4 seed=2051;run 3s;disk n3 denied;replace n4 x2;run 800ms;kill x2;retire x2",
   ],
+  [
+    "all voters leave the ring and return, after another has stopped",
+    "cluster n1..n4 seed=2681;run 3s;stop n1 n2 n4;run 3s;replace n1 x1;restart n2;restart n4;" +
+      "run 2s;role n2 n3 n4 x1 idle;run 100ms;role n2 n3 n4 x1 worker;run 2s;" +
+      "stop x1;retire x1;add x2;run 1s;stop n4;retire n4;add x3;run 1s;" +
+      "stop n3;retire n3;add x4;run 1s;stop n2;retire n2;add x5;run 3s",
+  ],
 ])("work goes on if %s", async (_, faults) => {
-  const trial = new AgreementTrial(setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]), {});
-  const report = await runTrial(trial, `${faults};calm;revive`.replaceAll(";", "\n"));
-  expect(report).not.toHaveProperty("error");
+  const setup = setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]);
+  for (const hasList of [false, true]) {
+    const trial = new AgreementTrial({ ...setup, hasList }, {});
+    const report = await runTrial(trial, `${faults};calm;revive`.replaceAll(";", "\n"));
+    expect(report, hasList ? "with a list" : "with seeds").not.toHaveProperty("error");
+  }
 });
 
 describe("a planted fault is found:", () => {
@@ -113,7 +124,7 @@ describe("a planted fault is found:", () => {
   /** What the checkers say. */
   async function verdict(faults: readonly string[], own: Partial<Setup> = {}): Promise<string> {
     const plain = { policy: "majority", least: 1, latencyMs: [1, 5], hasMap: false } as const;
-    const setup = { ...setupOf(1, [3, 3]), ...plain, ...own };
+    const setup = { ...setupOf(1, [3, 3]), ...plain, hasDisks: false, hasList: false, ...own };
     const lines = ["cluster n1..n3 seed=1", "run 3s", ...faults, "calm", "revive"];
     const report = await runTrial(
       new AgreementTrial(setup, {}),
@@ -133,6 +144,7 @@ describe("a planted fault is found:", () => {
   test("none, if none is planted", async () => {
     expect(await verdict(ONE_BY_ONE, { hasMap: true })).toBe("right");
     expect(await verdict(TWO_DIE)).toBe("right");
+    expect(await verdict(TWO_DIE, { hasList: true })).toBe("right");
   });
 
   test("keys are owned without a lease", async () => {
@@ -184,6 +196,39 @@ describe("a planted fault is found:", () => {
       if (message?.type !== "canvass" || message.term < 2) handle.call(this, input, ...rest);
     });
     expect(await verdict(["coordinator kill;run 9s"])).toContain("a quorum has survived");
+  });
+
+  test("two act after a majority was lost", async () => {
+    changeEvents((event) => ("why" in event && event.why === "leaseEnded" ? undefined : event));
+    const faults = ["restart n1 n2;run 15s", ...ONE_BY_ONE];
+    expect(await verdict(faults, { hasList: true })).toContain("two act for");
+  });
+
+  test("a number was given twice before a majority was lost", async () => {
+    vi.spyOn(ReplicatedMap.prototype, "add").mockResolvedValue(1);
+    const faults = ["run 10s", ...TWO_DIE];
+    expect(await verdict(faults, { hasMap: true, hasList: true })).toContain("not linearizable");
+  });
+
+  test("lost memory is not reported", async () => {
+    const { on } = HearsayNode.prototype;
+    vi.spyOn(HearsayNode.prototype, "on").mockImplementation(function (
+      this: HearsayNode,
+      type,
+      listener,
+    ) {
+      const filtered = (event: never): void => {
+        const { error } = event as { error?: { code?: string } };
+        if (error?.code !== "ERR_MEMORY_LOST") listener(event);
+      };
+      return on.call(this, type, filtered as never);
+    });
+    expect(await verdict(TWO_DIE, { hasList: true })).toContain("n3 reports no lost memory");
+  });
+
+  test("evidence of an exit is ignored", async () => {
+    vi.spyOn(ClusterState.prototype, "exitedAt").mockReturnValue(undefined);
+    expect(await verdict(TWO_DIE, { hasList: true })).toContain("no operator should be needed");
   });
 
   test("a halt is silent", async () => {

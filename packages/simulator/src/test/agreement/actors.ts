@@ -14,7 +14,7 @@ export interface Turn {
   readonly stopped?: () => void;
 }
 
-/** What an offence breaks. An arbiter keeps `lease` also when `memory` is lost. */
+/** What an offence breaks. */
 export type Promised = "lease" | "token" | "memory";
 
 export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key-${i}`);

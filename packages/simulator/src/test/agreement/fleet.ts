@@ -48,6 +48,8 @@ export class Fleet {
   hasKilled = false;
   isRevived = false;
   wasLossy = false;
+  /** Whether a wall clock has been stepped or has drifted. */
+  hasWrongClock = false;
   readonly #setup: Setup;
   readonly #ports: FleetPorts;
   readonly #memories = new Map<string, Memory>();
@@ -80,12 +82,13 @@ export class Fleet {
     for (const name of this.#names) if (!names.includes(name)) this.#names.delete(name);
   }
 
-  /** Its seeds are some nodes that should run, and some that do. */
+  /** Seeds are some nodes that should run, and some that do. */
   options(): CommonOptions {
     const wanted = [...this.#names].filter((name) => !this.retired.has(name));
     const ready = this.staying.map(({ node }) => node.name);
+    const seeds = [...new Set([...wanted.slice(0, SEEDS), ...ready.slice(0, SEEDS)])];
     return {
-      seeds: [...new Set([...wanted.slice(0, SEEDS), ...ready.slice(0, SEEDS)])],
+      ...(this.#setup.hasList ? { discovery: "auto", seeds: [] } : { seeds }),
       tags: { role: "worker" },
       ...(this.#setup.hasDisks && { maps: { snapshots: "data" } }),
     };
@@ -114,6 +117,7 @@ export class Fleet {
     const last = words.at(-1) ?? "";
     if (!ORDERLY.test(line)) this.isOrderly = false;
     this.wasLossy ||= verb === "loss";
+    this.hasWrongClock ||= verb === "clock" || verb === "drift";
     if (verb === "arbiter") return this.#breakArbiter(words[0], names, Number(last));
     if (verb === "coordinator") return this.#strikeCoordinator(last);
     if (verb === "add") return this.#launch(last);
@@ -274,6 +278,7 @@ export class Fleet {
       if (!running.has(name) && !retired.has(name)) await this.#launch(name);
     }
     while (running.size < this.#setup.least) await this.#launch(`y${this.#names.size}`);
+    if (this.#setup.hasList) return;
     // Seeds are fixed here. In a deployment, a name in DNS would lead to the nodes of today.
     const [first = "", ...others] = running.keys();
     for (const name of others) {

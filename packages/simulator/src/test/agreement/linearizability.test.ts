@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firstIllegalCall, jsonLinesOf } from "./linearizability.ts";
+import { firstIllegalCall, historyAt, jsonLinesOf } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
 
 type Row = [f: Call["f"], value: number, seen: number | null, from: number, to: number | null];
@@ -39,6 +39,12 @@ test("a lock has one holder, and its tokens grow", () => {
   expect(isRight(...first, ["acquire", 6, null, 0, 5])).toBe(true);
   expect(isRight(...first, ["acquire", 6, null, 0, 3])).toBe(false);
   expect(isRight(...first, ["acquire", 4, null, 0, 5])).toBe(false);
+});
+
+test("a history is cut at a time, and calls in flight then have no outcome", () => {
+  const calls = history(["add", 1, 1, 0, 1], ["add", 1, 1, 2, 5], ["add", 1, 1, 6, 7]);
+  expect(firstIllegalCall(historyAt(calls, 4))).toBeUndefined();
+  expect(firstIllegalCall(historyAt(calls, 5.5))).toBeDefined();
 });
 
 test("each key is judged alone, and a history is a line of JSON for each call", () => {

@@ -38,6 +38,15 @@ export function firstIllegalCall(history: readonly Call[]): Call | undefined {
   return undefined;
 }
 
+/** The history as it was known at a time: later calls are missing, and those in flight have no outcome. */
+export function historyAt(history: readonly Call[], ms: number): Call[] {
+  const known = (call: Call): Call => {
+    if ((call.returnedMs ?? 0) < ms) return call;
+    return { ...call, seen: call.f === "add" ? null : call.seen, returnedMs: null };
+  };
+  return history.filter(({ calledMs }) => calledMs <= ms).map(known);
+}
+
 export function jsonLinesOf(history: readonly Call[]): string {
   return history.map((call) => `${JSON.stringify(call)}\n`).join("");
 }

@@ -1,45 +1,47 @@
 /**
- * Whether the condition of the guarantee still holds for a ring: that no quorum has lost its memory, and that it has one history.
+ * Whether a ring has lost its memory in one of the two ways that the guarantee allows.
  *
  * The nodes are asked only which views they hold. Which voter has lost its memory follows from the faults, and quorums are counted here.
+ * @see docs/decisions/0063-two-excuses-in-the-agreement-campaign.md
  * @module
  */
 import type {
   RingState,
   ViewMember,
 } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
-import { viewsOf } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
+import { isAhead, viewsOf } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
+import type { LedgerPosition } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
 import type { Fleet, Memory, Process } from "./fleet.ts";
 import type { Setup } from "./setup.ts";
 
-/** Why a history is outside the guarantee. */
-export type Excuse =
-  | "quorumForgot"
-  | "strangersMet"
-  | "foundingMissed"
-  | "noMembers"
-  | "keepersLeft"
-  | "listedSeatsLost"
-  | "quorumDismissed";
+/** Why recent updates and ticks may be forgotten. Neither excuses two actors. */
+export type Excuse = "majorityLost" | "allGone";
+
+export interface Loss {
+  readonly excuse: Excuse;
+  readonly atMs: number;
+  /** The processes that held a ledger then. */
+  readonly survivors: readonly Process[];
+}
+
+type View = readonly ViewMember[];
 
 export class Memories {
-  /** From the moment at which the condition has failed. */
-  excuse: Excuse | undefined;
+  /** The first. */
+  loss: Loss | undefined;
+  /** Whether any node has reported `ERR_MEMORY_LOST` for this ring. */
+  isReported = false;
+  /** Whether the loss has had an effect, or a survivor must take it to have had one. */
+  isEvident = false;
   readonly #ring: string;
   readonly #setup: Setup;
   readonly #fleet: Fleet;
   readonly #seats = new Map<number, Memory>();
   readonly #states = new Map<Process, () => Readonly<RingState> | undefined>();
-  /** Memories that have known the ring, or a member that has. */
-  readonly #told = new Set<Memory>();
-  /** Memories that have had a ledger. */
+  /** Memories that have had a ledger, and have not deleted it in a graceful leave. */
   readonly #keepers = new Set<Memory>();
-  /** Memories whose process has left the ring and ended. It has deleted its file, so the next one on that disk knows nothing. */
-  readonly #erased = new Set<Memory>();
-  /** Processes that ran when the ring was founded, and have had no ledger of it. */
-  readonly #unaware = new Set<Process>();
-  /** Those that the nodes hold, or have held last. */
-  #views: readonly (readonly ViewMember[])[] = [];
+  /** The latest ledger that any node has held. The voters of an earlier one may be lost one by one. */
+  #latest: { readonly position: LedgerPosition; readonly views: readonly View[] } | undefined;
   #listed: readonly number[] = [];
 
   constructor(ring: string, setup: Setup, fleet: Fleet) {
@@ -49,19 +51,36 @@ export class Memories {
   }
 
   follow(process: Process, state: () => Readonly<RingState> | undefined): void {
-    // A node without seeds has founded the ring already, and would count as told.
+    // A lone node has bootstrapped the ring already, and would hide that all others were gone.
     this.review();
     this.#states.set(process, state);
   }
 
-  /** Called before each judgement, and when a process has ended. */
+  /** Called before each judgement, and when a process has exited. */
   review(): void {
-    if (this.excuse === undefined) this.excuse = this.#findExcuse();
-    for (const [process, state] of this.#states) {
+    for (const [process, read] of this.#states) {
+      const state = read();
+      if (state !== undefined) this.#observe(process, state);
       if (!process.isOver) continue;
-      if (state()?.hasLeft !== false) this.#erased.add(process.memory);
+      if (state?.hasLeft !== false) this.#keepers.delete(process.memory);
       this.#states.delete(process);
     }
+    if (this.loss !== undefined || this.#latest === undefined) return;
+    if ([...this.#keepers].every(({ isLost }) => isLost)) this.lose("allGone");
+    else if (this.#setup.policy === "arbiter") this.#reviewRecord();
+    else this.#reviewViews(this.#latest.views);
+  }
+
+  lose(excuse: Excuse): void {
+    const holders = [...this.#states].filter(([, state]) => state()?.ledger !== undefined);
+    const survivors = holders.map(([process]) => process);
+    this.loss ??= { excuse, atMs: this.#fleet.cluster.now(), survivors };
+  }
+
+  /** A survivor that can know of the loss, if no node has reported it. */
+  get silentSurvivor(): Process | undefined {
+    if (this.isReported || !this.isEvident || this.#setup.policy === "all") return undefined;
+    return this.loss?.survivors.find(({ isEnding }) => !isEnding);
   }
 
   /** Whether the nodes that run have a quorum of the latest view that they know, by their memory, or all by their names. */
@@ -80,71 +99,37 @@ export class Memories {
     });
   }
 
-  #findExcuse(): Excuse | undefined {
-    const states = [...this.#states].map(([process, state]) => ({ process, state: state() }));
-    for (const { process, state } of states) {
-      if (state !== undefined) this.#seats.set(state.seat, process.memory);
-      if (state?.ledger === undefined) continue;
-      this.#tell(process.memory);
-      this.#keepers.add(process.memory);
-      this.#unaware.delete(process);
-    }
-    if (this.#told.size === 0) {
-      for (const { process } of states) this.#unaware.add(process);
-      return undefined;
-    }
-    const isKept = this.#ring.startsWith("hearsay.maps")
-      ? () => true
-      : (one: Process) => one.isWorker;
-    if (!this.#fleet.staying.some(isKept) && !this.#fleet.hasKilled) return "noMembers";
-    // The network can keep the last members from handing the ledger on in the time that they have.
-    const isKeptByNone = [...this.#keepers].every((memory) => this.#erased.has(memory));
-    if (isKeptByNone && !this.#fleet.isOrderly) return "keepersLeft";
-    if (this.#setup.policy === "arbiter") return this.#arbitersExcuse();
-    // Its founders are a quorum of the cluster. With a node that has missed it, one that forgets can be another.
-    const isMissed = [...this.#unaware].some(({ isOver }) => !isOver);
-    if (isMissed && [...this.#told].some((memory) => memory.isLost)) return "foundingMissed";
+  #observe({ memory }: Process, { seat, ledger }: Readonly<RingState>): void {
+    this.#seats.set(seat, memory);
+    if (ledger === undefined) return;
+    this.#keepers.add(memory);
+    const { position } = ledger;
+    const before = this.#latest?.position;
+    if (before?.lineage === position.lineage && isAhead(before, position)) return;
+    this.#latest = { position, views: viewsOf(ledger) };
+  }
+
+  #reviewViews(views: readonly View[]): void {
     const isLost = ({ seat }: ViewMember): boolean => this.#seats.get(seat)?.isLost === true;
-    const ledgers = states.flatMap(({ state }) => state?.ledger ?? []);
-    if (ledgers.length > 0) this.#views = ledgers.flatMap(viewsOf);
-    if (this.#views.some((view) => this.#isQuorum(view, isLost))) return "quorumForgot";
-    return this.#fleet.staying.some((process) => this.#isStranger(process))
-      ? "strangersMet"
-      : undefined;
+    const lost = views.filter((view) => this.#isQuorum(view, isLost));
+    if (lost.length === 0) return;
+    this.lose("majorityLost");
+    // Of two voters, the survivor has every commit.
+    const isLarge = (view: View): boolean => view.filter(({ isVoter }) => isVoter).length > 2;
+    this.isEvident ||= lost.length === views.length && lost.every(isLarge);
   }
 
-  /** Whether it has joined a cluster in which no member can know of the ring. */
-  #isStranger({ node, memory }: Process): boolean {
-    if (this.#knows(memory)) return false;
-    const others = node.members().filter(({ name }) => name !== node.name);
-    const isTold = others.some(({ name }) => {
-      const other = this.#fleet.running.get(name);
-      return other !== undefined && this.#knows(other.memory);
-    });
-    if (isTold) this.#tell(memory);
-    return !isTold && (others.length > 0 || this.#fleet.staying.length === 1);
-  }
-
-  #tell(memory: Memory): void {
-    this.#told.add(memory);
-    this.#erased.delete(memory);
-  }
-
-  #knows(memory: Memory): boolean {
-    return this.#told.has(memory) && !this.#erased.has(memory);
-  }
-
-  /** Each seat that the arbiter lists has all that is agreed. Any other may take the record if these do not. */
-  #arbitersExcuse(): Excuse | undefined {
+  /** With an arbiter, the quorum is the seats that its record lists: each has all that is committed. */
+  #reviewRecord(): void {
     const value = this.#fleet.arbiter.record(this.#ring)?.value ?? '{"seats":[]}';
     const { seats } = JSON.parse(value) as { seats: number[] };
     const before = this.#listed;
     this.#listed = seats;
-    const isKept = before.length === 0 || seats.some((seat) => before.includes(seat));
-    return isKept ? undefined : "listedSeatsLost";
+    if (before.length > 0 && !seats.some((seat) => before.includes(seat)))
+      this.lose("majorityLost");
   }
 
-  #isQuorum(view: readonly ViewMember[], passes: (voter: ViewMember) => boolean): boolean {
+  #isQuorum(view: View, passes: (voter: ViewMember) => boolean): boolean {
     const { policy, least } = this.#setup;
     const voters = view.filter(({ isVoter }) => isVoter).map(passes);
     const [count, all, hasOldest] = [voters.filter(Boolean).length, voters.length, voters[0]];

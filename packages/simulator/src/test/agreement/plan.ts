@@ -35,6 +35,14 @@ const MAX_DRIFT_PERCENT = 8;
 
 const pick = <T>(rng: Rng, all: readonly T[]): T => pickOne(all, rng);
 
+/**
+ * Whether processes start before the faults are over. With seeds, new processes that reach only each
+ * other cannot know of the others, and only an arbiter keeps them from acting.
+ */
+function mayStart({ hasList, isOrderly, policy }: Setup): boolean {
+  return hasList || isOrderly || policy === "arbiter" || policy === "all";
+}
+
 function end(
   { planned }: Scene,
   how: string,
@@ -114,8 +122,9 @@ function partition({ planned, rng }: Scene): string[] {
   return [rng.below(4) === 0 ? `cut ${one} -> ${other}` : `partition ${one} | ${other}`];
 }
 
-const coordinator: Act = ({ rng }) => {
-  return [`coordinator ${pick(rng, ["isolate", "isolate", "pause", "kill", "restart"])}`];
+const coordinator: Act = ({ rng, setup }) => {
+  const last = mayStart(setup) ? "restart" : "kill";
+  return [`coordinator ${pick(rng, ["isolate", "isolate", "pause", "kill", last])}`];
 };
 
 const usual = (name: string): Act => {
@@ -181,8 +190,11 @@ export function planOf(setup: Setup): string {
   const rng = new Sfc32(seed);
   const scene = { planned: new PlannedNodes(nodes, rng), rng, setup };
   const steps = [deploy, scale, role, weight];
-  const swarm = swarmOf([...steps, ...Object.values(FAULTS)], rng);
-  swarm.push(partition, coordinator, FAULTS["end"] as Act, FAULTS["restart"] as Act);
+  const starts = new Set([deploy, scale, add, FAULTS["restart"]]);
+  const swarm = [
+    ...swarmOf([...steps, ...Object.values(FAULTS)], rng),
+    ...([partition, coordinator, FAULTS["end"], FAULTS["restart"]] as Act[]),
+  ].filter((act) => mayStart(setup) || !starts.has(act));
   if (policy === "arbiter") swarm.push(arbiter, arbiter, arbiter);
   // Some faults strike while the rings are founded.
   const firstMs = isOrderly || rng.below(8) > 0 ? 3000 : rng.below(1500);

@@ -19,6 +19,8 @@ export interface Setup {
   readonly hasMap: boolean;
   /** Whether there are only deployments and other steps of an operator. */
   readonly isOrderly: boolean;
+  /** Whether discovery lists every instance and reports exits. Otherwise the nodes have seeds. */
+  readonly hasList: boolean;
 }
 
 const DRAWN = ["majority", "majority", "arbiter", ...POLICIES] as const;
@@ -33,5 +35,6 @@ export function setupOf(seed: number, [fewest, most]: readonly [number, number])
   const hasMap = rng.below(3) === 0 && policy !== "all";
   const isOrderly = rng.below(6) === 0;
   const latencyMs = isOrderly || rng.below(3) === 0 ? ([1, 5] as const) : ([10, 90] as const);
-  return { seed, nodes, policy, least, latencyMs, hasDisks, hasMap, isOrderly };
+  const hasList = rng.below(4) > 0;
+  return { seed, nodes, policy, least, latencyMs, hasDisks, hasMap, isOrderly, hasList };
 }

@@ -1,8 +1,10 @@
 /**
  * One history of agreement as a trial, with its checkers.
  *
- *     during the faults   one actor, growing tokens and no tick twice, while `Memories` finds no excuse; never a `BUG:`
- *     after them          all work goes on, by itself if a quorum has survived; else a halt is reported, and `forceLeave` ends it
+ *     during the faults   one actor, growing tokens, no tick twice, and never a `BUG:`
+ *     after them          all work continues, by itself unless nothing can prove that the missing voters are gone; then a halt is
+ *                         reported, and `forceLeave` ends it
+ *     in the end          the calls are linearizable, and lost memory was reported
  *
  * @module
  */
@@ -16,7 +18,7 @@ import { Actors, KEYS } from "./actors.ts";
 import type { Promised } from "./actors.ts";
 import { Fleet } from "./fleet.ts";
 import type { Process } from "./fleet.ts";
-import { firstIllegalCall } from "./linearizability.ts";
+import { firstIllegalCall, historyAt } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
 import { Memories } from "./memories.ts";
 import type { Setup } from "./setup.ts";
@@ -51,6 +53,7 @@ export class AgreementTrial implements Trial, Workplace {
   /** Those that have reported a halt. */
   readonly #halted = new Set<Process>();
   #offence: string | undefined;
+  #isExcused = false;
   #looks = 0;
 
   constructor(setup: Setup, tally: Tally) {
@@ -62,7 +65,7 @@ export class AgreementTrial implements Trial, Workplace {
       const memories = new Memories(ring, setup, this.fleet);
       const actors = new Actors((promised, words) => {
         memories.review();
-        if (this.#holds(promised, memories)) this.#offend(words);
+        this.#judge(promised, memories, words);
       });
       this.#watched.set(ring, { actors, memories });
     }
@@ -81,7 +84,11 @@ export class AgreementTrial implements Trial, Workplace {
       const { code } = error as { code?: string };
       if (said.includes("BUG:") || code === undefined) this.#offend(`${node.name}: ${error.stack}`);
       if (code === "ERR_HALTED") this.#halted.add(process);
-      if (code === "ERR_MEMORY_LOST") this.#count("memoryLost");
+      if (code !== "ERR_MEMORY_LOST") return;
+      this.#count("memoryLost");
+      for (const [ring, { memories }] of this.#watched) {
+        memories.isReported ||= error.message.includes(`ring ${ring} `);
+      }
     });
     work(process, this);
   };
@@ -109,12 +116,14 @@ export class AgreementTrial implements Trial, Workplace {
     for (const one of idle.slice(0, Math.max(0, lacking))) fleet.setTag(one, "role", "worker");
     if ((await this.#recover(cluster)) !== undefined) await this.#forceLeave(cluster);
     this.#checkCalls();
+    for (const [ring, { memories }] of this.#watched) {
+      const silent = memories.silentSurvivor?.node.name;
+      if (silent !== undefined) this.#offend(`${silent} reports no lost memory of ${ring}`);
+    }
     this.always();
-    const isJudged = [...this.#watched.values()].every(({ memories }) => {
-      if (memories.excuse !== undefined) this.#count(memories.excuse);
-      return this.#holds("lease", memories);
-    });
-    if (setup.policy !== "all") this.#count(isJudged ? "judged" : "excused");
+    const losses = [...this.#watched.values()].flatMap(({ memories }) => memories.loss ?? []);
+    for (const excuse of new Set(losses.map((loss) => loss.excuse))) this.#count(excuse);
+    if (setup.policy !== "all") this.#count(this.#isExcused ? "excused" : "judged");
     this.#count("histories");
     this.#count("ticks", this.actorsOf("work").ticks.size);
   };
@@ -129,10 +138,17 @@ export class AgreementTrial implements Trial, Workplace {
     ring.watch(() => this.#ask(process, ring));
   }
 
-  #holds(promised: Promised, { excuse }: Memories): boolean {
+  /** A promise was broken: that fails the history, unless the ring has lost its memory. */
+  #judge(promised: Promised, memories: Memories, words: string): void {
     const { policy } = this.setup;
-    if (policy === "all") return this.fleet.isOrderly && excuse === undefined;
-    return excuse === undefined || (policy === "arbiter" && promised !== "memory");
+    // Without a policy, every side of a partition continues.
+    if (policy === "all" && !this.fleet.isOrderly) return;
+    // After a loss, tokens continue from the wall clock or from the arbiter's record.
+    const needsMemory =
+      promised === "memory" ||
+      (promised === "token" && policy !== "arbiter" && this.fleet.hasWrongClock);
+    if (!needsMemory || memories.loss === undefined) return this.#offend(words);
+    this.#isExcused = memories.isEvident = true;
   }
 
   /** Under `all`, keys follow gossip, and two own one for a moment. */
@@ -201,7 +217,10 @@ export class AgreementTrial implements Trial, Workplace {
     const lack = this.#lack(cluster.now() - RECOVERY_MS);
     const halts = () => this.#halts();
     const isAutomatic = setup.policy === "all" || setup.policy === "arbiter";
-    const isOwed = isAutomatic || (fleet.isOrderly && !fleet.hasKilled) || halts().length === 0;
+    // A voter's disk can outlive its process, and "none" asks for an operator.
+    const hasProof = setup.hasList && !setup.hasDisks && setup.policy !== "none";
+    const isGraceful = fleet.isOrderly && !fleet.hasKilled;
+    const isOwed = isAutomatic || hasProof || isGraceful || halts().length === 0;
     for (const { process, name } of halts()) {
       const { memories } = this.#watched.get(name) as Watched;
       if (memories.hasSurvived) throw new Error(`a quorum has survived, but ${lack}`);
@@ -211,9 +230,7 @@ export class AgreementTrial implements Trial, Workplace {
     if (isOwed) throw new Error(`no operator should be needed, but ${lack}`);
     this.#count("forced");
     // What the removed members alone knew is lost.
-    for (const { name } of halts()) {
-      (this.#watched.get(name) as Watched).memories.excuse ??= "quorumDismissed";
-    }
+    for (const { name } of halts()) this.#watched.get(name)?.memories.lose("majorityLost");
     const removed = new Set<string>();
     // Two views may be in force, and a halt names the members of one.
     for (let round = 0; round < 3 && halts().length > 0; round++) {
@@ -235,10 +252,17 @@ export class AgreementTrial implements Trial, Workplace {
       [MAP_GROUP, "memory", ["add", "update"]],
     ] as const) {
       const memories = this.#watched.get(ring)?.memories;
-      if (memories === undefined || !this.#holds(promised, memories)) continue;
+      if (memories === undefined) continue;
       const calls = this.calls.filter(({ f }) => kinds.some((kind) => kind === f));
       const illegal = firstIllegalCall(calls);
-      if (illegal !== undefined) throw new Error(`not linearizable: ${JSON.stringify(illegal)}`);
+      if (illegal !== undefined) {
+        const words = `not linearizable: ${JSON.stringify(illegal)}`;
+        // A loss excuses nothing that happened before it.
+        const isEarlier =
+          firstIllegalCall(historyAt(calls, memories.loss?.atMs ?? 0)) !== undefined;
+        if (isEarlier) this.#offend(words);
+        else this.#judge(promised, memories, words);
+      }
       for (const { f, returnedMs } of calls) this.#count(returnedMs === null ? "unknown" : f);
     }
   }
