@@ -162,7 +162,8 @@ function completeTakeOver(
   ring.term = leader.term;
   ring.floor = Math.max(ring.floor, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return becomeCoordinator(step, { leasesEndAt });
-  if (before !== undefined && before.seats.length > 0) {
+  // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
+  if (before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined)) {
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
   inheritRecord(step, before, seenAt);

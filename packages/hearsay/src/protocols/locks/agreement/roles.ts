@@ -9,7 +9,7 @@ import { isLeased } from "./quorums.ts";
 import { drawId, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { sendStatus } from "./status-messages.ts";
-import { keepTicks, limitMemory, ticksOf } from "./tick-memory.ts";
+import { keepOwnTicks, limitMemory } from "./tick-memory.ts";
 
 /**
  * Ranks among the founders of a ring. Later ones share the last rank. They would wait only a little
@@ -47,7 +47,7 @@ export function endLedger(step: RingStep): void {
   becomeLeaderless(step);
   if (ring.ledger === undefined) return;
   ring.floor = Math.max(ring.floor, ring.ledger.lastToken);
-  keepTicks(step, ticksOf(ring.ledger));
+  keepOwnTicks(step);
   ring.formerSeat = ring.seat;
   ring.seat = drawId(step.rng);
   ring.ledger = undefined;

@@ -93,8 +93,9 @@ export function mayRunOtherwise(step: RingStep, election: Election): boolean {
   ring.awaited = missing.length > 0 ? missing : undefined;
   const hint = cluster.hintOf(ring.name);
   const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
+  // As in `hasObjection`. Otherwise both policies could bootstrap the ring at the same moment.
   const isOther = ({ rule, position }: RingStatus): boolean =>
-    rule !== "" && rule !== own && position.lineage !== 0;
+    rule !== "" && rule !== own && (position.lineage !== 0 || rule < own);
   return isHinted || missing.length > 0 || [...answers.values()].some(isOther);
 }
 

@@ -46,6 +46,14 @@ export function keepTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
   persist(ring);
 }
 
+/** Keeps the ticks of a ledger that this node gives up. An open grant may never have been committed. */
+export function keepOwnTicks(step: RingStep): void {
+  const { ledger, run, claims } = step.ring;
+  const hasRun = (tick: Grant): boolean =>
+    tick.isTaken || (tick.run === run && claims.get(tick.claim)?.phase === "held");
+  keepTicks(step, ticksOf(ledger).filter(hasRun));
+}
+
 /** Ticks that have run before this instant may be unknown. */
 export function limitMemory({ ring: { memory } }: RingStep, since: Instant): void {
   memory.since = Math.max(memory.since, since) as Instant;
@@ -125,14 +133,13 @@ export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): v
 
 /** This node follows a leader, and from now on relies on that leader's memory. */
 export function adoptMemory(step: RingStep, memoryMs: number): void {
-  const { ring, now, timing } = step;
-  const { heldUnder, since } = ring.memory;
+  const { ring, now } = step;
+  const { heldUnder } = ring.memory;
   const own = String(ring.rule);
   const isUnaware = memoryMs === 0 && heldUnder !== "" && heldUnder !== own;
   if (isUnaware || memoryMs > 0) limitMemory(step, later(now, -memoryMs));
-  // The leader has lost ticks since this node last followed one, and this ledger may have them.
-  const hasLost = memoryMs < FULL_MEMORY_MS && ring.memory.since > since + timing.silenceMs;
-  if (hasLost) keepTicks(step, ticksOf(ring.ledger));
+  // While this node was away, the ring may have lost its memory.
+  if (own !== "all" && ring.leaseUntil === undefined && ring.lead === undefined) keepOwnTicks(step);
   forgetHolder(step);
   ring.memory.heldUnder = own;
 }

@@ -1,0 +1,75 @@
+/**
+ * Ticks pass between the real code of the previous version and today's. The previous version
+ * transfers no ticks, so today's nodes skip the calls that waited for it.
+ */
+import { describe, expect, test } from "vitest";
+import { removeMissing, TickFleet } from "../../packages/simulator/src/test/tick-fleet.ts";
+import { seeds } from "../../scripts/gate.mjs";
+import { PREVIOUS } from "./baseline.mjs";
+import { nodesOf } from "./simulated.mjs";
+
+const makeOld = await nodesOf(PREVIOUS);
+const OLD = ["old1", "old2", "old3"];
+
+function fleetOf(seed: number): TickFleet {
+  return new TickFleet({
+    seed,
+    makeNode: (options, ports) =>
+      (options.name?.startsWith("old") ? makeOld(options, ports as never) : undefined) as never,
+  });
+}
+
+describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
+  test.each([
+    ["all", "majority"],
+    ["majority", "arbiter"],
+    ["arbiter", "majority"],
+    ["arbiter", "arbiter"],
+  ] as const)("no tick repeats in a rolling upgrade from %s to %s", async (before, after) => {
+    for (const seed of seeds(2, 20)) {
+      const fleet = fleetOf(seed);
+      await fleet.start(OLD, before);
+      await fleet.untilTickRuns();
+      for (const name of OLD) {
+        await fleet.start([name.replace("old", "new")], after);
+        await fleet.sleep(5000);
+        await fleet.end([name], how);
+      }
+      if (how === "kill") await removeMissing(fleet.cluster);
+      await fleet.untilTickRuns();
+      await fleet.sleep(3000);
+      expect(fleet.repeated, `seed ${seed}`).toEqual([]);
+      expect(fleet.skipped.size > 0, `seed ${seed}`).toBe(before !== after);
+    }
+  });
+
+  test("green skips the calls that waited for the record of an old blue", async () => {
+    for (const seed of seeds(2, 20)) {
+      const fleet = fleetOf(seed);
+      await fleet.start(OLD, "arbiter");
+      await fleet.sleep(2000);
+      await fleet.start(["new"], "arbiter", { seeds: [] });
+      await fleet.sleep(8000);
+      await fleet.end(OLD, how);
+      await fleet.untilTickRuns();
+      await fleet.sleep(3000);
+      expect(fleet.repeated, `seed ${seed}`).toEqual([]);
+      expect(fleet.skipped.size, `seed ${seed}`).toBeGreaterThan(0);
+    }
+  });
+});
+
+test("an old node reads today's record, waits for its holder, and continues its tokens", async () => {
+  const fleet = fleetOf(1);
+  const read = (): { coordinator: string; ceiling: number; memory?: unknown } =>
+    JSON.parse(fleet.arbiter.record("cron")?.value ?? "");
+  await fleet.start(["new"], "arbiter");
+  await fleet.start(["old"], "arbiter", { seeds: [], behind: "1h" });
+  await fleet.sleep(10_000);
+  const before = read();
+  expect(before).toMatchObject({ coordinator: "new", memory: { ticks: expect.anything() } });
+  await fleet.end(["new"], "close");
+  await fleet.cluster.sleep("2s");
+  expect(read().coordinator).toBe("old");
+  expect(read().ceiling).toBeGreaterThan(before.ceiling);
+});
