@@ -21,11 +21,15 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       .argument("<program...>", "after --, the program and its arguments")
       .option("--ring <name>", `the ring whose members vote (default: ${defaultRing})`)
       .option("--grace <seconds>", "from SIGTERM to SIGKILL, while the lease lasts (default: 10)");
-    if (kind === "lock") declared.option("--timeout <seconds>", "how long to wait for the lock");
+    if (kind === "lock")
+      declared.option(
+        "--timeout <seconds>",
+        "how long to wait for the lock; 0 takes it only if it is free",
+      );
     declared.action(async (name: string, command: string[], flags: Flags) => {
       // As long as Docker waits between the two signals.
       const graceMs = msFlag(flags, "grace") ?? 10_000;
-      const timeoutMs = msFlag(flags, "timeout");
+      const timeoutMs = flags["timeout"] === "0" ? 0 : msFlag(flags, "timeout");
       const query = { ...ringQuery(flags), ring: flags["ring"], timeoutMs };
       const { terminal } = context;
       const agent = await context.client(flags);

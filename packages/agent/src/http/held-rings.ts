@@ -69,10 +69,14 @@ export class HeldRings {
    * Opens a ring until `release`, which is called once.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
-  hold(name: string, options: RingOptions): { readonly ring: Ring; release(): void } {
+  hold(
+    name: string,
+    options: RingOptions,
+    isForLocks = false,
+  ): { readonly ring: Ring; release(): void } {
     checkPublicName(name);
     const { openRings } = this.#node;
-    const ring = openRings.lend(name, options);
+    const ring = openRings.lend(name, options, isForLocks);
     this.#clients.set(name, (this.#clients.get(name) ?? 0) + 1);
     const release = (): void => {
       const left = (this.#clients.get(name) ?? 0) - 1;
@@ -84,11 +88,11 @@ export class HeldRings {
   }
 
   /** The same for a job or a lock. Only a policy makes "exactly one" true, so `all` is never the default. */
-  holdExclusive(name: string, query: RingQuery): ReturnType<HeldRings["hold"]> {
+  holdExclusive(name: string, query: RingQuery, isForLocks = false): ReturnType<HeldRings["hold"]> {
     const asked = ringOptionsOf(query);
     const open = this.#node.openRings.find(name)?.options.policy ?? "all";
     if (open !== "all" && Object.keys(asked).length === 0) return this.hold(name, {});
-    return this.hold(name, { policy: open === "all" ? "majority" : open, ...asked });
+    return this.hold(name, { policy: open === "all" ? "majority" : open, ...asked }, isForLocks);
   }
 
   /**

@@ -35,11 +35,11 @@ const jobSchema = z.lazy(() =>
 export type JobJson = z.output<typeof jobSchema>;
 
 /** A parameter with a time of up to a day. */
-export function msParameter(description: string) {
-  const rule = "milliseconds, 1 to 86400000";
+export function msParameter(description: string, least: 0 | 1 = 1) {
+  const rule = `milliseconds, ${least} to 86400000`;
   return z
     .string()
-    .regex(/^[1-9]\d*$/u, rule)
+    .regex(least === 0 ? /^(?:0|[1-9]\d*)$/u : /^[1-9]\d*$/u, rule)
     .refine((text) => Number(text) <= 86_400_000, rule)
     .optional()
     .describe(description);
@@ -124,7 +124,13 @@ function lockRoute(
     path: "/v1/locks/{name}",
     operation: "holdLock",
     summary: "wait for a lock, and hold it while connected",
-    query: { ...HOLDING_QUERY, timeoutMs: msParameter("how long to wait; for ever if left out") },
+    query: {
+      ...HOLDING_QUERY,
+      timeoutMs: msParameter(
+        "how long to wait; 0 takes the lock only if it is free; for ever if left out",
+        0,
+      ),
+    },
     events: leaseEventSchema,
     errors: ERRORS,
     handle: ({ params: { name }, query }) =>
@@ -132,13 +138,17 @@ function lockRoute(
         if (query.policy === "all") {
           throw new ApiError("ERR_QUERY", "policy: expected one that lets one side act, got all");
         }
-        const { ring, release } = rings.holdExclusive(query.ring ?? LOCKS_RING, query);
+        const { ring, release } = rings.holdExclusive(query.ring ?? LOCKS_RING, query, true);
         const gone = new AbortController();
         feed.onEnd(() => gone.abort());
         feed.push({ type: "waiting", name });
         const client = { feed, ring, ttlMs: msOf(query.ttlMs) };
         const timeoutMs = msOf(query.timeoutMs);
-        const options = { ring: ring.name, signal: gone.signal, ...(timeoutMs && { timeoutMs }) };
+        const options = {
+          ring: ring.name,
+          signal: gone.signal,
+          ...(timeoutMs !== undefined && { timeoutMs }),
+        };
         const held = node.lock(
           name,
           async (run) => {

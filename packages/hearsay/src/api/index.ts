@@ -79,7 +79,7 @@ export type { KeyMove, RingChange } from "./rings/ring.ts";
 export type { OnceOptions } from "./locks/ticks.ts";
 export type { RingOptions, RingPolicy } from "./rings/ring-options.ts";
 export type { RingHalt, RingView } from "./rings/ring-view.ts";
-export type { LockOptions } from "./locks/locks.ts";
+export type { HeldLock, LockOptions } from "./locks/locks.ts";
 export type { JobStats } from "./locks/singles.ts";
 export type { JobView } from "./locks/single-job.ts";
 export { SingleJob } from "./locks/single-job.ts";

@@ -66,7 +66,7 @@ import type { Rings } from "./rings/rings.ts";
 import { Presence } from "./presence/presence.ts";
 import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
-import type { LockOptions } from "./locks/locks.ts";
+import type { HeldLock, LockOptions } from "./locks/locks.ts";
 import type { JobView, SingleJob } from "./locks/single-job.ts";
 import type { SingleFunction, SingleOptions, SingleRun } from "./locks/single-options.ts";
 import type { OverlayView } from "./topics/broadcast-tenants.ts";
@@ -97,7 +97,7 @@ export interface SendOptions extends AbortOptions {
  * - who is alive: `members`, `on`
  * - messages: `topic`, `request`, `handle`
  * - shared data: `map`, `set`, `counter`, `presence`
- * - one at a time: `single`, `lock`, `ring`
+ * - one at a time: `single`, `lock`, `acquireLock`, `ring`
  *
  * `Metadata` is the type of your own value about each node; see `NodeOptions.metadata`.
  */
@@ -801,6 +801,15 @@ export class HearsayNode<Metadata = unknown> {
     options: LockOptions = {},
   ): Promise<Result> {
     return this.#life.subsystems.need("locks").run(name, fn, options);
+  }
+
+  /**
+   * Waits for a lock, and holds it until `release()`. Like `lock`, but without a callback:
+   * `await using lock = await node.acquireLock("invoices")`.
+   * @throws HearsayError as `lock` does
+   */
+  acquireLock(name: string, options: LockOptions = {}): Promise<HeldLock> {
+    return this.#life.subsystems.need("locks").acquire(name, options);
   }
 
   /**

@@ -130,6 +130,7 @@ export type {
   RingOptions,
   RingView,
   JobView,
+  HeldLock,
   LockOptions,
   OnceOptions,
   ReceivedRequest,

@@ -26,6 +26,7 @@ export interface ClaimOptions {
   /** When the call of a tick began. The ring may open much later, and must cover the whole wait. */
   readonly askedAt?: Instant;
   readonly rebalances?: boolean;
+  readonly isTry?: boolean;
   /** A granted claim that passes its grant to this one, and is released. */
   readonly replaces?: ClaimHandle | undefined;
   granted(token: number): void;
@@ -257,7 +258,7 @@ export class Group {
 
   get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
     const weight = weightOf(this.#groups.host.need().membership.local, this.options);
-    return { isEligible: this.isEligible, weight };
+    return { isEligible: this.isEligible, weight: this.options.locks === "standby" ? 0 : weight };
   }
 
   #open(saved: Uint8Array | undefined): void {
@@ -271,6 +272,7 @@ export class Group {
       type: "open",
       rule: this.options.rule,
       dropsUnlisted: this.options.policy === "listed-majority",
+      takesStandbys: this.options.locks !== undefined && this.#file === undefined,
       ...this.#candidacy,
       isDormant: this.#isDormant,
       ...memory,
@@ -310,7 +312,11 @@ export class Group {
     const replaces = claim.replaces?.id ?? 0;
     this.#claims.delete(replaces);
     const waitedMs = claim.askedAt === undefined ? 0 : this.#groups.clock.now() - claim.askedAt;
-    this.#command({ type: "claim", claim: { id, key, ttlMs, replaces, rebalances }, waitedMs });
+    this.#command({
+      type: "claim",
+      claim: { id, key, ttlMs, replaces, rebalances, ...(claim.isTry === true && { isTry: true }) },
+      waitedMs,
+    });
   }
 
   /** The machine keeps a tick until all know that it is taken. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { AgreementCommand, AgreementEvent } from "../../protocols/locks/agreement/index.ts";
-import { listed } from "../../protocols/locks/agreement/index.ts";
+import { listed, needsNoStandby } from "../../protocols/locks/agreement/index.ts";
 import { HearsayError, Waiters } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
@@ -12,6 +12,7 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../rings/readiness.ts";
+import { resolveRingOptions } from "../rings/ring-options.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
@@ -35,6 +36,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringLeft",
   "ringAsked",
   "listWanted",
+  "standbyWanted",
   "claimGranted",
   "claimEnded",
   "ringMemoryLost",
@@ -108,7 +110,8 @@ export class Groups implements Subsystem {
     this.#sweep();
     const before = this.#entries.get(name);
     const trouble = (error: Error): void => host.trouble(error);
-    const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter";
+    const isStandby = options.locks === "standby";
+    const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter" && !isStandby;
     const file = hasVotes
       ? (before?.file ?? new VoterFile(name, store, clock, trouble))
       : undefined;
@@ -205,6 +208,7 @@ export class Groups implements Subsystem {
     if (event.type === "listWanted") return this.host.running?.seeds.listWanted?.();
     const { ring } = event;
     if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
+    if (event.type === "standbyWanted") return this.#standBy(ring, event.rule);
     const entry = this.#entries.get(ring);
     if (entry === undefined) return;
     switch (event.type) {
@@ -228,6 +232,19 @@ export class Groups implements Subsystem {
       default:
         entry.group.deliver(event);
     }
+  }
+
+  /** Votes in a ring of locks until it needs no standby, or until the program opens it. */
+  #standBy(name: string, policy: string): void {
+    this.#sweep();
+    if (this.#entries.has(name) || (policy !== "majority" && policy !== "oldest")) return;
+    const group = this.open(name, { ...resolveRingOptions({ policy }), locks: "standby" });
+    const review = (): void => {
+      const view = group.state?.committed;
+      const isCurrent = this.#entries.get(name)?.group === group;
+      if (isCurrent && view !== undefined && needsNoStandby(view)) group.close();
+    };
+    group.watch(review);
   }
 
   /** Forgets the groups that are closed, and that the machine has left. */

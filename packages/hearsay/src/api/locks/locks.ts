@@ -36,8 +36,17 @@ import type { SingleRun } from "./single-options.ts";
 export interface LockOptions extends AbortOptions, Pick<RingOptions, "tags" | "policy"> {
   /** The ring whose members decide. It stays open. If it is open already, `policy` may be left out. @default "hearsay.locks" */
   readonly ring?: string;
-  /** Ms to wait for the lock. @default as long as it takes */
+  /** Ms to wait for the lock. With 0, the call takes the lock only if it is free. @default as long as it takes */
   readonly timeoutMs?: number;
+}
+
+/** A lock that `node.acquireLock` has taken. `await using` releases it. */
+export interface HeldLock extends SingleRun, AsyncDisposable {
+  /**
+   * Releases the lock. Further calls do nothing.
+   * @throws HearsayError `ERR_LEASE_LOST` if the lock was lost before
+   */
+  release(): Promise<void>;
 }
 
 type ResolvedLockOptions = Resolved<LockOptions, "ring">;
@@ -47,7 +56,7 @@ export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<Re
     policy: POLICY_OPTION,
     tags: TAGS_OPTION,
     ring: { ...(RING_NAME_OPTION as OptionRow<string>), default: "hearsay.locks" },
-    timeoutMs: option.integer(1, DAY_MS, undefined),
+    timeoutMs: option.integer(0, DAY_MS, undefined),
     signal: SIGNAL_OPTION,
   },
   { group: "lock" },
@@ -80,7 +89,9 @@ export class Locks implements Subsystem {
     if (options.signal?.aborted === true) throw options.signal.reason;
     const group = this.#groupFor(options);
     const { clock } = this.#rings;
-    const { timeoutMs = Infinity } = options;
+    const isTry = options.timeoutMs === 0;
+    // A try waits only until the ring can tell whether the lock is free.
+    const { timeoutMs = Infinity } = isTry ? { timeoutMs: this.#rings.haltMs } : options;
     const controller = new AbortController();
     const { signal } = controller;
     const call: LockCall = { controller, work: undefined };
@@ -93,8 +104,11 @@ export class Locks implements Subsystem {
     try {
       const token = await waitFor<number>(
         ({ resolve, reject }) => {
-          const ended = (why: ClaimEnd): void => controller.abort(reasonOf(`lock ${name}`, why));
-          handle = group.claim({ key: `lock:${name}`, granted: resolve, ended });
+          const ended = (why: ClaimEnd): void =>
+            controller.abort(
+              why === "held" ? heldError(group, name) : reasonOf(`lock ${name}`, why),
+            );
+          handle = group.claim({ key: `lock:${name}`, isTry, granted: resolve, ended });
           signal.addEventListener("abort", () => reject(signal.reason));
         },
         { signal: options.signal, deadline },
@@ -111,6 +125,24 @@ export class Locks implements Subsystem {
       this.#calls.delete(call);
       handle?.release();
     }
+  }
+
+  acquire(name: string, options: LockOptions): Promise<HeldLock> {
+    return new Promise((resolve, reject) => {
+      const hold = (run: SingleRun): Promise<void> =>
+        new Promise((end) => {
+          let isReleased = false;
+          const release = async (): Promise<void> => {
+            if (isReleased) return;
+            isReleased = true;
+            end();
+            await held;
+          };
+          resolve({ ...run, release, [Symbol.asyncDispose]: release });
+        });
+      const held = this.run(name, hold, options);
+      held.catch(reject);
+    });
   }
 
   start(): void {}
@@ -143,7 +175,7 @@ export class Locks implements Subsystem {
     // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};
     const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
-    return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }).group;
+    return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }, true).group;
   }
 
   /** Settles as the function does. A node that ends waits for it only for a while. */
@@ -182,13 +214,20 @@ function closingError(): HearsayError {
   return new HearsayError("ERR_STATE", "the node is ending, and holds no locks any more");
 }
 
+function heldError(group: Group, name: string): HearsayError {
+  const holder = group.holderOf(`lock:${name}`) ?? "another member";
+  const message = `lock ${name} is held by ${holder}, and timeoutMs is 0`;
+  return new HearsayError("ERR_TIMEOUT", message, { received: "held" });
+}
+
 function timeoutError(group: Group, name: string, timeoutMs: number): HearsayError {
   const holder = group.holderOf(`lock:${name}`);
+  const start = `lock ${name} was not granted within ${timeoutMs} ms`;
+  if (holder !== undefined) {
+    return new HearsayError("ERR_TIMEOUT", `${start}: ${holder} has it`, { received: "held" });
+  }
   const why = group.mayAct
-    ? `${holder ?? "another member"} has it`
+    ? "the ring's leader has not answered yet. To take a lock only if it is free, use timeoutMs: 0"
     : `${group.halt.words}. ${group.halt.cure}`;
-  return new HearsayError(
-    "ERR_TIMEOUT",
-    `lock ${name} was not granted within ${timeoutMs} ms: ${why}`,
-  );
+  return new HearsayError("ERR_TIMEOUT", `${start}: ${why}`);
 }

@@ -55,7 +55,9 @@ export interface RingOptions {
 export interface ResolvedRingOptions extends OwnerRules {
   readonly policy: RingPolicy;
   readonly rule: QuorumRule;
-  /** The same text for the same options. */
+  /** Set in a ring that a lock has opened, and that takes standby voters. */
+  readonly locks?: "user" | "standby";
+  /** The same string for the same options. */
   readonly fingerprint: string;
 }
 

@@ -101,11 +101,12 @@ export class Rings implements Subsystem {
 
   /**
    * Opens a ring for a job or a lock, until `takeBack`.
+   * @param isForLocks whether the ring may take standby voters
    * @throws HearsayError as `open` does
    */
-  lend(name: string, options: RingOptions): Ring {
+  lend(name: string, options: RingOptions, isForLocks = false): Ring {
     const isNew = !this.#open.has(name);
-    const open = this.#opened(name, options);
+    const open = this.#opened(name, options, isForLocks);
     if (isNew) open.isImplicit = true;
     open.users++;
     return open.ring;
@@ -206,10 +207,16 @@ export class Rings implements Subsystem {
     return Array.from(this.#open.values(), ({ ring }) => ring);
   }
 
-  #opened(name: string, options: RingOptions): OpenRing {
+  #opened(name: string, options: RingOptions, isForLocks = false): OpenRing {
     checkRingName(name);
     const known = this.#open.get(name);
-    if (known === undefined) return this.#make(name, resolveRingOptions(options));
+    if (known === undefined) {
+      const resolved = resolveRingOptions(options);
+      const { rule, tags } = resolved;
+      const takesStandbys =
+        isForLocks && tags.size === 0 && (rule === "majority" || rule === "oldest");
+      return this.#make(name, takesStandbys ? { ...resolved, locks: "user" } : resolved);
+    }
     checkSameRing(name, known.ring.options, options);
     return known;
   }

@@ -38,6 +38,7 @@ import { ClusterState } from "./cluster-state.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
 import { Notices } from "./notices.ts";
+import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
@@ -191,6 +192,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
       effects.notify<AgreementEvent>({ type: "ringAsked", ring: message.ring, rule: message.rule });
     }
+    if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
@@ -204,6 +206,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const state = this.rings.get(ring);
     if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
     else if (isLatest) context.effects.notify<AgreementEvent>({ type: "ringAsked", ring, rule });
+    this.#offerVote(ring, context.effects);
+  }
+
+  #offerVote(ring: string, effects: Context["effects"]): void {
+    if (this.rings.has(ring) || !isInvited(this.cluster, ring, this.#self)) return;
+    const rule = this.cluster.hintOf(ring)?.rule ?? "";
+    effects.notify<AgreementEvent>({ type: "standbyWanted", ring, rule });
   }
 
   #onCommand(command: AgreementCommand, context: Context): void {
@@ -256,6 +265,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     this.notices.onMemberChanged(signal.peer, signal.type === "peerDown", context);
     if (signal.type === "peerDown") this.#endForceLeaves(name, context.effects);
+    for (const ring of this.cluster.wantingVoters) this.#offerVote(ring, context.effects);
     this.#eachRing(context, (step) => {
       if (signal.type !== "peerDown") return onMemberUp(step, name);
       onMemberLost(step, name);

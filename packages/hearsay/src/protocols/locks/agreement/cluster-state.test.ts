@@ -31,7 +31,7 @@ test("a notice that was overtaken changes no hint", () => {
     const peer = peers.intern(`n${i}`, parseAddress(`10.0.0.1:${i}`));
     state.handle({ type: "peerUp", peer }, `n${i}`, 0 as Instant);
   }
-  const of = { ring: "r", lineage: 7, rule: "majority", processes: [] };
+  const of = { ring: "r", lineage: 7, rule: "majority", processes: [], wantsVoters: false };
   const take = (term: number, serial: number, witness: string): string | undefined => {
     state.takeNotice({ ...of, term, serial, coordinator: `n${term}`, witnesses: [witness] });
     return state.hintOf("r")?.witnesses[0];

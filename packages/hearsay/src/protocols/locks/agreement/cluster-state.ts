@@ -17,16 +17,12 @@ import { InstanceList } from "./instance-list.ts";
 import type { ViewMember } from "./ledger.ts";
 import { remember } from "./remember.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
-import type { Notice, RingAnnouncement } from "./wire.ts";
+import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
-export interface RingHint {
+export interface RingHint extends Witnesses {
   readonly coordinator: string;
   readonly rule: string;
-  /** While one of these is missing, the ring may go on where this node cannot see it. */
-  readonly witnesses: readonly string[];
-  /** See `RingAnnouncement.processes`. */
-  readonly processes: readonly string[];
 }
 
 /** Where a hint stands among the others of its ring. The serial is infinite after the ring's end. */
@@ -193,20 +189,27 @@ export class ClusterState {
 
   /** A coordinator's own announcements come in order. */
   onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
-    const { ring, lineage, term, rule, witnesses, processes, isOver } = announcement;
+    const { ring, lineage, term, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
-    else remember(this.hints, ring, { coordinator, rule, witnesses, processes });
+    else remember(this.hints, ring, hintOf(coordinator, announcement));
     const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
     const isKnown = this.orders.get(ring)?.term === term && this.#isLate(ring, order);
     if (this.isLarge && !isKnown) remember(this.orders, ring, order);
   }
 
   /** Returns false if a later one has overtaken it. */
-  takeNotice({ ring, rule, witnesses, processes, ...order }: Notice): boolean {
+  takeNotice(notice: Notice): boolean {
+    const { ring, lineage, term, coordinator, serial } = notice;
+    const order = { lineage, term, coordinator, serial };
     if (this.#isLate(ring, order)) return false;
-    remember(this.hints, ring, { coordinator: order.coordinator, rule, witnesses, processes });
+    remember(this.hints, ring, hintOf(coordinator, notice));
     remember(this.orders, ring, order);
     return true;
+  }
+
+  /** The rings whose leaders ask for standby voters. */
+  get wantingVoters(): string[] {
+    return [...this.hints].filter(([, hint]) => hint.wantsVoters).map(([ring]) => ring);
   }
 
   forgetHint(ring: string): void {
@@ -282,4 +285,9 @@ export class ClusterState {
     if (known?.lineage !== lineage || term > known.term) return false;
     return term < known.term || (coordinator === known.coordinator && serial < known.serial);
   }
+}
+
+function hintOf(coordinator: string, source: Notice | RingAnnouncement): RingHint {
+  const { rule, witnesses, processes, wantsVoters } = source;
+  return { coordinator, rule, witnesses, processes, wantsVoters };
 }

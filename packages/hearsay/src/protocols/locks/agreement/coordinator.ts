@@ -27,9 +27,10 @@ import { isLeased, isQuorum } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, endLedger } from "./roles.ts";
-import { announceTo, announceToAll, askStatus, describeWitnesses } from "./status-messages.ts";
+import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
 import { votersOf } from "./tally.ts";
 import { forgetHolder } from "./tick-memory.ts";
+import { refuseTries } from "./try-claims.ts";
 import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "./wire.ts";
 
 export function onFollowerMessage(
@@ -48,7 +49,7 @@ export function onFollowerMessage(
       follower.wish = message.wish;
       break;
     case "claim":
-      queueClaim(step, follower, message.claim);
+      queueClaim(step, lead, follower, message.claim);
       break;
     case "release":
       follower.claims.delete(message.id);
@@ -130,7 +131,7 @@ function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enr
     granted: undefined,
     claims: new Map(),
   };
-  for (const claim of enrol.claims) queueClaim(step, follower, claim);
+  for (const claim of enrol.claims) queueClaim(step, lead, follower, claim);
   lead.followers.set(name, follower);
   lead.finalPoll?.pending.delete(name);
   lead.closed.delete(name);
@@ -148,9 +149,14 @@ function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enr
   scheduleExtraRound(step, lead, follower);
 }
 
-function queueClaim({ now }: RingStep, { claims }: Follower, reported: ReportedClaim): void {
-  const { id, key, ttlMs, replaces, rebalances, token, waitedMs } = reported;
-  claims.set(id, { id, key, ttlMs, replaces, rebalances, token, since: later(now, -waitedMs) });
+function queueClaim(
+  { now }: RingStep,
+  lead: CoordinatorState,
+  { claims }: Follower,
+  { waitedMs, ...claim }: ReportedClaim,
+): void {
+  claims.set(claim.id, { ...claim, since: later(now, -waitedMs) });
+  lead.hasTries ||= claim.isTry === true;
 }
 
 function onAccepted(
@@ -162,7 +168,7 @@ function onAccepted(
   const { version, round, stamp } = accepted;
   const isAwaited = lead.reweighedIn.size > 0 || !step.ring.told.isEligible;
   const wasSilent = !isAnswering(follower);
-  if (wasSilent || (isAwaited && version > follower.version)) lead.isDue = true;
+  if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
   follower.version = Math.max(follower.version, version);
   follower.round = Math.max(follower.round, Math.min(round, lead.round));
   follower.missedBeats = 0;
@@ -260,6 +266,7 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const members = view.filter((member) => !before.has(member));
   for (const { run } of view) runs.delete(run);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
+  refuseTries(step, lead, ledger, changes);
   const elders = cluster.oldMembers;
   const writes = lead.writes.splice(0);
   const written = writes.flatMap((write) => write.records);
@@ -283,8 +290,7 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
 
 function renewWitnesses(step: RingStep, lead: CoordinatorState): void {
   const witnesses = witnessesOf(step);
-  const [now, before] = [witnesses, lead.witnesses].map(describeWitnesses);
-  if (JSON.stringify(now) === JSON.stringify(before)) return;
+  if (JSON.stringify(witnesses) === JSON.stringify(lead.witnesses)) return;
   lead.witnesses = witnesses;
   announceToAll(step, new Set());
 }

@@ -27,6 +27,8 @@ export interface OpenRingCommand {
   readonly hasDisk: boolean;
   /** Whether a lost quorum also recovers without the voters that discovery no longer lists. */
   readonly dropsUnlisted?: boolean;
+  /** Whether other members join as standby voters while the ring has too few. */
+  readonly takesStandbys?: boolean;
   /** The bytes of the last `ringSave`. */
   readonly saved: Uint8Array | undefined;
 }
@@ -95,6 +97,8 @@ export type ClaimEnd =
   | "leaseEnded"
   /** A member that runs hearsay 0.1 or 0.2 is alive, and may do the same work. */
   | "olderMember"
+  /** The claim has `isTry`, and another claim holds the lock. */
+  | "held"
   /** Another member has the grant, or shall get it. */
   | "moved";
 
@@ -124,6 +128,8 @@ export type RingEvent =
     }
   /** Another member founds or coordinates a ring that is not open here. */
   | { readonly type: "ringAsked"; readonly rule: string }
+  /** This node should open the ring as a standby voter. */
+  | { readonly type: "standbyWanted"; readonly rule: string }
   /** An election has failed, and the next may succeed with a newer list from discovery. */
   | { readonly type: "listWanted" }
   | { readonly type: "ringRuleDiffers"; readonly member: string; readonly rule: string }

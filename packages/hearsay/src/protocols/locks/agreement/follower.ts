@@ -11,7 +11,7 @@ import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
-import { reviewClaims, reportedClaimOf } from "./own-claims.ts";
+import { refuseClaim, reviewClaims, reportedClaimOf } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
@@ -57,6 +57,8 @@ export function onCoordinatorMessage(
       return accept(step, from, message.change);
     case "commit":
       return onCommit(step, message);
+    case "refusal":
+      return refuseClaim(step, message.id);
     case "takeOver":
       return campaignNow(step);
     case "farewell":

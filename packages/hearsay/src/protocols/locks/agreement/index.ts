@@ -8,6 +8,7 @@
  *     roll-call, instance-list                  when a ring may be bootstrapped or recovered
  *     status-messages, notices                  how the other members learn of a coordinator
  *     coordinator, next-view, next-grants       changes of the ledger
+ *     try-claims, standby-voters                what only locks need
  *     checkpoints                               how records leave it
  *     leases, follower, own-claims              who may act now
  *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
@@ -30,5 +31,6 @@ export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
 export { listed, oldMembersHalt } from "./halt.ts";
 export type { Halt } from "./halt.ts";
+export { needsNoStandby } from "./standby-voters.ts";
 export { timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";

@@ -6,16 +6,19 @@ import { later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { takeChange } from "./follower.ts";
-import { emptyLedger, snapshotOf } from "./ledger.ts";
+import { emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
+import { wantsVoters } from "./standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "./tick-memory.ts";
+import { NO_WITNESSES } from "./wire.ts";
+import type { Witnesses } from "./wire.ts";
 
 /** What a publication changes. */
 export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
@@ -76,8 +79,19 @@ export function winElection(step: RingStep, election: Election, result: Election
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
   inheritAnswers(step, election.answers.values());
-  const grantsAt = loss === undefined ? now : later(now, timing.graceMs);
+  const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
   becomeCoordinator(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers] });
+}
+
+/**
+ * Whether the lost voters can have left no work behind. A member with external work gets no grant
+ * before all members know of it (`next-grants.ts`), and this node's lease proves that it is a member.
+ */
+function hasNoExternalWork({ ring: { ledger, leaseUntil } }: RingStep): boolean {
+  if (ledger === undefined || leaseUntil === undefined) return false;
+  return viewsOf(ledger)
+    .flat()
+    .every(({ process }) => process?.hasExternalWork === false);
 }
 
 /**
@@ -138,9 +152,15 @@ export function publish(
 }
 
 /** The voters that announcements name, so that a ring with quorums is not founded twice. */
-export function witnessesOf({ ring: { rule, ledger } }: RingStep): ViewMember[] {
-  if (rule === "all" || rule === "arbiter" || ledger === undefined) return [];
-  return ledger.members.filter(({ isVoter }) => isVoter).slice(0, MAX_WITNESSES);
+export function witnessesOf({ ring }: RingStep): Witnesses {
+  const { rule, ledger } = ring;
+  if (rule === "all" || rule === "arbiter" || ledger === undefined) return NO_WITNESSES;
+  const voters = ledger.members.filter(({ isVoter }) => isVoter).slice(0, MAX_WITNESSES);
+  return {
+    witnesses: voters.map(({ name }) => name),
+    processes: voters.map(({ process }) => (process?.hasDisk === false ? process.id : "")),
+    wantsVoters: wantsVoters(ring, voters),
+  };
 }
 
 function newLead(
@@ -158,7 +178,8 @@ function newLead(
     isDue: true,
     isPriorCommitSent: false,
     reviewAt: now,
-    witnesses: [],
+    witnesses: NO_WITNESSES,
+    hasTries: false,
     floor,
     strangersFloor: 0,
     reweighedIn: new Map(),

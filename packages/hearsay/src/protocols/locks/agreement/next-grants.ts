@@ -16,6 +16,7 @@ import { followerOf } from "./next-view.ts";
 import { isLeased } from "./quorums.ts";
 import { drawTimed } from "./ring-state.ts";
 import type { Follower, CoordinatorState, QueuedClaim, RingStep } from "./ring-state.ts";
+import { awaitsStandbys } from "./standby-voters.ts";
 import { limitMemory, TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 
 interface Claimant {
@@ -47,8 +48,9 @@ export function nextGrants(
   };
   const runs = new Set(view.map(({ run }) => run));
   const followers = new Map(Array.from(lead.followers.values(), (one) => [one.run, one]));
-  const queues = queuesOf(step, lead, view);
-  const mayGrant = meetsFixedQuorum(step, lead, isAnswering);
+  const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
+  const mayGrant =
+    meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);
   const ticks: Grant[] = [];
   for (const grant of ledger.grants.values()) {
     if (grant.isTaken) ticks.push(grant);
@@ -88,6 +90,24 @@ export function nextGrants(
   if (next.changes.size > 0 && ledger.position.version % SWEEP_EVERY < 2)
     sweep(step, lead, ticks, next);
   return next;
+}
+
+/**
+ * The members that may get grants. Those with external work wait until every member knows that the
+ * ring has such work, so that any survivor of a crash knows whether it must wait for their leases.
+ */
+function mayClaim(
+  lead: CoordinatorState,
+  { members, position }: Ledger,
+  view: readonly ViewMember[],
+): readonly ViewMember[] {
+  const isExternal = ({ process }: ViewMember): boolean => process?.hasExternalWork === true;
+  if (!view.some(isExternal) || members.some((one) => isExternal(one) && one.settledWeight > 0))
+    return view;
+  const isCurrent = (one: ViewMember): boolean =>
+    followerOf(lead, one)?.version === position.version;
+  const isKnown = members.some(isExternal) && members.every(isCurrent);
+  return isKnown ? view : view.filter((one) => !isExternal(one));
 }
 
 /** The claims of members that answer, by key. */

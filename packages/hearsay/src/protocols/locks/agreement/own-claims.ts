@@ -11,20 +11,15 @@ import type { ClaimEnd } from "./events.ts";
 import type { MemberProcess } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
-import type { OwnClaim, RingStep } from "./ring-state.ts";
+import type { OwnClaim, RingState, RingStep } from "./ring-state.ts";
 import type { KeyClaim, ReportedClaim } from "./wire.ts";
 
 export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
   const { ring } = step;
-  const { id, key, ttlMs, replaces, rebalances } = asked;
-  const since = later(step.now, -waitedMs);
+  const { id, replaces } = asked;
   const claim: OwnClaim = {
-    id,
-    key,
-    ttlMs,
-    replaces,
-    rebalances,
-    since,
+    ...asked,
+    since: later(step.now, -waitedMs),
     phase: "waiting",
     token: 0,
   };
@@ -41,10 +36,16 @@ export function releaseClaim(step: RingStep, id: number): void {
   }
 }
 
+export function refuseClaim(step: RingStep, id: number): void {
+  const { claims } = step.ring;
+  if (claims.get(id)?.phase !== "waiting") return;
+  claims.delete(id);
+  step.notify({ type: "claimEnded", id, why: "held" });
+}
+
 export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedClaim {
-  const { id, key, ttlMs, replaces, rebalances, since, phase } = claim;
-  const token = phase === "held" ? claim.token : 0;
-  return { id, key, ttlMs, replaces, rebalances, waitedMs: Math.floor(now - since), token };
+  const { since, phase, token, ...asked } = claim;
+  return { ...asked, waitedMs: Math.floor(now - since), token: phase === "held" ? token : 0 };
 }
 
 /** Call it when the ledger, the lease or the wanted membership has changed. */
@@ -98,6 +99,7 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const isMine = grant?.run === ring.run && grant.claim === claim.id;
   const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
   if (claim.phase === "waiting") {
+    if (claim.isTry === true && grant !== undefined && !isMine && isLedBy03(ring)) return "held";
     if (!isMine || !hasLease || !ring.isCommitted) return undefined;
     take(step, claim, grant.token);
   }
@@ -107,6 +109,12 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   // When a partition heals, the run with the greater token goes on. With equal tokens, the ledger
   // decides.
   return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
+}
+
+/** A leader of 0.3 queues every claim, so the follower must judge by its own ledger. */
+function isLedBy03({ ledger, coordinator, isCommitted, told }: RingState): boolean {
+  const leader = ledger?.members.find(({ name }) => name === coordinator);
+  return isCommitted && told.process !== undefined && leader?.process === undefined;
 }
 
 /** A tick needs no lease: its grant never moves unless this node returns it. */

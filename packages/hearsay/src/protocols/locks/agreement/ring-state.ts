@@ -22,7 +22,7 @@ import type {
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
-import type { KeyClaim, RingMessage, RingStatus, RingWish } from "./wire.ts";
+import type { KeyClaim, RingMessage, RingStatus, RingWish, Witnesses } from "./wire.ts";
 
 /** Why discovery's list forbids a bootstrap or a recovery. */
 export type ListObstacle =
@@ -37,6 +37,8 @@ export interface RingState {
   readonly wallOrigin: number;
   /** See `OpenRingCommand.dropsUnlisted`. */
   dropsUnlisted: boolean;
+  /** See `OpenRingCommand.takesStandbys`. */
+  takesStandbys: boolean;
   isDormant: boolean;
   hasLeft: boolean;
 
@@ -139,6 +141,8 @@ export interface Election {
 
 /** A claim as the coordinator keeps it. */
 export interface QueuedClaim extends KeyClaim {
+  /** With `isTry`: the round that the lock's holder must answer, and until when. */
+  check?: { readonly round: number; readonly endsAt: Instant };
   readonly since: Instant;
   token: number;
 }
@@ -180,7 +184,9 @@ export interface CoordinatorState {
   isPriorCommitSent: boolean;
   /** When the coordinator next checks its timeouts. */
   reviewAt: Instant;
-  witnesses: readonly ViewMember[];
+  witnesses: Witnesses;
+  /** Whether a follower may have a claim with `isTry` that is not granted. */
+  hasTries: boolean;
   /**
    * Before the last member leaves: the members that were asked whether they have just opened the
    * ring.
@@ -351,6 +357,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     run: drawId(rng),
     wallOrigin: command.wallMs - now,
     dropsUnlisted: command.dropsUnlisted === true,
+    takesStandbys: command.takesStandbys === true,
     isDormant,
     hasLeft: false,
     seat: drawId(rng),

@@ -6,12 +6,12 @@
 import type { Instant } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { NO_POSITION } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "./tick-memory.ts";
 import type { AgreementTiming } from "./timing.ts";
+import { NO_WITNESSES } from "./wire.ts";
 import type { Notice, RingStatus } from "./wire.ts";
 
 /**
@@ -90,7 +90,7 @@ export function closedStatus(
 export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
   const { ring } = step;
   const { lineage } = ledgerPositionOf(ring);
-  const witnesses = describeWitnesses(ring.lead?.witnesses ?? []);
+  const witnesses = ring.lead?.witnesses ?? NO_WITNESSES;
   const rule = String(ring.rule);
   const lastToken = ring.ledger?.lastToken ?? 0;
   const head = { type: "announce", rule, lineage, ...witnesses, isOver, lastToken } as const;
@@ -121,15 +121,7 @@ export function noticeOf(ring: RingState, self: string, serial: number): Notice 
   const { name, term, lead } = ring;
   const { lineage } = ledgerPositionOf(ring);
   const rule = String(ring.rule);
-  const witnesses = describeWitnesses(lead.witnesses);
-  return { ring: name, term, lineage, coordinator: self, serial, rule, ...witnesses };
-}
-
-export function describeWitnesses(
-  voters: readonly ViewMember[],
-): Pick<Notice, "witnesses" | "processes"> {
-  const processes = voters.map(({ process }) => (process?.hasDisk === false ? process.id : ""));
-  return { witnesses: voters.map(({ name }) => name), processes };
+  return { ring: name, term, lineage, coordinator: self, serial, rule, ...lead.witnesses };
 }
 
 function witnessesOf(cluster: ClusterState, ring: string): string[] {

@@ -4,7 +4,7 @@
  *
  *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
  *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
- *                   publish, beat ──▶ ◀── accepted;   commit, takeOver, farewell ──▶
+ *                   publish, beat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
  *     any member    notice of a coordinator ──▶ ◀── noticed
  *     operator      dismiss ──▶ ◀── dismissed
  *
@@ -45,6 +45,8 @@ export interface KeyClaim {
   readonly replaces: number;
   /** Whether the job moves here from a member that comes later in its line. */
   readonly rebalances: boolean;
+  /** Whether the leader refuses it, instead of queueing it, while another claim holds the lock. */
+  readonly isTry?: boolean | undefined;
 }
 
 /** A claim as its node sends it to the coordinator. */
@@ -99,17 +101,26 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly floor: number;
 }
 
+/** What members outside a ring know of its voters. */
+export interface Witnesses {
+  /** Some voters. While one of them is missing, the ring may continue where a node cannot see it. */
+  readonly witnesses: readonly string[];
+  /** For each witness, the id of its process; empty if its exit would not end its vote. */
+  readonly processes: readonly string[];
+  /** See `standby-voters.ts`. */
+  readonly wantsVoters: boolean;
+}
+
+export const NO_WITNESSES: Witnesses = { witnesses: [], processes: [], wantsVoters: false };
+
 /** Goes to all members, itself or as a notice, so that none founds the ring again. */
-export interface RingAnnouncement extends OfTerm<"announce"> {
+export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly rule: string;
   readonly lineage: number;
-  readonly witnesses: readonly string[];
   /** The last member has left the ring. */
   readonly isOver: boolean;
   /** For the ring that follows it, also under another policy. */
   readonly lastToken: number;
-  /** For each witness, the id of its process; empty if its exit would not end its vote. */
-  readonly processes: readonly string[];
   /**
    * The period for which the ring knows all ticks. 0 if it knows of no earlier ring; with `isOver`,
    * 0 if `ticks` is left out.
@@ -162,6 +173,9 @@ type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
+/** The lock of a claim with `isTry` is held. */
+type Refusal = OfTerm<"refusal"> & { readonly id: number };
+
 /** What a follower sends its coordinator. */
 export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
 /** What a coordinator sends its followers. */
@@ -169,6 +183,7 @@ export type CoordinatorMessage =
   | Publish
   | LedgerCommit
   | Beat
+  | Refusal
   | OfTerm<"takeOver">
   | OfTerm<"farewell">;
 export type RingMessage =
@@ -192,7 +207,7 @@ interface Dismissed {
 }
 
 /** An announcement as other members pass it on. */
-export interface Notice {
+export interface Notice extends Witnesses {
   readonly ring: string;
   readonly term: number;
   readonly lineage: number;
@@ -200,8 +215,6 @@ export interface Notice {
   /** Orders the notices of one coordinator, which can overtake each other. */
   readonly serial: number;
   readonly rule: string;
-  readonly witnesses: readonly string[];
-  readonly processes: readonly string[];
 }
 
 export interface NoticeWave {
@@ -270,15 +283,19 @@ const wish = record<RingWish>(
   2,
 );
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
-const claim = record<ReportedClaim>({
-  id: count,
-  key,
-  ttlMs: count,
-  replaces: count,
-  rebalances: bool(),
-  waitedMs: count,
-  token: count,
-});
+const claim = record<ReportedClaim>(
+  {
+    id: count,
+    key,
+    ttlMs: count,
+    replaces: count,
+    rebalances: bool(),
+    waitedMs: count,
+    token: count,
+    isTry: optional(bool()),
+  },
+  1,
+);
 const member = record<ViewMember>(
   { name, seat: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },
   1,
@@ -314,6 +331,7 @@ const notice = record<Notice>({
   rule,
   witnesses: names,
   processes: names,
+  wantsVoters: bool(),
 });
 const place = int(0, WHOLE_RING);
 
@@ -349,6 +367,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     processes: names,
     memoryMs: count,
     ticks: list(grant, MAX_GRANTS),
+    wantsVoters: bool(),
   }),
   channelMessage<Enrol>(channel, 35, "enrol", {
     ...head,
@@ -389,6 +408,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
   channelMessage<Dismiss>(channel, 45, "dismiss", { id: count, name }),
   channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
+  channelMessage<Refusal>(channel, 47, "refusal", { ...head, id: count }),
   // The directory has the kinds 48 to 53.
   channelMessage<NoticeWave>(channel, 54, "notice", { id: count, reach: place, notice }),
   channelMessage<NoticeEcho>(channel, 55, "noticed", { id: count, sum: place }),
