@@ -117,6 +117,13 @@ test.each([
   }
 });
 
+test("a voter that returns from its disk does not act beside a ring bootstrapped meanwhile", async () => {
+  const faults =
+    "cluster n1..n5 seed=332;run 1500ms;stop n2 n3 n4 n5;run 1500ms;coordinator kill;add x2;calm;revive";
+  const trial = new AgreementTrial({ ...setupOf(332, [3, 7]), policy: "majority" }, {});
+  expect(await runTrial(trial, faults.replaceAll(";", "\n"))).not.toHaveProperty("error");
+});
+
 describe("a planted fault is found:", () => {
   const ONE_BY_ONE = ["n1", "n2", "n3"].map((name) => `isolate ${name};run 9s;repair;run 3s`);
   const TWO_DIE = ["kill n1 n2;retire n1 n2"];

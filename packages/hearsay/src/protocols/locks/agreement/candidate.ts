@@ -72,8 +72,8 @@ export function onVoteRequest(step: RingStep, from: string, message: VoteRequest
   const own = ledgerPositionOf(ring);
   const isForeign = own.lineage !== 0 && own.lineage !== position.lineage;
   const isFit = message.rule === String(ring.rule) && !isAhead(own, position);
-  const isVote =
-    isFit && term > ring.term && (!isForeign || isLongLeaderless(step) || !isLeased(ring.rule));
+  // A candidate of an older ring has won its pre-vote, so this ring yields.
+  const isVote = isFit && term > ring.term;
   if (isVote) {
     if (isForeign) abandonHistory(step, from);
     if (from !== self) becomeLeaderless(step, timing.silenceMs);

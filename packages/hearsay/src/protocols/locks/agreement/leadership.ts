@@ -45,8 +45,12 @@ export function winElection(step: RingStep, election: Election, result: Election
   const { ring, now, timing } = step;
   const supporters = [...supportersOf(step, election)];
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
-  if (result.type === "elected")
-    return becomeCoordinator(step, { leasesEndAt: later(now, leasesMs) });
+  if (result.type === "elected") {
+    // A supporter that has given up another ring may still be ending that ring's jobs and locks.
+    const strangers = supporters.filter(([, { position }]) => position.lineage === 0);
+    const grantsAt = later(now, Math.max(0, ...strangers.map(([, status]) => status.leasesMs)));
+    return becomeCoordinator(step, { leasesEndAt: later(now, leasesMs), grantsAt });
+  }
   const before = ring.ledger?.members ?? [];
   // A process that has given up its ledger votes with a new seat.
   const seats = new Map(supporters.map(([, { run, seat }]) => [run, seat]));

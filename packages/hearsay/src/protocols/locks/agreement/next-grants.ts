@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { later } from "../../../core/kernel/index.ts";
+import { earlier, later } from "../../../core/kernel/index.ts";
 import { Rendezvous } from "../ownership/index.ts";
 import { meetsFixedQuorum, isAnswering } from "./leases.ts";
 import type { Grant, Ledger, ViewMember } from "./ledger.ts";
@@ -70,7 +70,10 @@ export function nextGrants(
     const resolved = resolveConflicts(step, grant, queue);
     if (resolved !== grant) next.changes.set(key, resolved);
     if (resolved !== undefined || !mayGrant) continue;
-    if (step.now < lead.grantsAt && !key.startsWith("tick:")) continue;
+    if (step.now < lead.grantsAt && !key.startsWith("tick:")) {
+      lead.reviewAt = earlier(lead.reviewAt, lead.grantsAt);
+      continue;
+    }
     if (before === undefined && room-- <= 0) {
       const oldest = ticks.shift();
       if (oldest === undefined) continue;

@@ -55,7 +55,8 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
         votersOf(view, ({ seat }) => seats.has(seat)),
       );
     };
-    if (viewsOf(ledger).every(decides)) return { type: "elected" };
+    if (viewsOf(ledger).every(decides))
+      return mayContinue(step, election, ledger, supporters) ? { type: "elected" } : undefined;
   }
   if (!isAnswered || hasObjection(step, election, supporters)) return undefined;
   if (ledger !== undefined && !isLeased(rule)) return { type: "elected" };
@@ -63,6 +64,28 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
   if (ledger !== undefined) return recovery(step, election, ledger);
   const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
   return founding(step, election, founders.length);
+}
+
+/**
+ * If all supporters have restarted from their disks, a new instance may have bootstrapped the ring
+ * while none of them ran. So every listed instance must answer, and such a ring must have yielded.
+ */
+function mayContinue(
+  step: RingStep,
+  election: Election,
+  ledger: Ledger,
+  supporters: ReadonlyMap<string, RingStatus>,
+): boolean {
+  if (!step.cluster.instances.isExpected) return true;
+  const runs = new Set(viewsOf(ledger).flatMap((view) => view.map(({ run }) => run)));
+  if ([...supporters.values()].some(({ run }) => runs.has(run))) return true;
+  const isRival = ({ position }: RingStatus): boolean =>
+    position.lineage !== 0 && position.lineage !== ledger.position.lineage;
+  const rivals = [...election.answers.values()].filter(isRival);
+  // A younger ring yields when it is asked for its vote.
+  const willYield = ({ position }: RingStatus): boolean =>
+    election.term === 0 && isAhead(ledger.position, position);
+  return rivals.every(willYield) && mayBootstrap(step, election);
 }
 
 function supports(
