@@ -6,9 +6,9 @@ import type { PeerId } from "../../../core/kernel/index.ts";
 import { crash, living, neverMet, respawn, victimSets } from "./crashes.ts";
 import { NAMES } from "./model-node.ts";
 import { ARBITER, DISK } from "./network.ts";
-import type { ArbiterCall } from "./network.ts";
+import type { ArbiterCall, CallKind } from "./network.ts";
 import { heldBy } from "./properties.ts";
-import { LOCKS } from "./model-state.ts";
+import { afterCrash } from "./separate-rings.ts";
 import type { ModelState } from "./model-state.ts";
 
 export interface Fault {
@@ -105,6 +105,21 @@ export const FAULTS = {
       for (const i of members(model)) model.command(i, model.claim(i, "tick:t"));
     }),
   ],
+  /** A call to each node that considers itself the leader. `fill` causes a checkpoint. */
+  add: (model) => call(model, "add"),
+  fill: (model) => call(model, "fill"),
+  /** An operator removes all dead nodes, by a command at one member. */
+  forceLeave: (model) => {
+    const dead = [...model.nodes.keys()].filter(
+      (i) => model.isDead(i) && !model.around.dismissed.includes(i),
+    );
+    return dead.length === 0 ? [] : each(model, "forceLeave", (i) => forceLeave(model, i, dead));
+  },
+  /** The same for a member that is alive and reachable, which must change nothing. */
+  mistake: (model) =>
+    each(model, "mistake", (i) =>
+      dismiss(model, members(model).find((other) => other !== i) ?? i, i),
+    ),
   /** A swap fails for its caller. It has taken effect, or does so after the next call. */
   doubt: (model) =>
     model.network.inFlight.flatMap(({ from, body }, index) => {
@@ -124,6 +139,7 @@ export function heal(model: ModelState): void {
     if (state === "paused") model.updateHost(i, { state: "running" });
   for (const [i, { protocol, name }] of model.nodes.entries()) {
     for (const [peer, other] of model.nodes.entries()) {
+      if (model.around.dismissed.includes(peer)) continue;
       if (other.name === name || protocol.cluster.living.has(other.name)) continue;
       if (hosts[peer]!.state === "dead") continue;
       model.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
@@ -157,7 +173,8 @@ export function kill(
   i: number,
   reason: "refused" | "replaced" = "refused",
 ): void {
-  const { network } = model;
+  const { network, around } = model;
+  around.separate &&= afterCrash(around.separate, i);
   for (const other of [...model.nodes.keys(), DISK, ARBITER]) network.clear(i, other);
   for (const other of model.nodes.keys()) if (other !== i) network.reportEnd(i, other, reason);
   model.start(i);
@@ -179,7 +196,7 @@ export function restart(model: ModelState, i: number): void {
 export function retag(model: ModelState, i: number): void {
   const { isEligible, weight } = model.nodes[i]!.ring!.wanted;
   model.command(i, { type: "wish", isEligible: !isEligible, weight });
-  if (!isEligible) for (const key of LOCKS) model.command(i, model.claim(i, key));
+  if (!isEligible) for (const key of model.locks) model.command(i, model.claim(i, key));
 }
 
 export function release(model: ModelState, i: number): void {
@@ -195,6 +212,32 @@ export function doubt(model: ModelState, index: number, isLate: boolean): void {
   if (isLate) model.around.lateSwap = body as ArbiterCall;
   else model.serve(body as ArbiterCall);
   model.failCall(from);
+}
+
+function forceLeave(model: ModelState, at: number, dead: readonly number[]): void {
+  const { around } = model;
+  around.dismissed = [...around.dismissed, ...dead];
+  for (const peer of dead as PeerId[]) {
+    // The operator's command can come before a node's failure detector has noticed the crash.
+    dismiss(model, at, peer);
+    const signal = { type: "peerDown", peer, reason: "failed" } as const;
+    for (const i of model.nodes.keys()) model.network.send(i, i, { type: "signal", signal });
+  }
+}
+
+function dismiss(model: ModelState, at: number, member: number): void {
+  model.handle(at, {
+    type: "command",
+    command: { type: "dismiss", id: member, name: NAMES[member]! },
+  });
+}
+
+function call(model: ModelState, kind: CallKind): Fault[] {
+  return running(model)
+    .filter((i) => model.nodes[i]!.ring?.lead !== undefined)
+    .map((i) =>
+      fault(`${kind} ${NAMES[i]}`, () => model.map?.handle(i, { type: "mapCall", kind })),
+    );
 }
 
 function forget({ around, nodes }: ModelState, i: number): void {

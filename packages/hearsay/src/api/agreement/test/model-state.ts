@@ -15,12 +15,16 @@ import { viewsOf } from "../../../protocols/locks/agreement/ledger.ts";
 import { isLeased, isQuorum } from "../../../protocols/locks/agreement/quorums.ts";
 import { votersOf } from "../../../protocols/locks/agreement/tally.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../core/kernel/index.ts";
+import { isMapInput, ModelMap } from "./model-map.ts";
+import type { SavedMap } from "./model-map.ts";
 import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
 import { ARBITER, DISK, Network } from "./network.ts";
 import type { ArbiterCall } from "./network.ts";
 import { beginAnew, emptyHistory, Properties, Violation } from "./properties.ts";
 import type { History } from "./properties.ts";
+import { afterEvent, afterStep, NO_RINGS } from "./separate-rings.ts";
+import type { SeparateRings } from "./separate-rings.ts";
 
 export interface Setting {
   readonly rule: QuorumRule;
@@ -36,6 +40,12 @@ export interface Setting {
   readonly coordinator?: string;
   /** The node whose clock is slow: all others are a fifth faster. */
   readonly slow?: string;
+  /** Whether the ring is that of a map with updates. Not with `slow`. */
+  readonly hasMap?: boolean;
+  /** Whether the records of that map have left the ledger when the search begins. */
+  readonly isFilled?: boolean;
+  /** These nodes and the others do not know each other until the network heals. */
+  readonly apart?: readonly number[];
 }
 
 /** What is outside a node's machine. It is replaced, never changed. */
@@ -59,12 +69,17 @@ interface Surroundings {
   forgotten: readonly number[];
   /** A quorum has lost its memory, which ends all promises. */
   isVoid: boolean;
+  /** Until the rings of a setting with `apart` have merged. */
+  separate: SeparateRings | undefined;
+  /** Dead nodes that an operator has removed. */
+  dismissed: readonly number[];
 }
 
 export interface Snapshot {
   readonly machines: readonly (readonly [openings: number, saved: Saved])[];
   readonly network: Network;
   readonly around: Surroundings;
+  readonly map: SavedMap | undefined;
 }
 
 type Body<C> = C extends unknown ? Omit<C, "ring"> : never;
@@ -77,6 +92,7 @@ const HOUR_MS = 3_600_000;
 export class ModelState implements NodeOutputs {
   readonly setting: Setting;
   readonly properties: Properties;
+  readonly map: ModelMap | undefined;
   nodes: ModelNode[];
   network = new Network();
   around: Surroundings;
@@ -99,17 +115,32 @@ export class ModelState implements NodeOutputs {
       lateSwap: undefined,
       forgotten: [],
       isVoid: false,
+      separate: setting.apart && NO_RINGS,
+      dismissed: [],
     };
+    this.map = setting.hasMap === true ? new ModelMap(this, machine) : undefined;
+    for (const i of names.keys())
+      for (const other of names.keys()) if (this.#areApart(i, other)) this.network.block(i, other);
     for (const i of names.keys()) this.start(i);
     this.around.time = 60_000;
   }
 
-  save(): Snapshot {
-    const machines = this.nodes.map((node) => [node.openings, node.protocol.save()] as const);
-    return { machines, network: this.network.copy(), around: copyOf(this.around) };
+  /** The ring of a map has no locks. */
+  get locks(): readonly string[] {
+    return this.map === undefined ? LOCKS : [];
   }
 
-  restore({ machines, network, around }: Snapshot): void {
+  save(): Snapshot {
+    const machines = this.nodes.map((node) => [node.openings, node.protocol.save()] as const);
+    return {
+      machines,
+      network: this.network.copy(),
+      around: copyOf(this.around),
+      map: this.map?.save(),
+    };
+  }
+
+  restore({ machines, network, around, map }: Snapshot): void {
     this.nodes = machines.map(([openings, saved], i) => {
       const node = this.#newNode(i);
       node.openings = openings;
@@ -118,6 +149,7 @@ export class ModelState implements NodeOutputs {
     });
     this.network = network.copy();
     this.around = copyOf(around);
+    if (map !== undefined) this.map?.restore(map);
   }
 
   /** A new process under this name, which has no ring open. */
@@ -126,6 +158,7 @@ export class ModelState implements NodeOutputs {
     node.openings = this.nodes[i]!.openings;
     this.nodes[i] = node;
     this.updateHost(i, { state: "running", call: undefined });
+    this.map?.start(i, this.around.hosts[i]!.file !== undefined);
     this.handle(i, { type: "start" } as NodeInput);
     if (this.setting.hasDiscovery === true) {
       const process = `${node.name}${node.openings}`;
@@ -136,11 +169,15 @@ export class ModelState implements NodeOutputs {
       this.handle(i, this.#listFor(i));
     }
     for (const peer of this.nodes.keys())
-      if (peer !== i)
+      if (
+        peer !== i &&
+        !this.around.dismissed.includes(peer) &&
+        !(this.#areApart(i, peer) && this.around.time === 0)
+      )
         this.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
   }
 
-  open(i: number, locks: readonly string[] = LOCKS): void {
+  open(i: number, locks: readonly string[] = this.locks): void {
     const { rule, hasDisks = false } = this.setting;
     const openings = ++this.nodes[i]!.openings;
     // Wall clocks are hours apart, so tokens cannot grow by them. A restart takes no time, but must not repeat a lineage.
@@ -173,13 +210,24 @@ export class ModelState implements NodeOutputs {
   }
 
   handle(i: number, input: NodeInput): void {
-    const { time, history, hosts } = this.around;
+    const { time } = this.around;
     const node = this.nodes[i]!;
-    if (hosts[i]!.state === "dead") return;
+    if (this.isDead(i)) return;
     this.steps++;
     node.handle(input, time);
+    this.#check(i, node);
+    this.map?.handle(i, input.type === "timeout" ? "timeout" : undefined);
+  }
+
+  isDead(i: number): boolean {
+    return this.around.hosts[i]!.state === "dead";
+  }
+
+  #check(i: number, node: ModelNode): void {
+    const { time, history } = this.around;
     const { ring } = node;
-    if (ring === undefined || !this.#isPromised) return;
+    this.around.separate &&= afterStep(this.around.separate, i, node);
+    if (ring === undefined || !this.isPromised) return;
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
       ring.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
@@ -203,7 +251,8 @@ export class ModelState implements NodeOutputs {
     if (body.type === "ringSave") {
       this.updateHost(to, { file: body.bytes });
       this.command(to, { type: "saved", count: body.count });
-    } else this.handle(to, body);
+    } else if (isMapInput(body)) this.map?.handle(to, body);
+    else this.handle(to, body);
     return to;
   }
 
@@ -213,7 +262,7 @@ export class ModelState implements NodeOutputs {
     const { version, value } = call;
     const isStored = value !== undefined && version === record?.version;
     if (isStored) around.record = { version: String(Number(version ?? 0) + 1), value };
-    if (isStored && value.includes('"seats":[]')) beginAnew(around.history);
+    if (isStored && value.includes('"seats":[]')) this.#beginAnew();
     const answer = isStored || value === undefined ? around.record : undefined;
     around.lateSwap = undefined;
     if (lateSwap !== undefined) this.serve(lateSwap);
@@ -230,7 +279,11 @@ export class ModelState implements NodeOutputs {
   get timer(): { readonly node: number; readonly at: number } {
     let timer = { node: 0, at: Infinity };
     for (const [node, { state, call }] of this.around.hosts.entries()) {
-      const at = Math.min(this.nodes[node]!.dueAt, call?.failsAt ?? Infinity);
+      const at = Math.min(
+        this.nodes[node]!.dueAt,
+        this.map?.dueAt(node) ?? Infinity,
+        call?.failsAt ?? Infinity,
+      );
       if (state === "running" && at < timer.at) timer = { node, at };
     }
     return timer;
@@ -271,7 +324,9 @@ export class ModelState implements NodeOutputs {
   notify(i: number, event: AgreementEvent): void {
     const { around, network } = this;
     const node = this.nodes[i]!;
-    if (this.#isPromised) this.properties.checkGrant(around.history, node, event);
+    this.map?.replicas[i]!.observe(event);
+    around.separate &&= afterEvent(around.separate, i, node, event);
+    if (this.isPromised) this.properties.checkGrant(around.history, node, event);
     if (event.type === "ringSave") network.send(DISK, i, event);
     else if (event.type === "arbiterCall") {
       this.updateHost(i, { call: { id: event.id, failsAt: around.time + CALL_LIMIT_MS } });
@@ -282,32 +337,46 @@ export class ModelState implements NodeOutputs {
       if (LOCKS.includes(key) && event.why !== "ineligible")
         network.send(i, i, commandOf(this.claim(i, key)));
     } else if (event.type === "listWanted") network.send(i, i, this.#listFor(i));
-    else if (event.type === "ringMemoryLost") this.#loseMemory(node);
+    else if (event.type === "ringMemoryLost") this.#loseMemory(node, event.cause);
   }
 
   /** Under `all`, each side acts. The only promise is that a whole network settles. */
-  get #isPromised(): boolean {
-    return isLeased(this.setting.rule) && !this.around.isVoid;
+  get isPromised(): boolean {
+    return isLeased(this.setting.rule) && !this.around.isVoid && this.around.separate === undefined;
   }
 
-  /** With an arbiter, leases and tokens are still promised. With quorums, nothing is. */
-  #loseMemory({ name, ring }: ModelNode): void {
+  /** With an arbiter, leases and tokens are still promised. */
+  #loseMemory({ name, ring }: ModelNode, cause: string): void {
     const { around } = this;
     const views = ring?.ledger === undefined ? [around.history.view] : viewsOf(ring.ledger);
     this.properties.reached.add("memory lost");
-    if (this.setting.rule === "arbiter") beginAnew(around.history);
-    else if (views.some((view) => !this.#remembers(view))) this.#loseQuorum();
-    else throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
+    if (around.separate !== undefined) return;
+    if (this.setting.rule === "arbiter") return this.#beginAnew();
+    // After `forceLeave`, a quorum of the remaining voters continues, even if others remember more.
+    const isForced = cause === "dismissed" && around.dismissed.length > 0;
+    if (!isForced && views.every((view) => this.#remembers(view)))
+      throw new Violation("no commit is lost", `${name} gives up a quorum that remembers`);
+    this.#loseQuorum(isForced);
+  }
+
+  #beginAnew(): void {
+    beginAnew(this.around.history);
+    this.map?.forget();
+  }
+
+  #areApart(one: number, other: number): boolean {
+    const { apart } = this.setting;
+    return apart !== undefined && apart.includes(one) !== apart.includes(other);
   }
 
   /**
-   * With discovery, the ring must still have one leader and one holder, and must continue from the
+   * With discovery, or after `forceLeave`, the ring must still have one leader and one holder, and must continue from the
    * latest commit if any living node has it.
    */
-  #loseQuorum(): void {
+  #loseQuorum(isForced = false): void {
     const { around, nodes, setting } = this;
     const { history } = around;
-    around.isVoid = setting.hasDiscovery !== true;
+    around.isVoid = setting.hasDiscovery !== true && !isForced;
     const isKept = nodes.some(({ ring }) => {
       return (
         ring?.lead === undefined && this.#ids.descends(ring?.ledger?.position.id ?? 0, history.tip)
@@ -317,6 +386,7 @@ export class ModelState implements NodeOutputs {
     history.coordinators.clear();
     if (around.isVoid || isKept || setting.losesNothing === true) return;
     Object.assign(history, emptyHistory());
+    this.map?.forget();
   }
 
   /** In the model, an address is a name. */

@@ -5,7 +5,9 @@
  * @module
  */
 import type { PeerId, SessionEnd } from "../../../core/kernel/index.ts";
+import type { Delta } from "../../../protocols/maps/crdt/index.ts";
 import type { NodeInput } from "./model-node.ts";
+import type { ReplicaInput } from "./model-replica.ts";
 
 /** Ends of links that are no nodes. */
 export const DISK = 5;
@@ -18,10 +20,22 @@ export interface ArbiterCall {
   readonly value: string | undefined;
 }
 
+export type CallKind = "add" | "latest" | "fill";
+
+export type MapInput =
+  | Exclude<ReplicaInput, { type: "update" }>
+  | { readonly type: "mapCall"; readonly kind: CallKind }
+  | { readonly type: "mapResume" }
+  | { readonly type: "mapSave"; readonly rows: Delta<unknown>; readonly changes: number };
+
 export interface InFlight {
   readonly from: number;
   readonly to: number;
-  readonly body: NodeInput | ArbiterCall | { type: "ringSave"; count: number; bytes: Uint8Array };
+  readonly body:
+    | NodeInput
+    | MapInput
+    | ArbiterCall
+    | { type: "ringSave"; count: number; bytes: Uint8Array };
 }
 
 export class Network {

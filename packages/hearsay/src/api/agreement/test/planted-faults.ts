@@ -13,7 +13,7 @@ import type { Scope } from "./search.ts";
 
 export interface PlantedFault {
   readonly name: string;
-  /** Below `src`. */
+  /** With its folder. */
   readonly file: string;
   readonly right: string;
   readonly wrong: string;
@@ -24,6 +24,9 @@ export interface PlantedFault {
 
 const THREE = { rule: "majority", nodes: 3 } as const;
 const PAIR = { rule: "arbiter", nodes: 2 } as const;
+const MAP = { ...THREE, hasMap: true } as const;
+const NEWCOMER = { ...MAP, nodes: 4, spares: 1, isFilled: true } as const;
+const APART: Scope = { ...THREE, isCold: true, apart: [0], faults: [["heal"]] };
 
 const LISTED = { ...THREE, hasDiscovery: true };
 
@@ -177,12 +180,85 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     scope: { ...PAIR, faults: [["release a"], ["kill a"]] },
     breaks: "no commit is lost",
   },
+  {
+    name: "a read does not wait for a commit",
+    file: "updates/leader.ts",
+    right: "  publish(step, tenure, records, calls);",
+    wrong:
+      "  if (records.length > 0) publish(step, tenure, records, calls); else for (const one of calls) step.effects.notify(one.outcome);",
+    scope: { ...MAP, faults: [["split a"]] },
+    breaks: "latest is never stale",
+  },
+  {
+    name: "a new leader decides before its first commit",
+    file: "updates/leader.ts",
+    right: "if (map.proven !== tenure)",
+    wrong: "if (false)",
+    scope: { ...MAP, faults: [["add"], ["split a"]] },
+    breaks: "latest is never stale",
+  },
+  {
+    name: "a deposed leader answers its last batch",
+    file: "updates/leader.ts",
+    right: "isCommitted ? outcome :",
+    wrong: "true ? outcome :",
+    scope: { ...MAP, faults: [["add"], ["split a"]] },
+    breaks: "no number is given twice",
+  },
+  {
+    name: "a newcomer is admitted without the last checkpoint",
+    file: "agreement/checkpoints.ts",
+    right: "kept === base || kept === next;",
+    wrong: "true;",
+    scope: { ...NEWCOMER, faults: [["join"], ["delay da"]] },
+    breaks: "no update is lost",
+  },
+  {
+    name: "a replica reports a checkpoint without fetching its rows",
+    file: "updates/committed-records.ts",
+    right: "return catchUp(step);",
+    wrong: ";",
+    scope: { ...NEWCOMER, faults: [["join"]] },
+    breaks: "no update is lost",
+  },
+  {
+    name: "a checkpoint does not wait for the snapshot",
+    file: "updates/committed-records.ts",
+    right: "map.savedChanges < map.noted.changes",
+    wrong: "false",
+    scope: { ...MAP, hasDisks: true, faults: [["fill"], ["restart"]] },
+    breaks: "no update is lost",
+  },
+  {
+    name: "forceLeave is forgotten if the member still counts as alive",
+    file: "agreement/cluster-state.ts",
+    right: "remember(this.dismissedAlive, name, now);",
+    wrong: ";",
+    scope: { ...THREE, faults: [["kill a"], ["kill b"], ["forceLeave"]] },
+    breaks: "a whole network settles",
+  },
+  {
+    name: "a ring gives up its history silently",
+    file: "agreement/roles.ts",
+    right: "if (hasActed) step.notify(",
+    wrong: "if (false) step.notify(",
+    scope: APART,
+    breaks: "a split brain is reported",
+  },
+  {
+    name: "the tokens of the other ring are ignored",
+    file: "agreement/roles.ts",
+    right: "step.ring.strangersFloor = step.ring.floor;",
+    wrong: ";",
+    scope: APART,
+    breaks: "tokens grow across rings",
+  },
 ];
 
 export async function plant({ file, right, wrong }: PlantedFault): Promise<Machine> {
   let count = 0;
   const transform = (code: string, id: string): string | undefined => {
-    if (!id.replaceAll("\\", "/").endsWith(`/protocols/locks/${file}`)) return undefined;
+    if (!id.replaceAll("\\", "/").endsWith(`/${file}`)) return undefined;
     count += code.split(right).length - 1;
     return code.replace(right, wrong);
   };

@@ -18,6 +18,11 @@ export type Property =
   | "one owner of a key"
   | "tokens grow"
   | "a tick runs once"
+  | "no number is given twice"
+  | "no update is lost"
+  | "latest is never stale"
+  | "a split brain is reported"
+  | "tokens grow across rings"
   | "it comes to rest"
   | "a whole network settles";
 
@@ -29,6 +34,11 @@ export type Milestone =
   | "view grows"
   | "view shrinks"
   | "tick runs"
+  | "number given"
+  | "deposed leader is asked"
+  | "checkpoint"
+  | "continues after forceLeave"
+  | "rings merge"
   | "memory lost";
 
 export class Violation extends Error {

@@ -23,7 +23,14 @@ const ANY_LISTED: FaultKind[] = [...NETWORK, ...MEMBERS, "release", "crash", "re
 const FAILOVER: Milestone[] = ["commit", "new coordinator", "grant moves", "view shrinks"];
 const REPLACEMENT: Milestone[] = [...FAILOVER, "view grows"];
 
+const UPDATES: Milestone[] = ["new coordinator", "number given"];
+const CHECKPOINTS: Milestone[] = [...UPDATES, "checkpoint"];
+const FORCED: Milestone[] = ["memory lost", "continues after forceLeave"];
+const MERGED: Milestone[] = ["memory lost", "rings merge"];
+
 const MAJORITY = { rule: "majority", nodes: 3 } as const;
+const MAP = { ...MAJORITY, hasMap: true } as const;
+const APART = { rule: "majority", isCold: true } as const;
 
 /** Each policy with each size, under each single fault. One node's clock is slow, and the coordinator is not the oldest. */
 const SINGLE: Scope[] = [3, 4, 5].flatMap((nodes) =>
@@ -166,11 +173,85 @@ export const GATE_SCOPES: readonly NamedScope[] = [
     REPLACEMENT,
   ),
   named({ rule: "all", nodes: 3, faults: [["split"], ["leave", "restart"], ["heal"]] }, []),
+  named(
+    { ...LISTED, hasMap: true, isFilled: true, faults: [["add"], ["crash a"], ["crash"]] },
+    CHECKPOINTS,
+  ),
+  named(
+    { ...LISTED, nodes: 2, hasMap: true, losesNothing: true, faults: [["add", "fill"], ["crash"]] },
+    CHECKPOINTS,
+  ),
+  named({ ...MAP, faults: [ANY] }, [...UPDATES, "deposed leader is asked"]),
+  named({ ...MAP, faults: [["add"], ["split", "restart", "leave"]] }, UPDATES),
+  named(
+    {
+      ...MAP,
+      nodes: 4,
+      spares: 1,
+      isFilled: true,
+      faults: [["join"], ["kill a", "leave a", "split a"]],
+    },
+    CHECKPOINTS,
+  ),
+  named({ ...MAP, hasDisks: true, faults: [["fill"], ["restart", "split a"]] }, CHECKPOINTS),
+  named(
+    {
+      ...MAP,
+      rule: "arbiter",
+      nodes: 2,
+      faults: [
+        ["add", "fill"],
+        ["cut", "restart", "leave"],
+      ],
+    },
+    CHECKPOINTS,
+  ),
+  named({ ...MAJORITY, faults: [["kill"], ["kill", "leave"], ["forceLeave"]] }, FORCED),
+  named({ ...MAP, nodes: 2, isFilled: true, faults: [["kill"], ["forceLeave"]] }, FORCED),
+  named({ ...MAJORITY, faults: [["mistake"], ["restart", "leave", "cut"]] }, FAILOVER),
+  named({ ...APART, nodes: 3, apart: [0], faults: [["heal"]] }, MERGED),
+  named({ ...APART, nodes: 4, apart: [1, 3], faults: [["heal"]] }, MERGED),
 ];
 
 export const NIGHTLY_SCOPES: readonly NamedScope[] = [
   named({ ...LISTED, faults: [ANY_LISTED, ANY_LISTED] }, RECOVERY),
   named({ ...LISTED, nodes: 4, spares: 1, faults: [["split"], ["join"], ["crash"]] }, RECOVERY),
+  named(
+    { ...LISTED, hasMap: true, faults: [["add", "fill"], ["crash"], ["crash", "split"]] },
+    CHECKPOINTS,
+  ),
+  named({ ...MAP, faults: [["add", "fill"], ANY] }, CHECKPOINTS),
+  named(
+    {
+      ...MAP,
+      hasDisks: true,
+      faults: [["fill"], ["restart a", "restart b", "stall b"], ["restart a", "kill a"]],
+    },
+    CHECKPOINTS,
+  ),
+  named(
+    {
+      ...MAP,
+      isFilled: true,
+      faults: [
+        ["restart", "split"],
+        ["heal", "kill", "leave"],
+      ],
+    },
+    CHECKPOINTS,
+  ),
+  named(
+    {
+      ...MAJORITY,
+      nodes: 4,
+      faults: [["kill a"], ["kill"], ["forceLeave"], ["split", "leave"]],
+    },
+    FORCED,
+  ),
+  named(
+    { ...APART, nodes: 4, apart: [0, 1], faults: [["heal"], ["reset", "restart", "leave"]] },
+    MERGED,
+  ),
   ...(["majority", "oldest", "none", 2, "arbiter"] as const).map((rule) =>
     named({ rule, nodes: 3, slow: "a", faults: [ANY, ANY] }, REPLACEMENT),
   ),
@@ -222,10 +303,24 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
 ];
 
 function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
-  const { rule, nodes, hasDiscovery, hasDisks, isCold, isAnyOrder, faults } = scope;
+  const {
+    rule,
+    nodes,
+    hasDiscovery,
+    hasDisks,
+    hasMap,
+    isFilled,
+    apart,
+    isCold,
+    isAnyOrder,
+    faults,
+  } = scope;
   const traits = [
     hasDiscovery && "discovery",
     hasDisks && "disks",
+    hasMap && "a map",
+    isFilled && "after a checkpoint",
+    apart && "bootstrapped apart",
     isCold && "from the founding",
     isAnyOrder && "any order",
   ];

@@ -14,6 +14,7 @@ import type { FaultKind } from "./faults.ts";
 import type { Machine, ModelNode } from "./model-node.ts";
 import { Violation } from "./properties.ts";
 import type { Milestone, Property } from "./properties.ts";
+import { checkMerged } from "./separate-rings.ts";
 import { isSettled, settledState } from "./settled-state.ts";
 import { ModelState } from "./model-state.ts";
 import type { Setting } from "./model-state.ts";
@@ -162,13 +163,15 @@ class Search {
   #isEnd(since: number, dueAt: number): boolean {
     const model = this.#model;
     const { rule } = this.#scope;
-    if (model.network.isWhole && isSettled(model)) return true;
+    if (model.network.isWhole && isSettled(model)) return this.#onSettled();
     if (dueAt <= since + FAULTY_MS) return false;
     const wanting = model.nodes.filter(
       ({ ring }) => ring?.wanted.isEligible && !ring.wanted.isClosing,
     );
     const isAble = wanting.length >= (typeof rule === "number" ? rule : 1);
-    const hasDead = model.around.hosts.some(({ state }) => state === "dead");
+    const hasDead = model.nodes.some(
+      (_, i) => model.isDead(i) && !model.around.dismissed.includes(i),
+    );
     const { hasDiscovery, hasDisks } = this.#scope;
     const recovers = hasDiscovery === true && hasDisks !== true && rule !== "none";
     if (!model.network.isWhole || (hasDead && !recovers) || !isAble) return true;
@@ -176,12 +179,22 @@ class Search {
     throw new Violation("a whole network settles", `not in ${SETTLING_MS} ms`);
   }
 
+  #onSettled(): true {
+    const { around, nodes, properties } = this.#model;
+    if (around.dismissed.length > 0) properties.reached.add("continues after forceLeave");
+    if (around.separate === undefined) return true;
+    if (around.separate.tokens.length > 1) properties.reached.add("rings merge");
+    checkMerged(around.separate, nodes);
+    around.separate = undefined;
+    return true;
+  }
+
   #isNew(progress: string): boolean {
-    const { nodes, network, around } = this.#model;
+    const { nodes, network, around, map } = this.#model;
     const machines = nodes.map(({ openings, ring, protocol }) => {
       return [openings, ring, protocol.cluster];
     });
-    const text = progress + textOf([machines, network, around]);
+    const text = progress + textOf([machines, network, around, map?.state]);
     const { size } = this.#seen;
     return this.#seen.add(createHash("sha256").update(text).digest("binary")).size > size;
   }
@@ -203,7 +216,10 @@ function progressOf(node: ModelNode | undefined): string {
 
 function textOf(value: unknown): string {
   if (typeof value !== "object" || value === null) return `${value as string},`;
-  if (value instanceof Uint8Array) return `${Buffer.from(value).toString("base64")},`;
+  if (value instanceof Uint8Array) {
+    const isLarge = value.length > 1024;
+    return `${(isLarge ? createHash("sha256").update(value).digest() : Buffer.from(value)).toString("base64")},`;
+  }
   let text = "(";
   const parts = Symbol.iterator in value ? (value as Iterable<unknown>) : Object.values(value);
   for (const part of parts) text += textOf(part);

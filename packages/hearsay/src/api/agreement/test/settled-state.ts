@@ -5,7 +5,7 @@
 import { NAMES, RING } from "./model-node.ts";
 import type { Machine } from "./model-node.ts";
 import { heldBy } from "./properties.ts";
-import { LOCKS, ModelState } from "./model-state.ts";
+import { ModelState } from "./model-state.ts";
 import type { Setting } from "./model-state.ts";
 
 /** The coordinator holds one lock, the youngest other member holds the second, and all members wait for both. */
@@ -25,20 +25,24 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
     settle();
   }
   const holders = [coordinator, all.findLast((i) => i !== coordinator) ?? coordinator];
-  for (const [k, key] of LOCKS.entries()) {
+  for (const [k, key] of model.locks.entries()) {
     const first = holders[k]!;
     for (const i of [first, ...all.filter((other) => other !== first)]) {
       model.command(i, model.claim(i, key));
       settle();
     }
   }
+  if (setting.isFilled === true) {
+    model.map?.handle(coordinator, { type: "mapCall", kind: "fill" });
+    settle();
+  }
   model.properties.reached.clear();
   return model;
 }
 
 /** All that have the ring open have a lease and the same committed ledger, which has all that they want. */
-export function isSettled({ nodes, network, around }: ModelState): boolean {
-  if (network.inFlight.length > 0) return false;
+export function isSettled({ nodes, network, around, map }: ModelState): boolean {
+  if (network.inFlight.length > 0 || map?.isSettled === false) return false;
   const open = nodes.filter(({ ring }) => ring !== undefined);
   const ledger = open.find(({ ring }) => ring?.lead !== undefined)?.ring?.ledger;
   if (ledger === undefined) return open.length === 0;

@@ -74,7 +74,7 @@ export interface Inheritance {
 /** The protocols below this one. Their state is only read. */
 export interface UpdatesParts {
   readonly name: string;
-  readonly agreement: AgreementProtocol;
+  readonly agreement: Pick<AgreementProtocol, "name" | "cluster" | "ring" | "mayAct">;
   readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs">;
 }
 
