@@ -76,3 +76,30 @@ test("presence, and a map with a policy of its own, are shared with an old node"
     expect(troubles).toEqual([]);
   });
 });
+
+test("old and new leaders serve each other's calls, and a new policy inherits the old node's numbers", async () => {
+  const cluster = new VirtualCluster({ seed: 3, makeNode });
+  const troubles: unknown[] = [];
+  await cluster.run(async () => {
+    const open = (node: HearsayNode, policy: "majority" | "oldest") => {
+      node.on("trouble", ({ error }) => troubles.push((error as { code?: string }).code));
+      return node.map<number>("own", { policy });
+    };
+    const old = await cluster.launch({ name: "old" });
+    const there = open(old, "majority");
+    expect(await there.add("key")).toBe(1);
+    const a = await cluster.launch({ name: "a", seeds: ["old"] });
+    const here = open(a, "majority");
+    expect([await here.add("key"), await here.update("key", (n = 0) => n + 1)]).toEqual([2, 3]);
+    await there.close();
+    const again = open(old, "majority");
+    expect([await again.add("key"), await again.latest("key")]).toEqual([4, 4]);
+    await here.close();
+    const next = open(await cluster.launch({ name: "b", seeds: ["old"] }), "oldest");
+    await next.ready();
+    expect(await again.add("key")).toBe(5);
+    const [, number] = await Promise.all([old.close(), next.add("key")]);
+    expect(number).toBe(6);
+  });
+  expect(troubles).not.toContain("ERR_MEMORY_LOST");
+});
