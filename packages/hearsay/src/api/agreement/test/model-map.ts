@@ -140,7 +140,7 @@ export class ModelMap implements ReplicaOutputs {
   forget(): void {
     this.#answers = NO_ANSWERS;
     for (const [i, { calls }] of this.#programs.entries()) {
-      this.#update(i, { calls: calls.map((call) => ({ ...call, floor: -1 })) });
+      this.#update(i, { calls: calls.map(({ id, kind }) => ({ id, kind, floor: -1 })) });
     }
   }
 
