@@ -1,5 +1,5 @@
 /**
- * One instance of the campaign's application, with default options and the global timers, as a user would write it.
+ * One instance of the campaign's application, with default options (except for the plan's policy) and the global timers, as a user would write it.
  * It records what it does and sees in the history.
  *
  * Virtual timers: the application runs on a simulated machine.
@@ -7,7 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promisify } from "node:util";
 import type { SessionData } from "express-session";
-import type { HearsayNode, Presence, ReplicatedMap, Topic } from "hearsay";
+import type { HearsayNode, Presence, ReplicatedMap, SingleRun, Topic } from "hearsay";
 import cron from "node-cron";
 import { createExpressSessionStore } from "../../entry/express-session.ts";
 import type { ExpressSessionStore } from "../../entry/express-session.ts";
@@ -153,17 +153,18 @@ export class Application {
   }
 
   #runJob(): void {
-    this.#node.single("worker", async ({ signal }) => {
+    const work = async ({ signal }: SingleRun): Promise<void> => {
       const run = { by: this.life, from: this.#now(), to: Infinity };
       this.#history.jobRuns.push(run);
       if (!signal.aborted) await new Promise((end) => signal.addEventListener("abort", end));
       await sleep(50);
       run.to = this.#now();
-    });
+    };
+    this.#node.single("worker", work, { policy: this.#history.plan.policy });
   }
 
   #scheduleTask(): void {
-    const coordinator = createCoordinator(this.#node);
+    const coordinator = createCoordinator(this.#node, { policy: this.#history.plan.policy });
     const ticks = new Map<string, Tick>();
     const shouldRun = async (slot: string, ttlMs: number): Promise<boolean> => {
       const tick: Tick = { by: this.life, slot, askedAt: this.#now() };
@@ -243,6 +244,7 @@ export class Application {
       call.error = String(error);
     }
     if (this.#isAlive) call.returnedAt = this.#now();
+    call.callsBeforeReturn = this.#history.sessionCalls.length;
     return call;
   }
 

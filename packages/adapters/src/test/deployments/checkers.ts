@@ -20,10 +20,13 @@ export const CHECKERS = {
   "logins hold": loginsHold,
   "logouts hold": logoutsHold,
   "sessions resume": sessionsResume,
+  "losses are reported": lossesAreReported,
   "no failed call": noFailedCall,
 } satisfies Record<string, Checker>;
 
 export type CheckerName = keyof typeof CHECKERS;
+
+const LOSSES = new Set(["ERR_MEMORY_LOST", "ERR_SEPARATED"]);
 
 const ms = (time: number): string => `${Math.round(time)} ms`;
 const named = (key: string, version: number): string => {
@@ -173,7 +176,7 @@ function* noTickTwice(history: History): Iterable<string> {
   }
 }
 
-/** A tick for which an instance stays runs, unless an instance that may have been chosen is killed before its answer. */
+/** A tick for which an instance stays runs, unless its skip is reported, or an instance that may have been chosen is killed before its answer. */
 function* noTickLost({ ticks }: History): Iterable<string> {
   for (const slot of new Set(ticks.map((tick) => tick.slot))) {
     const asked = ticks.filter((tick) => tick.slot === slot);
@@ -183,7 +186,10 @@ function* noTickLost({ ticks }: History): Iterable<string> {
     const stayed = asked.find(
       ({ by, answeredAt = Infinity }) => answeredAt <= by.process.stoppingAt,
     );
-    if (stayed)
+    const isReported = stayed?.by.troubles.some(({ code, at }) => {
+      return code === "ERR_TICK_SKIPPED" && at >= stayed.askedAt;
+    });
+    if (stayed && !isReported)
       yield `${slot} ran nowhere, though ${stayed.by.name} asked at ${ms(stayed.askedAt)}`;
   }
 }
@@ -196,21 +202,39 @@ const hasSucceeded = (call: SessionCall): boolean => {
 function before(calls: readonly SessionCall[], action: string, read: SessionCall) {
   return calls.find((call) => {
     const isSame = call.id === read.id && call.action === action;
-    return isSame && hasSucceeded(call) && call.returnedAt! <= read.calledAt;
+    return isSame && hasSucceeded(call) && call.callsBeforeReturn! <= calls.indexOf(read);
   });
+}
+
+/** The reads that have not found a session between its login and its logout. */
+function* lostLogins(history: History): Iterable<{ login: SessionCall; read: SessionCall }> {
+  const calls = history.sessionCalls;
+  for (const read of calls.filter((call) => hasSucceeded(call) && call.isFound === false)) {
+    const login = before(calls, "login", read);
+    if (login === undefined) continue;
+    const isLoggedOut = calls.some(({ id, action, calledAt }) => {
+      return id === read.id && action === "logout" && calledAt <= read.returnedAt!;
+    });
+    if (!isLoggedOut) yield { login, read };
+  }
 }
 
 /** A login is known everywhere until its logout, as long as an instance serves. */
 function* loginsHold(history: History): Iterable<string> {
-  const calls = history.sessionCalls;
-  for (const read of calls.filter((call) => hasSucceeded(call) && call.isFound === false)) {
-    const login = before(calls, "login", read);
-    if (login === undefined || !history.isContinuous(login.calledAt, read.returnedAt)) continue;
-    const isLoggedOut = calls.some(({ id, action, calledAt }) => {
-      return id === read.id && action === "logout" && calledAt <= read.returnedAt!;
-    });
-    if (isLoggedOut) continue;
+  for (const { login, read } of lostLogins(history)) {
+    if (!history.isContinuous(login.calledAt, read.returnedAt)) continue;
     yield `${read.by.name} lacks session ${read.id} at ${ms(read.calledAt)}, which was saved at ${ms(login.returnedAt!)}`;
+  }
+}
+
+/** A lost login is reported, unless all instances that knew of the session store have exited. */
+function* lossesAreReported(history: History): Iterable<string> {
+  const reports = history.lives.flatMap(({ troubles }) => troubles);
+  for (const { login, read } of lostLogins(history)) {
+    const [from, to] = [login.calledAt, read.returnedAt!];
+    if (!history.isWitnessed(from, to)) continue;
+    const isReported = reports.some(({ code, at }) => LOSSES.has(code) && from <= at && at <= to);
+    if (!isReported) yield `session ${read.id} was lost before ${ms(to)} without a report`;
   }
 }
 

@@ -14,7 +14,15 @@ import { runDeployment } from "./trial.ts";
 type Plant = (node: HearsayNode, cluster: VirtualCluster) => void;
 type Method = (...args: never[]) => unknown;
 
-const PLAN: Plan = { kind: "rolling", end: "close", size: 2, start: "slowly", discovery: "prompt" };
+const PLAN: Plan = {
+  kind: "rolling",
+  end: "close",
+  size: 2,
+  start: "slowly",
+  discovery: "prompt",
+  reportsExits: true,
+  policy: "all",
+};
 
 /** Replaces a method by a function that gets the real method first. */
 function replace<T extends Record<K, Method>, K extends keyof T>(
@@ -108,6 +116,10 @@ const BUGS: Record<CheckerName, [bug: string, plant: Plant]> = {
   "no tick lost": ["once() is always false", everyTickIs(false)],
   "logins hold": [
     "updates are not stored",
+    inSessions((map) => replace(map, "update", async () => {})),
+  ],
+  "losses are reported": [
+    "updates are dropped silently",
     inSessions((map) => replace(map, "update", async () => {})),
   ],
   "logouts hold": [

@@ -20,6 +20,8 @@ export interface SessionCall {
   readonly id: string;
   readonly calledAt: number;
   returnedAt?: number;
+  /** Orders calls within one virtual instant. */
+  callsBeforeReturn?: number;
   isFound?: boolean;
   error?: string;
 }
@@ -105,6 +107,15 @@ export class History {
     const ends = this.lives.map(({ process }) => process.stoppingAt);
     const moments = [from, ...ends.filter((at) => from < at && at <= to && at < Infinity)];
     return moments.every((at) => this.lives.some((life) => life.serves(at)));
+  }
+
+  /** Whether every instance that exited between two times left a running one behind that had joined the cluster. */
+  isWitnessed(from: number, to: number): boolean {
+    const exits = this.lives.map(({ process }) => process.exitedAt);
+    return exits.every((at) => {
+      const outlives = (life: Life) => life.mapReadyAt < at && at < life.process.stoppingAt;
+      return at < from || at > to || this.lives.some(outlives);
+    });
   }
 }
 

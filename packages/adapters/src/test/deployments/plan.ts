@@ -40,6 +40,9 @@ export interface Cell {
 export interface Plan extends Cell {
   readonly start: (typeof STARTS)[number];
   readonly discovery: (typeof DISCOVERIES)[number];
+  readonly reportsExits: boolean;
+  /** Of the job and the scheduled task. */
+  readonly policy: "all" | "majority";
 }
 
 function cellsOf(kinds: readonly Cell["kind"][], sizes: readonly number[]): Cell[] {
@@ -57,8 +60,6 @@ export const ROUND = SMALL_CELLS.length;
 /** One seed of so many runs a large cell instead. It has no factor in common with `ROUND`, so no small cell is starved. */
 export const LARGE_EVERY = 499;
 
-export const isLarge = (cell: Cell): boolean => cell.size > 5 || cell.kind === "scaling 3→20→3";
-
 function cellOf(seed: number): Cell {
   if (seed % LARGE_EVERY !== 0) return SMALL_CELLS.at((seed - 1) % ROUND)!;
   // 4 has no factor in common with the number of large cells, so all get their turn.
@@ -68,9 +69,15 @@ function cellOf(seed: number): Cell {
 export function planOf(seed: number, { kind, end, size } = cellOf(seed)): Plan {
   const rng = rngOfSeed(seed);
   const start = STARTS[rng.below(STARTS.length)]!;
-  return { kind, end, size, start, discovery: DISCOVERIES[rng.below(DISCOVERIES.length)]! };
+  const discovery = DISCOVERIES[rng.below(DISCOVERIES.length)]!;
+  const reportsExits = rng.below(3) > 0;
+  // Without reports of exits, an explicit majority waits for an operator after SIGKILL.
+  const policy = rng.below(2) === 0 && (reportsExits || end !== "sigkill") ? "majority" : "all";
+  return { kind, end, size, start, discovery, reportsExits, policy };
 }
 
-export function describePlan({ kind, size, end, start, discovery }: Plan): string {
-  return `${kind} of ${size} by ${end}, starting ${start}, with ${discovery} discovery`;
+export function describePlan(plan: Plan): string {
+  const { kind, size, end, start, discovery, reportsExits, policy } = plan;
+  const platform = `${discovery} discovery that reports ${reportsExits ? "" : "no "}exits`;
+  return `${kind} of ${size} by ${end}, starting ${start}, with ${platform}, policy ${policy}`;
 }

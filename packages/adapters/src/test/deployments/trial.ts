@@ -35,8 +35,13 @@ export async function runDeployment(
     applications.push(application);
     return application.start();
   };
-  const { end, start: pace, discovery } = plan;
-  const deployment = new VirtualDeployment(cluster, start, { end, start: pace, discovery });
+  const { end, start: pace, discovery, reportsExits } = plan;
+  const deployment = new VirtualDeployment(cluster, start, {
+    end,
+    start: pace,
+    discovery,
+    reportsExits,
+  });
 
   const check = async (): Promise<Report["violations"]> => {
     const survivors = applications.filter(({ life }) => life.survives);
