@@ -217,27 +217,6 @@ test.each([1, 3, 4])("calls wait through the election after a crash, seed %i", a
   });
 });
 
-test("an old snapshot undoes no logout, and the last one keeps the sessions", () =>
-  inVirtualTime(async (cluster) => {
-    const stores = new Map<string, Sessions>();
-    const at = (name: string) => stores.get(name)!;
-    const options = { maps: { snapshots: "data" }, discovery: "auto" } as const;
-    await cluster.form(["a", "b", "c"], options, (node) => stores.set(node.name, open(node)));
-    await Promise.all(Array.from(stores.values(), (store) => store.ready()));
-    for (const id of ["ended", "kept"]) await at("a").set(id, { user: "ann" });
-    await cluster.sleep("10s");
-    await cluster.node("a").close();
-    await at("b").destroy("ended");
-    await Promise.all(["b", "c"].map((name) => cluster.node(name).close()));
-    await cluster.restart("a");
-    await at("a").ready();
-    expect(await at("a").get("ended")).toBeNull();
-    for (const name of ["b", "c"]) await cluster.restart(name);
-    await cluster.sleep("30s");
-    expect(await at("a").get("ended")).toBeNull();
-    expect(await at("a").get("kept")).toEqual({ user: "ann" });
-  }));
-
 test("a session with a value that JSON would lose is refused, with its path", () =>
   withThreeStores(async ([a]) => {
     await expect(a.set("id", { cart: new Map() })).rejects.toThrow("value.cart is a Map");

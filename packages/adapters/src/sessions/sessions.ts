@@ -67,7 +67,7 @@ export class Sessions {
     this.#map = program.node.map(store, { policy });
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
-    // An instance that others outlive deletes its snapshot: if it started first, it would accept sessions that have ended since.
+    // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
     this.close = endWithNode(program, store, () => this.#map.close());
   }
 

@@ -33,6 +33,8 @@ const WRITE_BYTES = 1 << 18;
 
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
+  /** A lock keeps other processes out. */
+  readonly isExclusive: boolean = true;
   readonly #lock: DirectoryLock | PipeLock;
   readonly #foldsCase: boolean;
   #writes = 0;

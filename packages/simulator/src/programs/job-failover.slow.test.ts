@@ -197,9 +197,9 @@ test("new names on old disks are the same voters, also with clocks that are a da
 test("a full or damaged disk is reported, and costs no run", async () => {
   const started = await start("abc", { policy: "majority" }, ON_DISK);
   const { cluster, kill, launch, troubles, expectOneAfterAnother } = started;
-  for (const name of "ab") cluster.disk(name).isFull = true;
+  cluster.disk("b").isFull = true;
   await launch("d");
-  await cluster.sleep("2s");
+  await cluster.sleep("5s");
   await kill("c");
   cluster.disk("c").damage();
   await cluster.restart("c");

@@ -101,6 +101,7 @@ export class VirtualDisk {
   directory(name: string, user: DiskUser): SnapshotStore {
     const prefix = `${name}/`;
     return {
+      isExclusive: true,
       maps: () => {
         return this.#access(user, [], () => {
           const own = this.files.filter((path) => path.startsWith(prefix));

@@ -141,9 +141,9 @@ export class Group {
     return (state && this.#groups.host.running?.agreement.haltOf(state)) ?? NOT_READY;
   }
 
-  /** The coordinator that this node follows; after `close`, the last one that was announced. */
+  /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
   get coordinator(): string | undefined {
-    if (!this.isClosed) return this.state?.coordinator;
+    if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.coordinator;
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
   }
 

@@ -19,7 +19,8 @@ import { ArbiterClient } from "./arbiter-client.ts";
 import { Group } from "./group.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { SkipReason } from "./skipped-ticks.ts";
-import { VoterFile } from "./voter-file.ts";
+import { VoterFiles } from "./voter-file.ts";
+import type { VoterFile } from "./voter-file.ts";
 
 /** Kept until the machine has left the ring. */
 interface Entry {
@@ -53,7 +54,7 @@ export class Groups implements Subsystem {
   readonly readiness: Readiness;
   /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
   isLeaving = false;
-  readonly #store: SnapshotStore | undefined;
+  readonly #files: VoterFiles;
   readonly #leaseMs: number;
   readonly #entries = new Map<string, Entry>();
   readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
@@ -75,7 +76,7 @@ export class Groups implements Subsystem {
     this.host = host;
     this.clock = clock;
     this.readiness = readiness;
-    this.#store = store;
+    this.#files = new VoterFiles(store, clock, (error) => host.trouble(error));
     this.#leaseMs = leaseMs;
   }
 
@@ -105,16 +106,12 @@ export class Groups implements Subsystem {
     isDormant: boolean = options.rule === "all",
   ): Group {
     const { host, clock } = this;
-    const store = this.#store;
     const { rule, policy } = options;
     this.#sweep();
     const before = this.#entries.get(name);
     const trouble = (error: Error): void => host.trouble(error);
-    const isStandby = options.locks === "standby";
-    const hasVotes = store !== undefined && rule !== "all" && rule !== "arbiter" && !isStandby;
-    const file = hasVotes
-      ? (before?.file ?? new VoterFile(name, store, clock, trouble))
-      : undefined;
+    const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
+    const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const given = typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
     const arbiter =
       given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
@@ -213,8 +210,11 @@ export class Groups implements Subsystem {
     if (entry === undefined) return;
     switch (event.type) {
       case "ringSave": {
-        const saved = (): void => this.command({ type: "saved", ring, count: event.count });
-        return entry.file?.write(event.bytes, saved);
+        return entry.file?.write(event.bytes, {
+          saved: () => this.command({ type: "saved", ring, count: event.count }),
+          failed: () => this.command({ type: "saveFailed", ring }),
+          found: (bytes) => this.command({ type: "restore", ring, bytes }),
+        });
       }
       case "arbiterCall":
         return entry.arbiter?.call(event, (answer) => {

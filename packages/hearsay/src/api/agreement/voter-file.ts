@@ -1,9 +1,9 @@
 /**
  * The file in which a voter keeps its votes and its ledger, beside the snapshots of maps: `state`, then its CRC-32.
  *
- * An outdated file is worse than none, because others would trust a voter that has forgotten its
- * votes. So if a write fails, the file is deleted. If that fails too, the node stays silent in this
- * ring until the disk works again.
+ * A failed write is retried, and the node does not vote until it succeeds. So the file always has all that the node has promised.
+ * A write never replaces a state that this process has not read: it belongs to an earlier process, or to one that shares the store.
+ * @see docs/decisions/0062-votes-need-an-exclusive-store.md
  * @module
  */
 import { crc32, encodeUtf8 } from "../../core/codec/index.ts";
@@ -12,9 +12,43 @@ import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
+/** `failed` follows each attempt that fails. Then one of the other two ends the write. */
+export interface WriteOutcomes {
+  saved(): void;
+  failed(): void;
+  /** Nothing was written: the file was unreadable at first, and has this state of an earlier process. */
+  found(state: Uint8Array): void;
+}
+
 const CHECKSUM_BYTES = 4;
 /** Soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
+
+/** Decides whether the votes of a node go into its snapshot store. */
+export class VoterFiles {
+  readonly #store: SnapshotStore | undefined;
+  readonly #clock: Clock;
+  readonly #trouble: (error: Error) => void;
+  #hasReported = false;
+
+  constructor(store: SnapshotStore | undefined, clock: Clock, trouble: (error: Error) => void) {
+    this.#store = store;
+    this.#clock = clock;
+    this.#trouble = trouble;
+  }
+
+  /** `undefined` if the votes stay in memory. */
+  open(ring: string): VoterFile | undefined {
+    const store = this.#store;
+    if (store?.isExclusive === true) return new VoterFile(ring, store, this.#clock, this.#trouble);
+    if (store === undefined || store.isExclusive === false || this.#hasReported) return undefined;
+    this.#hasReported = true;
+    const message = `this node keeps its votes in ring ${ring} and all other rings in memory, because other nodes may share its snapshot store. A crash of most nodes can then lose the latest updates. Give the store the property isExclusive: true if only this node uses it, or false if it is shared`;
+    const error = new HearsayError("ERR_SNAPSHOT", message, { option: "maps.snapshots" });
+    void Promise.resolve().then(() => this.#trouble(error));
+    return undefined;
+  }
+}
 
 export class VoterFile {
   readonly #ring: string;
@@ -22,6 +56,13 @@ export class VoterFile {
   readonly #store: SnapshotStore;
   readonly #clock: Clock;
   readonly #trouble: (error: Error) => void;
+  /** The state that this process has last read or written; `undefined` until the file could be read. */
+  #known: { readonly state: Uint8Array | undefined } | undefined;
+  /** The state of the latest write, which may have reached the file although it has failed. */
+  #attempted: Uint8Array | undefined;
+  /** Accesses run one after the other. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #writes = 0;
   #isFailing = false;
   #isOver = false;
   #cancel: () => void = noop;
@@ -37,31 +78,29 @@ export class VoterFile {
     this.#trouble = trouble;
   }
 
-  /** `undefined` if there is no intact file. The node then takes part as a new voter. */
-  async read(): Promise<Uint8Array | undefined> {
-    try {
-      // A crash during a write can leave only the previous file, which then has all that was promised.
-      const bytes =
-        (await this.#store.read(this.#name)) ?? (await this.#store.readPrevious?.(this.#name));
-      if (bytes === undefined) return undefined;
-      const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
-      const isIntact = trailerOf(state).every((byte, i) => bytes[state.length + i] === byte);
-      if (isIntact) return state;
-      this.#report("is damaged", undefined);
-    } catch (error) {
-      this.#report("cannot be read", error);
-    }
-    return undefined;
+  /** `undefined` if there is no intact file, or it is unreadable at present. */
+  read(): Promise<Uint8Array | undefined> {
+    return this.#enqueue(async () => {
+      try {
+        this.#known ??= { state: await this.#load() };
+      } catch (error) {
+        this.#failed("read", error);
+      }
+      return this.#known?.state;
+    });
   }
 
-  /** Calls back when the disk has this state, or no state at all. */
-  write(state: Uint8Array, done: () => void): void {
-    void this.#write(state).then((isDone) => {
-      if (this.#isOver) return;
-      if (isDone) return done();
-      this.#cancel = this.#clock.wake(later(this.#clock.now(), RETRY_MS), () =>
-        this.write(state, done),
-      );
+  /** Replaces an earlier write that is still being retried. */
+  write(state: Uint8Array, outcomes: WriteOutcomes): void {
+    const number = ++this.#writes;
+    this.#cancel();
+    void this.#enqueue(() => this.#write(state)).then((outcome) => {
+      if (this.#isOver || number !== this.#writes) return;
+      if (outcome === "saved") return outcomes.saved();
+      if (outcome !== "failed") return outcomes.found(outcome);
+      const retryAt = later(this.#clock.now(), RETRY_MS);
+      this.#cancel = this.#clock.wake(retryAt, () => this.write(state, outcomes));
+      outcomes.failed();
     });
   }
 
@@ -70,28 +109,71 @@ export class VoterFile {
     this.#cancel();
   }
 
-  async #write(state: Uint8Array): Promise<boolean> {
-    try {
-      await this.#store.write(this.#name, [state, trailerOf(state)]);
-      this.#isFailing = false;
-      return true;
-    } catch (error) {
-      if (!this.#isFailing) this.#report("cannot be written", error);
-      this.#isFailing = true;
-    }
-    try {
-      await this.#store.delete?.(this.#name);
-      return (await this.#store.read(this.#name)) === undefined;
-    } catch {
-      return false;
-    }
+  /** `access` never rejects. */
+  #enqueue<T>(access: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(access);
+    this.#queue = done;
+    return done;
   }
 
-  #report(what: string, cause: unknown): void {
-    const why = cause === undefined ? "" : ` (${describeThrown(cause).message})`;
-    const message = `the file with this node's votes in ring ${this.#ring} ${what}${why}. Check the disk: without the file, a restart costs the ring a vote; and while an old file cannot be deleted, this node does not vote`;
+  /** Returns the state of an earlier process, if it finds one. */
+  async #write(state: Uint8Array): Promise<"saved" | "failed" | Uint8Array> {
+    try {
+      const stored = await this.#load();
+      if (this.#known === undefined) {
+        this.#known = { state: stored };
+        if (stored !== undefined) return stored;
+      }
+      const own = [this.#known.state, this.#attempted];
+      if (stored !== undefined && !own.some((one) => isSame(one, stored))) {
+        throw new Error(
+          "another process has replaced it; give each process a directory or store of its own",
+        );
+      }
+      if (this.#isOver) return "failed";
+      this.#known = { state: stored };
+      this.#attempted = state;
+      await this.#store.write(this.#name, [state, trailerOf(state)]);
+    } catch (error) {
+      this.#failed("written", error);
+      return "failed";
+    }
+    this.#known = { state };
+    this.#isFailing = false;
+    return "saved";
+  }
+
+  /** `undefined` if there is no intact file. */
+  async #load(): Promise<Uint8Array | undefined> {
+    // A crash during a write can leave only the previous file, which then has all that was promised.
+    const bytes =
+      (await this.#store.read(this.#name)) ?? (await this.#store.readPrevious?.(this.#name));
+    if (bytes === undefined) return undefined;
+    const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
+    if (isSame(trailerOf(state), bytes.subarray(state.length))) return state;
+    if (this.#known === undefined)
+      this.#report("is damaged, so this node takes part as a new voter. Check the disk");
+    return undefined;
+  }
+
+  #failed(act: "read" | "written", cause: unknown): void {
+    if (this.#isFailing) return;
+    this.#isFailing = true;
+    const why = describeThrown(cause).message;
+    const then = "This node does not vote until the disk works again, and retries every second";
+    this.#report(`cannot be ${act} (${why}). ${then}`, cause);
+  }
+
+  #report(what: string, cause?: unknown): void {
+    const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
     if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
+}
+
+function isSame(one: Uint8Array | undefined, other: Uint8Array): boolean {
+  if (one?.length !== other.length) return false;
+  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false;
+  return true;
 }
 
 function checksumOf(bytes: Uint8Array): number {

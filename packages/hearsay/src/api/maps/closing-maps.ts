@@ -1,25 +1,26 @@
 /**
- * Hands maps over to another replica, when the program closes a map or the node shuts down.
+ * Hands maps over to another replica: when the program closes a map, the node shuts down, or another node needs this node's snapshot.
  *
  *     close ──▶ hand-over ─┬─ a replica that stays has everything ──▶ delete the snapshot ─┬─▶ close the store
  *                          └─ no replica has confirmed ─────────────▶ write the snapshot ──┘
  *
- * A program that opens the map again meanwhile gets the same store.
+ * A snapshot that belongs to a ledger is always written. A program that opens the map again meanwhile gets the same store.
  * @see protocols/maps/anti-entropy/hand-overs.ts
  * @module
  */
-import { DAY_MS, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
-import type { HearsayError, WaitDeadline } from "../../core/kernel/index.ts";
-import { mutationOf } from "../../protocols/maps/replication/index.ts";
+import { DAY_MS, HearsayError, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { WaitDeadline } from "../../core/kernel/index.ts";
+import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { FIRST_JOIN_MS } from "../rings/readiness.ts";
 import { noSuccessorError, untransferredPart } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
+import type { Snapshots } from "./snapshots.ts";
 import { WorkSlices } from "./work-slices.ts";
 import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
-  readonly host: NodeMapHost;
+  readonly host: NodeMapHost<Snapshots>;
   readonly trouble: (error: HearsayError) => void;
 }
 
@@ -75,13 +76,42 @@ export class ClosingMaps {
     return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
   }
 
-  /** Writes that still wait for copies at the end reject with `closed`. */
-  close(store: string, closed: Error, { keepSnapshot }: CloseOptions): Promise<void> {
-    const done = this.#close(store, closed, keepSnapshot).finally(() =>
-      this.#inFlight.delete(done),
-    );
+  /** `remove` takes the map from the program. Writes that still wait for copies at the end reject with the error that it returns. */
+  close(store: string, remove: () => Error, { keepSnapshot }: CloseOptions): Promise<void> {
+    const { snapshots } = this.#ports.host;
+    if (keepSnapshot === false) snapshots?.discardLedger(store);
+    const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
+    const done = this.#close(store, remove(), isKept).finally(() => this.#inFlight.delete(done));
     this.#inFlight.add(done);
     return done;
+  }
+
+  /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
+  async start(): Promise<void> {
+    const { host } = this.#ports;
+    if (host.snapshots?.isExclusive !== true) return;
+    host.command({ type: "saved", stores: undefined });
+    const stores = (await host.snapshots.maps()) ?? [];
+    host.command({ type: "saved", stores });
+  }
+
+  /**
+   * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
+   * `settle` gets the outcome of the opening if the program opens the map meanwhile.
+   */
+  lend(store: string, settle: (error?: Error) => void): void {
+    const { host } = this.#ports;
+    const read = readStoreName(store);
+    if (this.#handing.has(store) || host.store(store) !== undefined) return;
+    if (read === undefined || this.#isNodeEnding) return host.command({ type: "close", store });
+    const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
+    this.#handing.set(store, closed);
+    this.#hosted.open(read.name, read.kind, (error) => {
+      if (this.#handing.get(store) !== closed) return settle(error);
+      this.#handing.delete(store);
+      if (error === undefined) void this.close(store, () => closed, { keepSnapshot: true });
+      else void this.drop(store, closed, true);
+    });
   }
 
   /** Closes a store at once. */

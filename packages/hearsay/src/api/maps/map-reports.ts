@@ -113,6 +113,10 @@ export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0
     const message = `${quoted} is incomplete because this node had no room for all of it. Delete keys, or raise maps.maxBytes, maps.maxMapBytes or maps.limits.maxEntries`;
     return new HearsayError("ERR_QUEUE_FULL", message);
   }
+  if (gap === "unread") {
+    const message = `${quoted} may be incomplete because a member cannot read its snapshot, and no member has a complete copy. That member reports the cause with ERR_SNAPSHOT. Missing keys arrive when the snapshot becomes readable`;
+    return new HearsayError("ERR_SNAPSHOT", message);
+  }
   const what = lostRows > 0 ? `is ready without about ${lostRows} keys` : "may be incomplete";
   const why =
     gap === "lost"

@@ -186,6 +186,7 @@ export class Maps implements Subsystem {
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
+    void this.#closing.start();
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }
@@ -211,6 +212,10 @@ export class Maps implements Subsystem {
         return true;
       case "storeUnknown":
         this.#heardOf(event.store);
+        return true;
+      case "storeSought":
+        if (this.#open.has(event.store)) return true;
+        this.#closing.lend(event.store, (error) => this.#settle(event.store, error));
         return true;
       case "storesListed":
         this.#listed.resolve();
@@ -353,7 +358,8 @@ export class Maps implements Subsystem {
       store: () => host.store(store),
       holders: () => host.replicasOf(store),
       ready: (options) => open().ready.wait(options),
-      close: (options: CloseOptions) => this.#closing.close(store, this.#remove(open()), options),
+      close: (options: CloseOptions) =>
+        this.#closing.close(store, () => this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
       buffer,

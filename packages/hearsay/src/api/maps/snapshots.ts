@@ -29,6 +29,11 @@ export interface SnapshotsPorts {
   readonly trouble: (error: HearsayError) => void;
   readonly wallMs: () => number;
   readonly crc32: Crc32 | undefined;
+  /** The ledgers of maps with a policy, which the same disk keeps. @default there are none */
+  readonly ledgers?: {
+    isKept(map: string): boolean;
+    discard(map: string): void;
+  };
   /** Starts a timer, and returns the function that cancels it. @default reads have no time limit */
   readonly after?: (ms: number, callback: () => void) => () => void;
 }
@@ -87,6 +92,21 @@ export class Snapshots implements MapSnapshots {
       this.#failed(ALL, "read", error);
       return undefined;
     }
+  }
+
+  /** Whether only this node uses the store. */
+  get isExclusive(): boolean {
+    return this.#ports.store.isExclusive === true;
+  }
+
+  /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
+  isNeeded(map: string): boolean {
+    return this.#ports.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
+  }
+
+  /** The snapshot of a closing map will be deleted, so its ledger must go too. */
+  discardLedger(map: string): void {
+    this.#ports.ledgers?.discard(map);
   }
 
   /** The node has written its last snapshot. */

@@ -76,7 +76,8 @@ export interface ClearOptions extends KeyOptions, WriteOptions {}
 export interface CloseOptions {
   /**
    * Whether the snapshot stays on this node's disk. `false` deletes it in any case. @default it stays
-   * unless another node confirms that it holds the map and has the latest writes
+   * if the map has a policy with votes on this disk, or the snapshot store is shared; otherwise it is
+   * deleted once another node confirms that it holds the map and has the latest writes
    */
   readonly keepSnapshot?: boolean;
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { later } from "../../core/kernel/index.ts";
+import { MAP_RING_PREFIX } from "../../protocols/locks/agreement/index.ts";
 import { NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import type { MapNode, SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Ports } from "../host/clock.ts";
@@ -37,8 +38,17 @@ export function makeMapHost(
     isJoining: () => host.firstJoin() !== undefined,
   };
   const trouble = (error: Error): void => host.trouble(error);
+  const ledgers = {
+    isKept: (map: string): boolean =>
+      host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsLedger === true,
+    discard: (map: string): void => {
+      const { driver, agreement } = host.running ?? {};
+      const command = { type: "discard", ring: MAP_RING_PREFIX + map };
+      if (agreement !== undefined) driver?.command(agreement.name, command);
+    },
+  };
   return new NodeMapHost(
     node,
-    store && new Snapshots({ store, trouble, crc32, wallMs, after: node.after }),
+    store && new Snapshots({ store, trouble, crc32, wallMs, ledgers, after: node.after }),
   );
 }

@@ -44,7 +44,7 @@ import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import { restoreVoter, saveVoter } from "./voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
-import type { AgreementMessage, NoticeWave } from "./wire.ts";
+import type { AgreementMessage, NoticeWave, RingMessage } from "./wire.ts";
 
 export interface AgreementParts {
   readonly name: string;
@@ -187,6 +187,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (message.type === "notice") return this.#onNotice(peer, message, context);
     if (message.type === "announce") this.cluster.onAnnouncement(from, message);
     const ring = this.rings.get(message.ring);
+    if (ring?.disk.isFailing === true) return this.#abstain(ring, peer, message, context);
     if (ring !== undefined && !ring.hasLeft)
       return this.#step(ring, context, (step) => onRingMessage(step, from, message));
     if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
@@ -198,12 +199,24 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
   }
 
+  /** Answers like a node that has not opened the ring yet: it neither votes nor blocks an election. */
+  #abstain(ring: RingState, peer: PeerId, message: RingMessage, { now, effects }: Context): void {
+    if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
+    const isCanvass = message.type === "canvass";
+    // Without this node's ledger, the candidate would bootstrap a second ring.
+    if (isCanvass && message.position.lineage === 0 && ring.ledger !== undefined) return;
+    const attempt = isCanvass ? message.attempt : 0;
+    const status = closedStatus(ring.name, attempt, this.cluster, this.#timing, now);
+    effects.post(peer, { ...status, isStarting: true });
+  }
+
   #onNotice(peer: PeerId, wave: NoticeWave, context: Context): void {
     const { notice } = wave;
     const { ring, rule } = notice;
     this.notices.passOn(peer, wave, context);
     const isLatest = this.cluster.takeNotice(notice);
     const state = this.rings.get(ring);
+    if (state?.disk.isFailing === true) return;
     if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
     else if (isLatest) context.effects.notify<AgreementEvent>({ type: "ringAsked", ring, rule });
     this.#offerVote(ring, context.effects);
@@ -358,7 +371,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     do advance(step);
     while (this.#flush(step, effects));
     saveVoter(step);
-    if (ring.hasLeft && ring.disk.saved === ring.disk.count) {
+    if (ring.hasLeft && (ring.disk.saved === ring.disk.count || ring.disk.isFailing)) {
       this.rings.delete(ring.name);
       report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
     } else if (isChanged) report({ type: "ringChanged", ring: ring.name });

@@ -26,7 +26,7 @@ import { publish, witnessesOf } from "./leadership.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
 import { sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
-import { becomeLeaderless, endLedger } from "./roles.ts";
+import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
 import { votersOf } from "./tally.ts";
 import { forgetHolder } from "./tick-memory.ts";
@@ -373,6 +373,6 @@ function announceRingEnd(step: RingStep, lead: CoordinatorState): void {
   others.delete(step.self);
   announceTo(step, others, true);
   cluster.forgetHint(ring.name);
-  endLedger(step);
+  leaveRing(step);
   forgetHolder(step);
 }

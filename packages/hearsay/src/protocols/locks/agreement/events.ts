@@ -74,8 +74,14 @@ export type RingCommand =
     }
   /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
   | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
-  /** The disk has what `ringSave` gave with this count, or nothing at all. */
-  | { readonly type: "saved"; readonly ring: string; readonly count: number };
+  /** The disk has what `ringSave` gave with this count. */
+  | { readonly type: "saved"; readonly ring: string; readonly count: number }
+  /** The disk has refused a `ringSave`. The node takes no part in the ring until `saved` or `restore` follows. */
+  | { readonly type: "saveFailed"; readonly ring: string }
+  /** In place of the first `saved`: the disk was unreadable when the ring was opened, and has these bytes of an earlier process. */
+  | { readonly type: "restore"; readonly ring: string; readonly bytes: Uint8Array }
+  /** The store of the records is being deleted, so the ledger must not outlive the following `close`. */
+  | { readonly type: "discard"; readonly ring: string };
 
 export type AgreementCommand =
   | RingCommand

@@ -15,7 +15,7 @@ import { refuseClaim, reviewClaims, reportedClaimOf } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
-import { becomeLeaderless, abandonHistory, endLedger, isLongLeaderless } from "./roles.ts";
+import { becomeLeaderless, abandonHistory, isLongLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 import { adoptMemory } from "./tick-memory.ts";
 import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
@@ -78,7 +78,7 @@ export function expireLease(step: RingStep): void {
 }
 
 function endRing(step: RingStep): void {
-  endLedger(step);
+  leaveRing(step);
   step.ring.hasLeft = step.ring.told.isClosing;
 }
 

@@ -27,8 +27,8 @@ const CONNECT =
 
 const DISK_HALT: Halt = {
   why: "noLease",
-  words: "this node waits for its disk to store its votes, and is silent until then",
-  cure: "Mend the disk, or start this node without it",
+  words: "this node waits for its disk to store its votes, and does not vote until then",
+  cure: "Free space on the disk or repair it, or start this node without snapshots",
   missing: [],
 };
 

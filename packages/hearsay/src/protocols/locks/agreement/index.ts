@@ -10,6 +10,7 @@
  *     coordinator, next-view, next-grants       changes of the ledger
  *     try-claims, standby-voters                what only locks need
  *     checkpoints                               how records leave it
+ *     voter-state, kept-ledgers                 what a disk keeps
  *     leases, follower, own-claims              who may act now
  *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
  *     arbitration, record-watch                 a store outside the cluster in place of quorums
@@ -26,6 +27,7 @@ export type {
   RingCommand,
 } from "./events.ts";
 export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
+export { MAP_RING_PREFIX } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";

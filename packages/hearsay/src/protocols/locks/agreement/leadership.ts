@@ -28,6 +28,8 @@ interface TermStart {
   readonly leasesEndAt: Instant;
   /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
   readonly members?: readonly ViewMember[];
+  /** The view that must also accept `members`, if the ring resumes. */
+  readonly prior?: readonly ViewMember[] | undefined;
   /** See `CoordinatorState.grantsAt`. */
   readonly grantsAt?: Instant;
 }
@@ -45,11 +47,12 @@ export function winElection(step: RingStep, election: Election, result: Election
   const { ring, now, timing } = step;
   const supporters = [...supportersOf(step, election)];
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
+  const inherited = { leasesEndAt: later(now, leasesMs) };
   if (result.type === "elected") {
     // A supporter that has given up another ring may still be ending that ring's jobs and locks.
     const strangers = supporters.filter(([, { position }]) => position.lineage === 0);
     const grantsAt = later(now, Math.max(0, ...strangers.map(([, status]) => status.leasesMs)));
-    return becomeCoordinator(step, { leasesEndAt: later(now, leasesMs), grantsAt });
+    return becomeCoordinator(step, { ...inherited, grantsAt });
   }
   const before = ring.ledger?.members ?? [];
   // A process that has given up its ledger votes with a new seat.
@@ -74,6 +77,8 @@ export function winElection(step: RingStep, election: Election, result: Election
       const { weight, process } = wish;
       return { name, seat, run, weight, settledWeight, isVoter: true, process };
     });
+  if (result.type === "resumed")
+    return becomeCoordinator(step, { ...inherited, members: newcomers, prior: ring.ledger?.prior });
   const { loss } = result;
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
@@ -128,8 +133,10 @@ export function becomeCoordinator(step: RingStep, start: TermStart): void {
     }
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
-    if (lacksStore(ledger, ring.told)) ledger.records.delete(CHECKPOINTS_KEY);
-    takeChange(step, { ...snapshotOf(ledger), position, members, prior: members, elders });
+    if (start.prior === undefined && lacksStore(ledger, ring.told))
+      ledger.records.delete(CHECKPOINTS_KEY);
+    const prior = start.prior ?? members;
+    takeChange(step, { ...snapshotOf(ledger), position, members, prior, elders });
   }
   ring.lead.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);

@@ -111,6 +111,9 @@ export interface LedgerChange {
   readonly elders: readonly string[];
 }
 
+/** The name of a map's ring is this prefix and the name of its store. */
+export const MAP_RING_PREFIX = "hearsay.maps/";
+
 export const NO_POSITION: LedgerPosition = { lineage: 0, term: 0, version: 0, id: 0 };
 
 export function emptyLedger(): Ledger {

@@ -12,6 +12,7 @@
 import { earlier, later } from "../../../core/kernel/index.ts";
 import { hasKeptBase } from "./checkpoints.ts";
 import { meetsFixedQuorum, isAnswering, isSilent, leaseEndOf, unlistedUntil } from "./leases.ts";
+import { MAP_RING_PREFIX } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
@@ -70,7 +71,11 @@ function mayEvict(step: RingStep, lead: CoordinatorState, member: ViewMember): b
   if (cluster.hasExited(member) && member.process?.hasExternalWork === false) return true;
   let endsAt = leaseEndOf(lead, run);
   if (isLeased(ring.rule)) {
-    if (!isSilent(step, lead, member)) return false;
+    // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to end.
+    const isUrgent = ring.told.isClosing && ring.name.startsWith(MAP_RING_PREFIX);
+    const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.living.has(name));
+    if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
+    if (isUrgent) return true;
   } else {
     if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
     if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;

@@ -16,13 +16,16 @@ import {
 import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from "./coordinator.ts";
 import type { RingCommand } from "./events.ts";
 import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
+import { isOnlyRestored, keepsLedger } from "./kept-ledgers.ts";
 import { winElection } from "./leadership.ts";
 import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts";
+import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./quorums.ts";
 import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
 import { announceTo, askStatus } from "./status-messages.ts";
 import { inheritEnded, watchHolder } from "./tick-memory.ts";
+import { onSaved, onSaveFailed, restoreLate } from "./voter-state.ts";
 import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
 export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
@@ -48,9 +51,16 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "arbitrated":
       return onArbiterAnswer(step, command);
     case "saved":
-      ring.disk.saved = Math.max(ring.disk.saved, Math.min(command.count, ring.disk.asked));
+      return onSaved(step, command.count);
+    case "saveFailed":
+      return onSaveFailed(step);
+    case "restore":
+      return restoreLate(step, command.bytes);
+    case "discard":
+      ring.disk.keepsLedger = false;
       return;
     case "open":
+      ring.disk.keepsLedger = mayKeepLedger(command);
       if (!command.isDormant) wake(step, 0);
       ring.dropsUnlisted = command.dropsUnlisted === true;
       ring.takesStandbys = command.takesStandbys === true;
@@ -154,14 +164,25 @@ export function advance(step: RingStep): void {
   if (ring.hasLeft) return;
   watchHolder(step);
   sendWish(step);
-  if (ring.told.isClosing && ring.ledger === undefined && ring.coordinator === undefined) {
+  if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {
+    ring.election = undefined;
     ring.hasLeft = true;
+    return;
+  }
+  if (ring.disk.isFailing) {
+    ring.campaignAt = NEVER;
     return;
   }
   const result = countAnswers(step);
   if (result !== undefined) winElection(step, ring.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);
   if (ring.lead !== undefined) coordinate(step, ring.lead);
+}
+
+/** Whether a node that closes the ring need not wait for its removal from the view. */
+function hasNoVoteToGiveUp(ring: RingState): boolean {
+  if (ring.ledger === undefined) return ring.coordinator === undefined;
+  return ring.disk.isFailing || (keepsLedger(ring) && isOnlyRestored(ring));
 }
 
 /** An announcement can arrive after its sender has joined another ring. */

@@ -10,7 +10,7 @@
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
-import { NO_POSITION } from "./ledger.ts";
+import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
 import type {
   Grant,
   Ledger,
@@ -288,6 +288,10 @@ export interface Arbitration {
 
 interface Disk {
   readonly isUsed: boolean;
+  /** Whether the last write has failed. */
+  isFailing: boolean;
+  /** Whether the ledger may outlive a graceful leave. See `kept-ledgers.ts`. */
+  keepsLedger: boolean;
   /** Changes so far, those that the disk is asked for, and those that it has. */
   count: number;
   asked: number;
@@ -342,6 +346,11 @@ export const DRAWS_PER_MS = 1024;
 /** A number that grows with the wall clock. */
 export function drawTimed({ ring, now, rng }: RingStep): number {
   return Math.max(1, Math.floor(ring.wallOrigin + now)) * DRAWS_PER_MS + rng.below(DRAWS_PER_MS);
+}
+
+/** Only the rings of maps have data that an outdated node could serve. */
+export function mayKeepLedger({ hasDisk, ring }: OpenRingCommand): boolean {
+  return hasDisk && ring.startsWith(MAP_RING_PREFIX);
 }
 
 export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
@@ -399,7 +408,14 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     obstacle: undefined,
     lead: undefined,
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
-    disk: { isUsed: command.hasDisk, count: 0, asked: 0, saved: 0 },
+    disk: {
+      isUsed: command.hasDisk,
+      isFailing: false,
+      keepsLedger: mayKeepLedger(command),
+      count: 0,
+      asked: 0,
+      saved: 0,
+    },
     outbox: [],
   };
 }

@@ -4,6 +4,7 @@
  */
 import { later } from "../../../core/kernel/index.ts";
 import { Rendezvous } from "../ownership/index.ts";
+import { keepsLedger } from "./kept-ledgers.ts";
 import { reviewClaims } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, persist } from "./ring-state.ts";
@@ -42,7 +43,7 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
  * Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same
  * one. The node keeps the ticks and the last token for the next ring.
  */
-export function endLedger(step: RingStep): void {
+function endLedger(step: RingStep): void {
   const { ring } = step;
   becomeLeaderless(step);
   if (ring.ledger === undefined) return;
@@ -58,6 +59,13 @@ export function endLedger(step: RingStep): void {
   ring.leaderlessSince = step.now;
   persist(ring);
   step.notify({ type: "ringChanged" });
+}
+
+/** The node has left the ring gracefully, or the ring has ended. */
+export function leaveRing(step: RingStep): void {
+  if (!keepsLedger(step.ring)) return endLedger(step);
+  step.ring.hasLeft = true;
+  becomeLeaderless(step);
 }
 
 /** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */

@@ -2,15 +2,17 @@
  * Counts the answers of an election. The pre-vote and the vote use the same rules.
  *
  *     elected     a quorum of the candidate's view, and of the one before if that may still be in force
+ *     resumed     the same quorum, from the disks of a ring whose last members have left
  *     recovered   no quorum can exist any more: its voters have exited or restarted without a disk, or an operator has removed them
  *     founded     no living member has a ledger, and none that is missing is known to have had one
  *
- * Only the first keeps all that was agreed. The other two need an answer from every living member
- * of the cluster, and from every instance that discovery lists (`roll-call.ts`).
+ * Only the first two keep all that was agreed. All but the first need an answer from every living
+ * member of the cluster, and from every instance that discovery lists (`roll-call.ts`).
  * @module
  */
 import { OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
+import { isOnlyRestored } from "./kept-ledgers.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
@@ -21,6 +23,7 @@ import type { RingStatus } from "./wire.ts";
 
 export type ElectionResult =
   | { readonly type: "elected" }
+  | { readonly type: "resumed" }
   | { readonly type: "founded" | "recovered"; readonly loss: MemoryLoss | undefined };
 
 /** Voters that are gone with their state, and may have been the only ones with some commit. */
@@ -48,19 +51,21 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
   const supporters = supportersOf(step, election);
   if (!supporters.has(step.self)) return undefined;
   const seats = new Set(Array.from(supporters.values(), ({ seat }) => seat));
-  if (ledger !== undefined && isLeased(rule)) {
-    const decides = (view: readonly ViewMember[]): boolean => {
-      return isQuorum(
-        rule,
-        votersOf(view, ({ seat }) => seats.has(seat)),
-      );
-    };
-    if (viewsOf(ledger).every(decides))
-      return mayContinue(step, election, ledger, supporters) ? { type: "elected" } : undefined;
-  }
+  const decides = (view: readonly ViewMember[]): boolean => {
+    return isQuorum(
+      rule,
+      votersOf(view, ({ seat }) => seats.has(seat)),
+    );
+  };
+  const hasQuorum = ledger !== undefined && isLeased(rule) && viewsOf(ledger).every(decides);
+  // After the end of a ring, other members may have bootstrapped a new one.
+  const hasEnded = ledger?.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
+  if (hasQuorum && !hasEnded)
+    return mayContinue(step, election, ledger, supporters) ? { type: "elected" } : undefined;
   if (!isAnswered || hasObjection(step, election, supporters)) return undefined;
   if (ledger !== undefined && !isLeased(rule)) return { type: "elected" };
   if (!election.isWide) return undefined;
+  if (hasQuorum) return mayBootstrap(step, election) ? { type: "resumed" } : undefined;
   if (ledger !== undefined) return recovery(step, election, ledger);
   const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
   return founding(step, election, founders.length);

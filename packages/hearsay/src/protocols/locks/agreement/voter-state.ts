@@ -4,7 +4,9 @@
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
+import { persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
+import { becomeLeaderless } from "./roles.ts";
 import { keepTicks } from "./tick-memory.ts";
 import { VOTER_STATE } from "./wire.ts";
 import type { VoterState } from "./wire.ts";
@@ -30,6 +32,36 @@ export function saveVoter({ ring, notify }: RingStep): void {
   VOTER_STATE.encodeInto(state, bytes, 0);
   disk.asked = disk.count;
   notify({ type: "ringSave", count: disk.count, bytes });
+}
+
+export function onSaved({ ring, now }: RingStep, count: number): void {
+  const { disk } = ring;
+  disk.saved = Math.max(disk.saved, Math.min(count, disk.asked));
+  if (!disk.isFailing) return;
+  disk.isFailing = false;
+  ring.campaignAt = now;
+}
+
+/** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
+export function onSaveFailed(step: RingStep): void {
+  const { ring } = step;
+  if (ring.disk.isFailing) return;
+  ring.disk.isFailing = true;
+  ring.outbox.length = 0;
+  becomeLeaderless(step);
+  step.notify({ type: "ringChanged" });
+}
+
+/** No write has succeeded yet, so no vote of this process has left it, and it can still become the earlier voter. */
+export function restoreLate(step: RingStep, bytes: Uint8Array): void {
+  const { ring } = step;
+  onSaveFailed(step);
+  ring.ledger = undefined;
+  ring.committed = undefined;
+  ring.isCommitted = false;
+  restoreVoter(step, bytes);
+  persist(ring);
+  onSaved(step, ring.disk.asked);
 }
 
 /** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */

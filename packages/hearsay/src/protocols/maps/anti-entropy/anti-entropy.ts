@@ -386,10 +386,12 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return attempt(command, context, () => this.#reconcile(command, context));
       case "search": {
         const { id, store } = command;
-        this.searches.begin(store, context, command.hasUnreached);
+        this.searches.begin(store, context, command);
         this.changes.settled(context);
         return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
       }
+      case "saved":
+        return this.searches.setSaved(command.stores);
       case "handOver":
         return this.handOvers.begin(command, context);
       case "list":

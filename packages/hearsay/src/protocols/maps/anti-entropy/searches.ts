@@ -10,6 +10,7 @@
  *
  * The directory only says whom to ask first: while many nodes join, its waves pass through relays that do not know all members yet. That
  * no member has the contents is proved by an answer from each, so the root waits until a silent member answers or is declared dead.
+ * A member that has a snapshot of the store opens it before it answers. A snapshot that is unreadable is a gap for all who search.
  * A newcomer does not learn of suspects, so a member that suspects a replica confirms nothing until the suspicion ends.
  * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
  * @see docs/decisions/0053-every-member-confirms-an-absent-map.md
@@ -18,6 +19,7 @@
 import { Deadlines, later, NEVER, NO_PEER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
+import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Seek, Sought } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
@@ -96,6 +98,8 @@ export class Searches {
   readonly #parts: AntiEntropyParts;
   private readonly states = new Map<string, SearchState>();
   private readonly due = new Deadlines<string>();
+  /** Stores of which this node has a snapshot that it has not opened; `undefined` while the list is being read. */
+  private saved: Set<string> | undefined = new Set();
   private busyUntil = 0 as Instant;
 
   constructor(parts: AntiEntropyParts) {
@@ -120,6 +124,10 @@ export class Searches {
     return this.#parts.replicas.hasDirectory && this.states.get(store)?.dueAt === NEVER;
   }
 
+  setSaved(stores: readonly string[] | undefined): void {
+    this.saved = stores && new Set(stores.filter((one) => !this.#parts.stores.get(one)));
+  }
+
   opened(store: string): void {
     if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
       this.states.set(store, newSearchState());
@@ -127,16 +135,25 @@ export class Searches {
   }
 
   closed(store: string): void {
+    this.saved?.delete(store);
     this.states.delete(store);
     this.due.delete(store);
   }
 
-  /** The store has loaded its snapshot. `hasUnreached`: there may be instances that are not members. */
-  begin(store: string, context: InputContext, hasUnreached = false): void {
+  /** The store has loaded its snapshot, unless that `isUnread`. `hasUnreached`: there may be instances that are not members. */
+  begin(
+    store: string,
+    context: InputContext,
+    {
+      hasUnreached,
+      isUnread,
+    }: { readonly hasUnreached?: boolean; readonly isUnread?: boolean } = {},
+  ): void {
     const state = this.states.get(store);
     if (state?.phase !== "opening") return;
     state.phase = "searching";
-    if (hasUnreached) state.doubt ??= "unreached";
+    if (isUnread === true) state.doubt ??= "unread";
+    if (hasUnreached === true) state.doubt ??= "unreached";
     if (this.#parts.lost.isOrphaned(store, context.now)) state.doubt = "lost";
     this.#answerAskers(store, state, context);
     this.#start(store, state, context);
@@ -160,6 +177,9 @@ export class Searches {
     const { store, isChosen, gap } = seek;
     const state = this.states.get(store);
     state?.askers.add(peer);
+    if (this.saved?.has(store) === true && this.#parts.stores.get(store) === undefined) {
+      notifyApplication(context, { type: "storeSought", store });
+    }
     if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
       return this.#end(store, state, state.doubt ?? inherited(gap), context);
     }
@@ -178,6 +198,7 @@ export class Searches {
     const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
     const answer: Answer = { state: isFull ? "full" : said, rows };
     if (isFull || (said !== "complete" && gap === "lost")) state.doubt = "lost";
+    if (said === "searching" && gap === "unread") state.doubt ??= gap;
     // For a node that comes later, the replica's copy is all that the cluster has.
     const sharesGap = state.doubt !== undefined || state.answers.get(peer)?.state === "searching";
     state.answers.set(peer, answer);
@@ -408,10 +429,12 @@ export class Searches {
   }
 
   #ownAnswer(store: string): Sought {
-    if (this.#parts.stores.get(store) === undefined) return { ...CLOSED, store };
+    if (this.#parts.stores.get(store) === undefined) {
+      return { ...CLOSED, store, state: this.saved?.has(store) === false ? "closed" : "opening" };
+    }
     const search = this.#searchOf(store);
     const state = this.states.get(store)?.phase ?? "complete";
-    const ended = search?.gap?.() ?? "";
+    const ended = this.states.get(store)?.doubt === "unread" ? "unread" : (search?.gap?.() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     return { type: "sought", store, state, rows: writesOf(search), gap };
   }
@@ -435,7 +458,7 @@ function writesOf(search: StoreSearch | undefined): number {
 /** The gap of a copy from a replica that has named this gap. */
 function inherited(gap: string): SearchGap | undefined {
   if (gap === "") return undefined;
-  return gap === "unreached" ? gap : "lost";
+  return gap === "unreached" || gap === "unread" ? gap : "lost";
 }
 
 /** A member that has gone may have transferred the contents to a member that has already answered. */

@@ -150,10 +150,10 @@ export interface StoreSummary {
 }
 
 /**
- * Why a search has ended with contents that may be incomplete: the store is `full`, a replica was `lost`, or the node has `unreached`
- * seeds or listed instances.
+ * Why a search has ended with contents that may be incomplete: the store is `full`, a replica was `lost`, the node has `unreached`
+ * seeds or listed instances, or a member's snapshot is `unread`.
  */
-export type SearchGap = "full" | "lost" | "unreached";
+export type SearchGap = "full" | "lost" | "unreached" | "unread";
 
 /** A store that looks for its contents at other nodes after it was opened. */
 export interface StoreSearch {
@@ -334,7 +334,14 @@ export type AntiEntropyCommand =
       readonly store: string;
       /** Whether there may be instances that this node has not reached. @default false */
       readonly hasUnreached?: boolean;
+      /** Whether this node has a snapshot of the store that it cannot read. @default false */
+      readonly isUnread?: boolean;
     }
+  /**
+   * Names the stores of which this node has a snapshot; `undefined` while the list is being read. If another node searches for one
+   * that has not been open here, `storeSought` follows, and that search waits until this node opens or closes the store.
+   */
+  | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
   /**
    * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
    * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.
@@ -377,6 +384,8 @@ export type AntiEntropyEvent =
   | { readonly type: "storesListed" }
   /** A peer mentions or opens a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
+  /** A peer searches for a store of which this node has only a snapshot. */
+  | { readonly type: "storeSought"; readonly store: string }
   /** An error of the caller: code and message of the error that the store has thrown. Nothing has changed. */
   | {
       readonly type: "storeRefused";

@@ -245,7 +245,8 @@ export class HostedMap {
     };
     if (this.#isEnding) return finish();
     const hasUnreached = this.#options.hasUnreached?.() === true;
-    this.#command({ type: "search", store: name, hasUnreached }, () => this.#when(isOver, finish));
+    const search = { type: "search", store: name, hasUnreached, isUnread: this.#isUnread } as const;
+    this.#command(search, () => this.#when(isOver, finish));
   }
 
   /** Goes on when the condition holds, or the map ends. */

@@ -136,6 +136,8 @@ export type MapEvent =
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
   /** Another node has opened, or sent a message about, a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
+  /** Another node searches for a store of which this node has only a snapshot. */
+  | { readonly type: "storeSought"; readonly store: string }
   /**
    * The map has twice as many keys as it may have, or twice the bytes of `shortage`, and refuses further rows of other nodes; or no
    * longer does.

@@ -69,7 +69,8 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
   }
 
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {
-    if (command.type === "clock" || command.type === "list") this.#node.send(command);
+    if (command.type === "clock" || command.type === "list" || command.type === "saved")
+      this.#node.send(command);
     else this.#node.ask((id) => numbered(command, id), done);
   }
 

@@ -14,6 +14,12 @@
  */
 
 export interface SnapshotStore {
+  /**
+   * Whether only one node at a time uses this store, as with a disk of its own. Only then does the node also store its votes here, which
+   * makes updates with a policy durable. Set `false` for a store that several nodes share.
+   * @default votes stay in memory, and the node reports that once
+   */
+  readonly isExclusive?: boolean;
   /** The snapshot of a map; `undefined` if there is none. Rejects if it cannot be read. */
   read(map: string): Promise<Uint8Array | undefined>;
   /** The snapshot that the last `write` has replaced. It is read when the present one is damaged. @default none is kept */

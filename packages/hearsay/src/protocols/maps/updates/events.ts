@@ -3,6 +3,7 @@
  * @module
  */
 import type { Thrown } from "../../../core/kernel/index.ts";
+import { MAP_RING_PREFIX } from "../../locks/agreement/index.ts";
 import type { SwapResult } from "./compare-and-swap.ts";
 import type { UpdateCall } from "./update-turns.ts";
 
@@ -11,7 +12,7 @@ export const UPDATES = "hearsay.updates";
 /** The name of the requests that carry calls, and of the ring that has the policy and tags of all maps. */
 export const UPDATE_REQUESTS = "hearsay.maps";
 /** The ring of a map has this prefix before the name of its store. */
-export const GROUP_PREFIX = "hearsay.maps/";
+export const GROUP_PREFIX: string = MAP_RING_PREFIX;
 
 /** What the host knows of the time. Only commands that carry it lead to decisions. */
 export interface HostTime {
