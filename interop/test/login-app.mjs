@@ -25,6 +25,7 @@ app.get("/worker", (_request, response, next) => {
   const worker = {
     pid: process.pid,
     startedAt: performance.timeOrigin,
+    readyAt,
     isLeader: ring?.coordinator === node.name,
   };
   promisify(store.all.bind(store))().then((sessions) => {
@@ -33,4 +34,5 @@ app.get("/worker", (_request, response, next) => {
 });
 
 await store.ready();
+const readyAt = Date.now();
 app.listen(process.env.PORT, "127.0.0.1");
