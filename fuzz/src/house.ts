@@ -28,6 +28,7 @@ import {
 import { text } from "hearsay/codec";
 import { NodeMachine, PeerTable, RecordedNodeEffects } from "hearsay/composition";
 import type { NodeEffect, NodeInput, SavedNode, SavedPeers } from "hearsay/composition";
+import { Exits } from "hearsay/conformance";
 import { HEARTBEAT_CHANNEL, HeartbeatDetection } from "hearsay/detection";
 import { NO_PEER, Sfc32 } from "hearsay/kernel";
 import type { Address, Channel, Incarnation, Instant, MessageType, Tenant } from "hearsay/kernel";
@@ -100,6 +101,7 @@ export class House {
       membership,
       new Messaging({ ...origin, peers }),
       new Requests({ name, peers }),
+      new Exits(peers, membership, false),
       links,
       new HyParView({ self, peers, sampler }),
       new PeerSampling({ self, peers }),

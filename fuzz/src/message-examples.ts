@@ -24,6 +24,7 @@ const target = { target: Uint8Array.of(10, 0, 0, 3), port: 7946, node: "eve" };
 const row = { member: "bob", version: 9, run: 7, keys: ["tt"] };
 const stream = { id: 7, topic: "t", origin: "bob", epoch: 1_700_000_000 };
 const edge = { isTree: true, reach: 1 << 30 };
+const process = "token/socket/kernel/platform";
 const accusation = { incarnation: 1_700_000_000, node: "eve", from: "bob" };
 
 /** By type, or by letter and type if two channels have types of one name. */
@@ -32,6 +33,9 @@ const FIELDS: Readonly<Record<string, object>> = {
   nack: { seq: 7 },
   suspect: accusation,
   dead: accusation,
+  introduction: { process, incarnation: 1_700_000_000 },
+  exitQuestion: { process },
+  exitNotice: { process, incarnation: 1_700_000_000, hasLeft: true },
   neighbour: { priority: 1 },
   forwardJoin: { newcomer: entry, hops: 6 },
   shuffle: { origin: entry, hops: 6, entries: [entry] },

@@ -36,3 +36,5 @@ export type {
 
 /** @tier private For the fuzzer. */
 export { AgreementProtocol } from "../protocols/locks/agreement/index.ts";
+/** @tier private For the fuzzer. */
+export { Exits } from "../protocols/membership/exits/index.ts";

@@ -5,5 +5,3 @@
 export { Exits, EXITS_TENANT } from "./exits.ts";
 export type { ExitsCommand, ProcessWanted } from "./exits.ts";
 export { formatProcessId, isDescription, parseProcessId } from "./process-id.ts";
-export type { ProcessId } from "./process-id.ts";
-export { EXITS_MESSAGES } from "./wire.ts";
