@@ -2,7 +2,7 @@
  * Time from `kill -9` of one of three workers on this machine until a job and a lock have moved, the worker's presence is gone, and a
  * request to it has failed. `pg_advisory_lock` is measured in the same crash.
  *
- * Run it: `node bench/crashes.mjs [ROUNDS] [POLICY]`. It needs PostgreSQL.
+ * Run it: `node bench/crashes.mjs [ROUNDS] [JOB_POLICY]`. It needs PostgreSQL.
  * @module
  */
 import { randomUUID } from "node:crypto";
@@ -31,7 +31,7 @@ function work() {
   let [node, database, policy] = [];
   const take = () => [
     new Promise((resolve) => {
-      void node.lock("lock", () => (note("lock"), resolve(), forever()), { policy });
+      void node.lock("lock", () => (note("lock"), resolve(), forever()), { policy: "majority" });
     }),
     database.query("SELECT pg_advisory_lock(1)").then(() => note("pg_advisory_lock")),
   ];

@@ -43,7 +43,7 @@ test("a node that stops ends the requests that it has made, and those to it", as
     {
       reason: {
         code: "ERR_UNANSWERED",
-        message: "no answer: b cannot be reached (refused)",
+        message: "no answer: b was declared dead",
         mayHaveRun: true,
       },
     },

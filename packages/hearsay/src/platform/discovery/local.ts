@@ -9,7 +9,7 @@
  * @module
  */
 import { join } from "node:path";
-import { DAY_MS, splitHostPort } from "../../core/kernel/index.ts";
+import { CONVERGENCE_MS, DAY_MS, splitHostPort } from "../../core/kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../core/kernel/index.ts";
 import { crypto, dgram, fs, net, os } from "../builtins.ts";
 import { hasExited, namespaceOf } from "../host-process.ts";
@@ -25,7 +25,8 @@ const STALE_MS = DAY_MS;
 interface Entry {
   readonly address: string;
   readonly path: string;
-  readonly isExpired: boolean;
+  /** The time since it expired; negative before. */
+  readonly ageMs: number;
 }
 
 /**
@@ -51,10 +52,10 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
         return files.flatMap((file) => entryOf(folder, file, groups) ?? []);
       });
       const listed = new Set<string>();
-      for (const { address, path, isExpired } of entries) {
-        if (!isExpired || (await isTaken(address))) listed.add(address);
-        // Its node was in a worker thread, or another process has its id. A running node would register again.
-        else fs().rmSync(path, { force: true });
+      for (const { address, path, ageMs } of entries) {
+        if (ageMs <= 0 || (await isTaken(address))) listed.add(address);
+        // Its node was in a worker thread, or another process has its id. A file that is being created looks just expired.
+        else if (ageMs > CONVERGENCE_MS) fs().rmSync(path, { force: true });
       }
       return [...listed];
     },
@@ -79,7 +80,7 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
   if (group === undefined || stats === undefined) return undefined;
   const [isOurs, ageMs] = [groups.includes(group), Date.now() - stats.mtimeMs];
   if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
-  else if (isOurs) return { address: decodeURIComponent(address), path, isExpired: ageMs > 0 };
+  else if (isOurs) return { address: decodeURIComponent(address), path, ageMs };
   return undefined;
 }
 
