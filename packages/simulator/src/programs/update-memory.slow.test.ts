@@ -55,6 +55,30 @@ test.each(CHANGES.flatMap(([from, to]) => seeds(2, 40).map((seed) => ({ from, to
   },
 );
 
+test.each(seeds(6, 100))(
+  "updates that commit while the old instances close carry over (seed %i)",
+  async (seed) => {
+    const cluster = new VirtualCluster({ seed, network: { latencyMs: [5, 30] } });
+    const given: number[] = [];
+    const numbers = (node: HearsayNode) => {
+      return node.map<number>("numbers", { policy: node.name === "new" ? "oldest" : "majority" });
+    };
+    const program: Program = (node) => void node.on("trouble", () => {});
+    await cluster.run(async () => {
+      const [a, b, next] = await cluster.form(["a", "b", "new"], {}, program);
+      for (const node of [a, b]) given.push(await numbers(node).add("invoice"));
+      await numbers(next).ready();
+      const drawing = [a, b].map(async (node) => {
+        for (;;) given.push(await numbers(node).add("invoice", 1, { timeoutMs: 500 }));
+      });
+      const ended = Promise.allSettled(drawing);
+      await cluster.sleep(200 + 100 * cluster.random());
+      await Promise.all([a.close(), b.close(), ended]);
+      expect(await numbers(next).add("invoice")).toBeGreaterThan(Math.max(...given));
+    });
+  },
+);
+
 const stock = (node: HearsayNode) => node.map<number>("stock", { policy: "majority" });
 
 /** Three nodes are killed when their last update is only in the voters' files. */

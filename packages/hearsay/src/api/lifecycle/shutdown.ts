@@ -147,6 +147,8 @@ export class Shutdown {
     await run.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
     const limit = this.#limit("keys", CONFIRM_MS);
     await Promise.all([this.#leaveViews(run, limit), this.#flushAll(run, limit)]);
+    // Updates can commit until the node has left their rings.
+    await this.#flushWrites(run, limit);
     const isKnown = await this.#announceLeave(run);
     await this.#sendLastAnswers(run, this.#limit("goodbye"));
     return isKnown;
@@ -170,6 +172,7 @@ export class Shutdown {
       this.#flushPublications(run, this.#limit("keys", CONFIRM_MS)),
       this.#flushWrites(run, this.#limit("keys", CONFIRM_MS + this.#joinMs)),
     ]);
+    await this.#flushWrites(run, this.#limit("keys", CONFIRM_MS));
     const isKnown = await this.#announceLeave(run);
     try {
       await this.#sendLastAnswers(run, this.#limit("goodbye", LAST_HANDLERS_MS));

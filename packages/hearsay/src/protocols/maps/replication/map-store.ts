@@ -455,7 +455,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     });
     // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
     this.room.checkAll(rows, this.map);
-    this.takeRows(rows, turn);
+    const hasGained = this.takeRows(rows, turn);
+    // The ring may end with this node, so a hand-over that began earlier must be repeated.
+    if (hasGained && this.copies.isEnding) this.copies.custody.accept(turn.now);
   }
 
   /** Merges all rows of the snapshot, whatever their bytes: they have had their room since they were loaded. */
