@@ -124,6 +124,16 @@ test("a voter that returns from its disk does not act beside a ring bootstrapped
   expect(await runTrial(trial, faults.replaceAll(";", "\n"))).not.toHaveProperty("error");
 });
 
+test("with an arbiter, a member that has missed the end of the ring reports lost memory", async () => {
+  const faults =
+    "cluster n1..n3 seed=65;run 3s;partition n2 n3 | n1;run 20s;close n2 n3;run 3s;calm;revive;run 20s";
+  const tally: Tally = {};
+  const setup = { ...setupOf(65, [3, 7]), hasMap: true };
+  const report = await runTrial(new AgreementTrial(setup, tally), faults.replaceAll(";", "\n"));
+  expect(report).not.toHaveProperty("error");
+  expect(tally["memoryLost"]).toBeGreaterThan(0);
+});
+
 describe("a planted fault is found:", () => {
   const ONE_BY_ONE = ["n1", "n2", "n3"].map((name) => `isolate ${name};run 9s;repair;run 3s`);
   const TWO_DIE = ["kill n1 n2;retire n1 n2"];

@@ -53,6 +53,10 @@ export class Memories {
   follow(process: Process, state: () => Readonly<RingState> | undefined): void {
     // A lone node has bootstrapped the ring already, and would hide that all others were gone.
     this.review();
+    // The disks of the others do not help a new instance that starts before them.
+    const running = [...this.#fleet.running.values()];
+    const isFirst = running.every(({ memory }) => !this.#keepers.has(memory));
+    if (isFirst && this.#latest !== undefined) this.lose("allGone");
     this.#states.set(process, state);
   }
 
