@@ -385,7 +385,9 @@ export class ModelState implements NodeOutputs {
     // The dead voters may have used terms that no living node has seen.
     history.coordinators.clear();
     if (around.isVoid || isKept || setting.losesNothing === true) return;
-    Object.assign(history, emptyHistory());
+    // All calls of the tick began before the loss, so the next ring must not grant them.
+    const grants = new Map([...history.grants].filter(([key]) => key.startsWith("tick:")));
+    Object.assign(history, emptyHistory(), { grants });
     this.map?.forget();
   }
 

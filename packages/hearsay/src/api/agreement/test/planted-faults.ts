@@ -165,6 +165,22 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "a tick runs once",
   },
   {
+    name: "a tick runs before the arbiter's record lists it",
+    file: "agreement/coordinator.ts",
+    right: " || !areTicksRecorded(lead)",
+    wrong: "",
+    scope: { ...PAIR, faults: [["cut a"], ["tick"], ["kill a"]] },
+    breaks: "a tick runs once",
+  },
+  {
+    name: "a ring that has lost its memory grants the calls that waited",
+    file: "agreement/tick-memory.ts",
+    right: "Math.max(memory.since, since)",
+    wrong: "memory.since",
+    scope: { ...THREE, hasDiscovery: true, faults: [["split ab"], ["tick"], ["crash ab"]] },
+    breaks: "a tick runs once",
+  },
+  {
     name: "a seat that the arbiter does not list takes over as early as a listed one",
     file: "agreement/arbitration.ts",
     right: "const waitMs = isListed ?",

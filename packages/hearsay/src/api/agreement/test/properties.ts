@@ -173,5 +173,4 @@ export function beginAnew(history: History): void {
   const terms = Array.from(history.coordinators.keys(), (office) => Number(office.split(" ")[1]));
   history.firstTerm = Math.max(0, ...terms) + 1;
   history.tip = 0;
-  history.grants.delete("tick:t");
 }

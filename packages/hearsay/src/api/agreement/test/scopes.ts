@@ -123,6 +123,14 @@ export const GATE_SCOPES: readonly NamedScope[] = [
     REPLACEMENT,
   ),
   named({ ...MAJORITY, faults: [["tick"], ["cut", "reset", "restart", "leave"]] }, ["tick runs"]),
+  named({ rule: "arbiter", nodes: 2, faults: [["cut a"], ["tick"], ["kill a", "leave a"]] }, [
+    "tick runs",
+    "memory lost",
+  ]),
+  named({ ...LISTED, faults: [["split ab"], ["tick"], ["crash ab"]] }, [
+    "tick runs",
+    "memory lost",
+  ]),
   named({ ...MAJORITY, isCold: true, faults: [["split", "restart", "leave"]] }, ["view grows"]),
   named(
     { ...MAJORITY, isAnyOrder: true, faults: [["kill", "split", "release", "leave c"]] },
