@@ -82,8 +82,10 @@ describe("a store of the user's", () => {
       const rows = new Map<string, Uint8Array>();
       const a = await start("a", storeOn(rows, true));
       await draw(a);
-      const x = await start("x", storeOn(rows, true));
+      const x = cluster.createNode({ name: "x", maps: { snapshots: storeOn(rows, true) } });
+      x.on("trouble", ({ error }) => void troubles.push(error.message));
       cluster.partition(["a"], ["x"]);
+      await x.start();
       x.map("numbers", MAJORITY);
       await cluster.sleep("40s");
       const drawn = await Promise.allSettled([a, x].map(draw));

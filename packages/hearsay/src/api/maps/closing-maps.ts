@@ -89,10 +89,10 @@ export class ClosingMaps {
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
   async start(): Promise<void> {
     const { host } = this.#ports;
-    if (host.snapshots?.isExclusive !== true) return;
+    const listed = host.snapshots?.ownMaps();
+    if (listed === undefined) return;
     host.command({ type: "saved", stores: undefined });
-    const stores = (await host.snapshots.maps()) ?? [];
-    host.command({ type: "saved", stores });
+    host.command({ type: "saved", stores: await listed });
   }
 
   /**

@@ -7,6 +7,7 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { SearchGap } from "../../protocols/maps/anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../../protocols/maps/replication/index.ts";
 import type { KindNames, MapEvent, Shortage } from "../../protocols/maps/replication/index.ts";
+import type { Snapshots } from "./snapshots.ts";
 
 const NAMED_MEMBERS = 5;
 
@@ -15,10 +16,12 @@ export class MapReports {
   clockOffMs = 0;
   readonly #trouble: (error: HearsayError) => void;
   readonly #now: () => Instant;
+  readonly #snapshots: Snapshots | undefined;
   readonly #reportedKinds = new Set<string>();
   #quietUntil = 0 as Instant;
 
-  constructor(trouble: (error: HearsayError) => void, now: () => Instant) {
+  constructor(trouble: (error: HearsayError) => void, now: () => Instant, snapshots?: Snapshots) {
+    this.#snapshots = snapshots;
     this.#trouble = trouble;
     this.#now = now;
   }
@@ -28,14 +31,19 @@ export class MapReports {
     const trouble = this.#trouble;
     if (event.type === "mapClockOff") this.#clockOff(event.offMs);
     else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
-    else if (event.type === "mapPartial")
-      trouble(partialError(shownName(event.map), event.gap, event.lostRows));
+    else if (event.type === "mapPartial") this.#partial(event);
     else if (event.type === "mapWaits") trouble(waitingError(event.map, event.members));
     else if (event.type === "mapFromFuture") {
       this.#fromFuture(shownName(event.map), event.rows, this.#now());
     } else if (event.type !== "mapFull") return false;
     else if (event.isFull) trouble(fullError(event.map, event.shortage));
     return true;
+  }
+
+  /** A node whose own snapshot is unreadable has reported that already. */
+  #partial({ map, gap, lostRows }: Extract<MapEvent, { type: "mapPartial" }>): void {
+    if (gap === "unread" && this.#snapshots?.troubles.some((one) => one.map === map)) return;
+    this.#trouble(partialError(shownName(map), gap, lostRows));
   }
 
   /** Reports this node's clock. All maps notice the same, so that a state that is known already is not reported again. */

@@ -102,7 +102,7 @@ export class Maps implements Subsystem {
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
-    this.#reports = new MapReports(trouble, host.now);
+    this.#reports = new MapReports(trouble, host.now, ports.snapshots);
   }
 
   get clockOffMs(): number {

@@ -94,9 +94,12 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** Whether only this node uses the store. */
-  get isExclusive(): boolean {
-    return this.#ports.store.isExclusive === true;
+  /** The maps of which only this node has these snapshots; `undefined` for a store that may be shared. */
+  ownMaps(): Promise<readonly string[]> | undefined {
+    const { store } = this.#ports;
+    if (store.isExclusive !== true) return undefined;
+    // A store that fails is reported when a map is opened, and then retried.
+    return this.#inTime((async () => store.maps())()).catch(() => []);
   }
 
   /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
