@@ -1,6 +1,7 @@
 /** Coordinators of several instances decide which one runs a task. */
+import { createRequire } from "node:module";
 import cron from "node-cron";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createCoordinator } from "../entry/node-cron.ts";
 import { inVirtualTime, virtualProgram } from "../test/cluster.ts";
 import { Coordinator } from "./coordinator.ts";
@@ -69,6 +70,30 @@ test("node-cron runs a distributed task when the coordinator lets it", async () 
   await task.destroy();
   await coordinator.close();
   expect(shouldRun.mock.calls[0]?.[0]).toMatch(/^tick:\d{4}-.*Z$/u);
+});
+
+test.each([
+  ["a function", cron, () => {}],
+  ["a file", cron, "/tasks/import.js"],
+  ["the copy that require loads", createRequire(import.meta.url)("node-cron"), () => {}],
+])("noOverlap is found in a task of %s", async (_, copy: typeof cron, work) => {
+  await inVirtualTime(async (cluster) => {
+    const [ann, bob] = (await cluster.form(["ann", "bob"])).map((node) => createCoordinator(node));
+    const task = copy.createTask("0 3 * * *", work, { name: "report", noOverlap: true });
+    onTestFinished(() => task.destroy());
+    expect(await ann?.shouldRun(slotAt(1000), 30_000)).toBe(true);
+    expect(await bob?.shouldRun(slotAt(2000), 30_000)).toBe(false);
+  });
+});
+
+test("a task that the adapter cannot find is reported", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await inVirtualTime(async (cluster) => {
+    const [node] = await cluster.form(["ann"]);
+    expect(await createCoordinator(node).shouldRun(slotAt(1000), 30_000)).toBe(true);
+  });
+  expect(warn.mock.calls).toEqual([[expect.objectContaining({ code: "ERR_OPTION" })]]);
 });
 
 test.each([{ keys: "shop" }, { key: 7 }, null])("the options %j are refused", (options) => {

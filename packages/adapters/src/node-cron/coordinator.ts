@@ -1,14 +1,19 @@
 /**
- * Decides which instance runs a task at its time: the one for which `ring.once` is true.
+ * Decides which instance runs a task at its time: the one for which `ring.once` is true. With
+ * `noOverlap`, that instance must also get the task's lock.
  * @see docs/adapters/node-cron.md
  * @module
  */
-import type { Ring, RingOptions } from "hearsay";
+import { HearsayError } from "hearsay";
+import type { HeldLock, Ring, RingOptions } from "hearsay";
 import { DAY_MS, MINUTE_MS, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { passedOption, stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
+import { reportTrouble } from "../node/troubles.ts";
+import { findTask, hasNoOverlap, watchRun } from "./scheduled-tasks.ts";
+import type { Task } from "./scheduled-tasks.ts";
 
 /** Options of `createCoordinator`. The same on every instance. */
 export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy"> {
@@ -29,32 +34,88 @@ export const COORDINATOR_OPTIONS: OptionTable<Partial<Record<keyof CoordinatorOp
     { needsObject: true },
   );
 
-/**
- * How long the instances remember a run: far longer than their clocks differ. The default of
- * `ring.once`.
- */
+/** The default of `ring.once`: far longer than the clocks of instances differ. */
 const MIN_TTL_MS = 5 * MINUTE_MS;
+
+/** node-cron's key: the task's name and the time in ISO format. */
+const SLOT = /^(?<name>.*):(?<time>\d{4}-\d\d-\d\dT[\d:.]+Z)$/su;
 
 /** The `RunCoordinator` of node-cron. */
 export class Coordinator {
+  readonly #program: ProgramNode;
   readonly #ring: Ring;
   readonly #close: () => Promise<void>;
+  #isClosed = false;
+  #hasReportedUnknown = false;
 
   constructor(program: ProgramNode, { key = "node-cron", ...options }: CoordinatorOptions) {
     const ring = program.node.ring(`node-cron/${key}`, options);
+    ring.allowsLocks = true;
+    this.#program = program;
     this.#ring = ring;
-    this.#close = endWithNode(program, ring.name, () => ring.close());
+    this.#close = endWithNode(program, ring.name, () => {
+      this.#isClosed = true;
+      ring.close();
+    });
   }
 
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
     const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
     // `ring.once` accepts a day at most.
-    return this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
+    const isChosen = this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
+    const { name, time = "" } = SLOT.exec(slot)?.groups ?? {};
+    // node-cron always passes a `ttlMs`. Other callers have no task.
+    if (name === undefined || ttlMs === 0) return isChosen;
+    const task = findTask(name, this);
+    if (task === undefined) this.#reportUnknown(name);
+    else if (hasNoOverlap(task)) return this.#runAlone(task, name, Date.parse(time), isChosen);
+    return isChosen;
   }
 
   /** Leaves all further runs to the other instances, and closes the node if the coordinator has made it. */
   close(): Promise<void> {
     return this.#close();
+  }
+
+  /** The chosen instance holds a lock with the task's name until its run ends. If the lock is taken, the time is skipped. */
+  async #runAlone(
+    task: Task,
+    name: string,
+    timeMs: number,
+    isChosen: Promise<boolean>,
+  ): Promise<boolean> {
+    let lock: HeldLock | undefined;
+    let isOver = false;
+    const end = (): void => {
+      isOver = true;
+      unwatch();
+      lock?.release().catch((error: HearsayError) => reportTrouble(this.#program, error));
+    };
+    const unwatch = watchRun(task, timeMs, () => lock !== undefined, end);
+    try {
+      if ((await isChosen) && !this.#isClosed) lock = await this.#tryLock(name);
+      return lock !== undefined && !isOver;
+    } finally {
+      if (lock === undefined || isOver) end();
+    }
+  }
+
+  async #tryLock(name: string): Promise<HeldLock | undefined> {
+    try {
+      return await this.#program.node.acquireLock(name, { ring: this.#ring.name, timeoutMs: 0 });
+    } catch (error) {
+      if ((error as HearsayError).received === "held") return undefined;
+      throw error;
+    }
+  }
+
+  #reportUnknown(name: string): void {
+    if (this.#hasReportedUnknown) return;
+    this.#hasReportedUnknown = true;
+    const message =
+      `the adapter of node-cron cannot find the task ${name}, so noOverlap holds only within each instance. ` +
+      "Install one copy of node-cron, and load it in the same way as the adapter: by import or by require";
+    reportTrouble(this.#program, new HearsayError("ERR_OPTION", message, { received: name }));
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the version of a framework without loading the framework.
+ * Finds the version of a framework, or its loaded copy, without loading the framework.
  * @module
  */
 // webpack would replace `createRequire` if it were imported by its name.
@@ -12,6 +12,16 @@ export function installedVersion(name: string): string | undefined {
     const load = modules.createRequire(import.meta.url);
     const { version } = load(manifestOf(name, load.resolve)) as { version?: unknown };
     return typeof version === "string" ? version : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The exports of a package if the program has loaded it with `require`. It loads nothing. */
+export function requiredCopy(name: string): unknown {
+  try {
+    const load = modules.createRequire(import.meta.url);
+    return load.cache[load.resolve(name)]?.exports;
   } catch {
     return undefined;
   }

@@ -166,9 +166,9 @@ export class Locks implements Subsystem {
   /** @throws HearsayError `ERR_OPTION` */
   #groupFor({ ring, tags, policy }: ResolvedLockOptions): Group {
     const rings = this.#rings;
-    const known = rings.find(ring)?.options;
+    const { options: known, allowsLocks } = rings.find(ring) ?? {};
     const chosen = policy ?? known?.policy;
-    if (chosen === undefined || chosen === "all") {
+    if (chosen === undefined || (chosen === "all" && allowsLocks !== true)) {
       const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
       throw optionError("policy", expected, chosen);
     }

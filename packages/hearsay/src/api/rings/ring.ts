@@ -77,6 +77,8 @@ export class Ring {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedRingOptions;
+  /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal */
+  allowsLocks = false;
   readonly #rings: RingContext;
   readonly #group: Group | undefined;
   /** With a policy, the owners come from the agreed view. */

@@ -1,0 +1,67 @@
+/**
+ * What node-cron does not tell a coordinator: whether a task has `noOverlap`, and when a run is over.
+ * Its `onComplete` is not called for a run that is cancelled or whose child process exits. Both
+ * answers need fields that node-cron's types leave out.
+ * @module
+ */
+import type { EventEmitter } from "node:events";
+import * as cron from "node-cron";
+import type { ScheduledTask, TaskContext } from "node-cron";
+import { requiredCopy } from "../node/installed-version.ts";
+
+/** A task with a function has a `runner`. A task with a file has `options`, and runs in a child process. */
+export interface Task extends ScheduledTask {
+  readonly runner?: {
+    readonly noOverlap?: boolean;
+    readonly runCoordinator?: unknown;
+    readonly runCount?: number;
+  };
+  readonly options?: { readonly noOverlap?: boolean };
+  readonly runCoordinator?: unknown;
+  readonly forkProcess?: EventEmitter;
+}
+
+const RUN_ENDS = ["execution:finished", "execution:failed", "execution:skipped"] as const;
+
+/** The task of this name. If several have the name, the one that uses this coordinator. */
+export function findTask(name: string, coordinator: object): Task | undefined {
+  // `import` and `require` load two copies of node-cron, each with its own tasks.
+  const copies = [cron, requiredCopy("node-cron") as typeof cron | undefined];
+  const all: Task[] = copies.flatMap((copy) => Array.from(copy?.getTasks().values() ?? []));
+  const named = all.filter((task) => task.name === name);
+  return named.find((task) => (task.runner ?? task).runCoordinator === coordinator) ?? named[0];
+}
+
+export function hasNoOverlap({ runner, options }: Task): boolean {
+  return Boolean((runner ?? options)?.noOverlap);
+}
+
+/**
+ * Calls back when the run for this time has ended or will never start. Returns a function that
+ * stops watching.
+ * @param isAllowed whether the coordinator has answered yet
+ */
+export function watchRun(
+  task: Task,
+  timeMs: number,
+  isAllowed: () => boolean,
+  ended: () => void,
+): () => void {
+  const { runner, forkProcess } = task;
+  const runCount = runner?.runCount;
+  const onEnd = ({ date }: TaskContext): void => {
+    if (new Date(date).getTime() === timeMs) ended();
+  };
+  // Stopping a task cancels a run that still waits for its `maxRandomDelay`.
+  const onStop = (): void => {
+    if (runner !== undefined && isAllowed() && runner.runCount === runCount) ended();
+  };
+  for (const event of RUN_ENDS) task.on(event, onEnd);
+  task.on("task:stopped", onStop);
+  forkProcess?.once("exit", ended);
+  return () => {
+    for (const event of RUN_ENDS) task.off(event, onEnd);
+    task.off("task:stopped", onStop);
+    forkProcess?.off("exit", ended);
+  };
+}
