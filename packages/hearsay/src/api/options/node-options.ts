@@ -13,7 +13,7 @@ import {
   optionTable,
   RESPONSE_MS,
 } from "../../core/kernel/index.ts";
-import type { OptionRow, OptionTable, Tenant } from "../../core/kernel/index.ts";
+import type { Database, OptionRow, OptionTable, Tenant } from "../../core/kernel/index.ts";
 import { MAX_CLUSTER_BYTES } from "../../protocols/membership/swim/index.ts";
 import type {
   ApplicationVersions,
@@ -56,6 +56,11 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * and chooses name, port and address. @default "auto" without a `name`; else none
    */
   readonly discovery?: DiscoveryOption | undefined;
+  /**
+   * The source of truth, such as `postgres(pool)` of `hearsay/postgres`: see docs/database.md. It gives discovery, the
+   * default policy of jobs, locks and ticks, and durable maps. @default none
+   */
+  readonly database?: Database | undefined;
   /**
    * `ip:port` for UDP and TCP. Port 0 takes a free one, and `[::]` both IPv4 and IPv6. @default port 7946 of `0.0.0.0`, or of `[::]`
    * where IPv6 is needed; with `discovery`, what the platform needs
@@ -223,6 +228,11 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     advertise: checkedLater("ip:port"),
     seeds: option.orNull(
       option.rule<readonly string[]>("an array of host[:port]", Array.isArray, []),
+    ),
+    database: option.rule(
+      "a database, such as postgres(pool) of hearsay/postgres",
+      (value) => typeof (value as Partial<Database> | null)?.connect === "function",
+      undefined,
     ),
     discovery: checkedLater("a string, a list, a function, or a provider"),
     cluster: option.rule(

@@ -40,6 +40,7 @@ import type { TopicsOptions } from "../topics/delivery-options.ts";
 import type { Logger } from "../host/clock.ts";
 import { EVENT_BUFFER_OPTIONS } from "../events/emitter.ts";
 import type { EventBuffer } from "../events/emitter.ts";
+import type { DatabaseServices } from "../../core/kernel/index.ts";
 import { providerOf } from "./discovery-options.ts";
 import { resolveWireOptions } from "./encryption-options.ts";
 import type { ResolvedWireOptions } from "./encryption-options.ts";
@@ -68,6 +69,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly advertise: Address | undefined;
   readonly seeds: readonly string[];
   readonly discovery: Discovery | undefined;
+  readonly database: DatabaseServices | undefined;
   readonly cluster: string | undefined;
   readonly tags: ReadonlyMap<string, string>;
   readonly metadataCodec: MetadataCodec<Metadata>;
@@ -133,6 +135,7 @@ export function checkNodeOptions<Metadata = unknown>(
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
     seeds: checkSeeds(options.seeds),
     discovery: discovery === undefined ? undefined : providerOf(discovery),
+    database: options.database?.connect(cluster),
     cluster,
     tags: checkTags({ ...options.tags, ...metadataTag(given, metadataCodec) }, cluster),
     metadataCodec,

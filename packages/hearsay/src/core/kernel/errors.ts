@@ -66,6 +66,8 @@ export type ErrorCode =
    * grant. A swap may have taken effect.
    */
   | "ERR_ARBITER"
+  /** The database has failed, has not answered in time, or was restored from a backup. `mayHaveRun` says whether a write may have happened. */
+  | "ERR_DATABASE"
   /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
   | "ERR_CLOCK"
   /**
