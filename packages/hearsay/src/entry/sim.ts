@@ -16,11 +16,14 @@ export {
   TrialError,
   VirtualArbiter,
   VirtualCluster,
+  VirtualDatabase,
   VirtualDeployment,
 } from "../../../simulator/src/index.ts";
 export type {
   ClusterSettings,
   CommonOptions,
+  DatabaseBackup,
+  DatabaseCall,
   DeploymentOptions,
   Distribution,
   Latency,

@@ -25,7 +25,7 @@ export interface DeploymentOptions {
   /**
    * What discovery lists. `"prompt"`: the running instances. `"late"`: those that ran 4 s ago. `"stale"`: also those
    * that exited in the last 30 s. `"failing"`: lookups reject or hang during the first 10 s of each instance.
-   * @default "prompt"
+   * @default "prompt"; if `node` has a `database`, its registry, which reports no exits
    */
   readonly discovery?: "prompt" | "late" | "stale" | "failing";
   /**

@@ -36,6 +36,8 @@ export class VirtualDeployment {
   readonly #program: Program;
   readonly #settings: DeploymentSettings;
   readonly #instances: Instance[] = [];
+  /** Whether the nodes find each other through their option `database`. */
+  readonly #usesDatabase: boolean;
   #isBusy = false;
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -44,6 +46,7 @@ export class VirtualDeployment {
     this.#cluster = cluster;
     this.#program = program;
     this.#settings = DEPLOYMENT_OPTIONS.resolve(options);
+    this.#usesDatabase = options.node?.database !== undefined && options.discovery === undefined;
   }
 
   /** The nodes that a load balancer would use: those that are ready and are not being ended, the oldest first. */
@@ -185,7 +188,9 @@ export class VirtualDeployment {
     await cluster.sleep(this.#between(BOOT_MS));
     const instance = new Instance(cluster, `${name}-${this.#instances.length + 1}`);
     this.#instances.push(instance);
-    const discovery = providerFor(this.#settings, instance, this.#instances, cluster);
+    const discovery = this.#usesDatabase
+      ? undefined
+      : providerFor(this.#settings, instance, this.#instances, cluster);
     const bind = address === undefined ? {} : { bind: address };
     await instance.launch({ ...node, ...bind, discovery }, this.#program);
     return instance;

@@ -12,5 +12,7 @@ export type {
   VirtualClusterOptions,
   WaitOptions,
 } from "./virtual-cluster.ts";
+export { VirtualDatabase } from "./virtual-database.ts";
+export type { DatabaseBackup, DatabaseCall } from "./virtual-database.ts";
 export type { VirtualDisk } from "./virtual-disk.ts";
 export type { VirtualPlatform } from "./virtual-platform.ts";

@@ -17,7 +17,7 @@
  * @module
  */
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import type { Database, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
 import type {
   NodeOptions,
@@ -121,6 +121,9 @@ export class VirtualCluster {
   readonly #story: Story;
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
+  readonly #testLoop: EventLoop;
+  /** For each virtual database, the client of a machine. */
+  readonly #clients = new Map<Database | undefined, (machine: string) => Database>();
   readonly #makeNode: MakeNode | undefined;
   /** `undefined` without the option `globals`. */
   readonly #restoreGlobals: (() => void) | undefined;
@@ -150,8 +153,8 @@ export class VirtualCluster {
     this.#registry = new VirtualRegistry(fleet);
     this.#runs = new Runs(fleet.timeline);
     this.#story = new Story(fleet.timeline, () => fleet.hosts);
-    const loop = new EventLoop(fleet, new HostClock());
-    this.#test = new VirtualPlatform(loop, this.#rng.fork());
+    this.#testLoop = new EventLoop(fleet, new HostClock());
+    this.#test = new VirtualPlatform(this.#testLoop, this.#rng.fork());
     this.#restoreGlobals = globals ? installGlobals() : undefined;
   }
 
@@ -210,7 +213,7 @@ export class VirtualCluster {
 
   /**
    * Launches a node for each name, and waits until all nodes see each other.
-   * @param options the same for all, or a function of the name @default the first three nodes are the seeds of all
+   * @param options the same for all, or a function of the name @default without `discovery` or `database`, the first three nodes are the seeds of all
    */
   form<const Names extends readonly string[]>(
     names: Names,
@@ -221,10 +224,8 @@ export class VirtualCluster {
     return this.run(async () => {
       const starts = names.map((name) => {
         const own = typeof options === "function" ? options(name) : options;
-        return this.launch(
-          { ...(own.discovery === undefined && { seeds }), ...own, name },
-          program,
-        );
+        const needsSeeds = own.discovery === undefined && own.database === undefined;
+        return this.launch({ ...(needsSeeds && { seeds }), ...own, name }, program);
       });
       const nodes = await Promise.all(starts);
       await this.until(() => nodes.every((node) => aliveTo(node) >= names.length));
@@ -401,6 +402,16 @@ export class VirtualCluster {
     return this.#story.fingerprint;
   }
 
+  /** @internal Makes each node with this `database` use the client of its machine. */
+  adopt(database: Database, clientOf: (machine: string) => Database): void {
+    this.#clients.set(database, clientOf);
+  }
+
+  /** @internal The event loop of a machine's latest process, or without a machine, of the test. */
+  loopOf(machine: string | undefined): EventLoop {
+    return machine === undefined ? this.#testLoop : this.#hostedOf(machine).host.loop;
+  }
+
   #nameOf(target: NodeOrName): string {
     return typeof target === "string" ? target : (this.#machines.get(target) ?? target.name);
   }
@@ -413,8 +424,10 @@ export class VirtualCluster {
 
   #resolve<Metadata>(options: NodeOptions<Metadata>, machine = options?.name): ResolvedNodeOptions {
     const isPlatforms = typeof options?.discovery === "string";
+    const database = this.#clients.get(options?.database)?.(machine);
+    const own = database === undefined ? options : { ...options, database };
     const resolved = resolveNodeOptions(
-      isPlatforms ? { ...options, discovery: this.#registry.providerFor(machine) } : options,
+      isPlatforms ? { ...own, discovery: this.#registry.providerFor(machine) } : own,
     );
     if (resolved.transport !== undefined) {
       throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
@@ -448,7 +461,7 @@ export class VirtualCluster {
     const createNode = (given: Partial<NodeOptions>): HearsayNode => {
       checkAlive();
       if (hosted.host.alive) throw stillRunning(name);
-      const findsAll = given.name === undefined && !given.seeds?.length;
+      const findsAll = given.name === undefined && !given.seeds?.length && !given.database;
       const discovery = given.discovery ?? (findsAll ? "auto" : undefined);
       const options = { ...given, name: given.name ?? name, ...(discovery && { discovery }) };
       return this.#nodeOn(hosted, options, this.#resolve(options, name));
