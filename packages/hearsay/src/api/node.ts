@@ -123,6 +123,11 @@ export class HearsayNode<Metadata = unknown> {
     return this.#options.name;
   }
 
+  /** Whether this node has the option `database`. */
+  get hasDatabase(): boolean {
+    return this.#options.database !== undefined;
+  }
+
   /** The address at which others reach this node. */
   get address(): Address {
     return this.#life.need().machine.address;
@@ -792,7 +797,7 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * Runs a function while no other call with this name does, on any member, and resolves with its result. Callers get the lock in
    * the order in which they asked. `fn` gets a `signal` that aborts when the lock is lost, and a fencing `token`.
-   * @throws HearsayError `ERR_OPTION`, also without a policy; `ERR_TIMEOUT` after `timeoutMs`; `ERR_LEASE_LOST` if the lock was lost
+   * @throws HearsayError `ERR_OPTION`, also without a policy or a database; `ERR_TIMEOUT` after `timeoutMs`; `ERR_LEASE_LOST` if the lock was lost
    *   before `fn` had ended; `ERR_NO_OWNER` without the tags of the ring; `ERR_QUEUE_FULL`, `ERR_STATE`; what `fn` throws
    */
   lock<Result>(

@@ -44,6 +44,18 @@ export type {
 export { HearsayError } from "../core/kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../core/kernel/index.ts";
 export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../core/kernel/index.ts";
+export type {
+  Database,
+  DatabaseRow,
+  DatabaseServices,
+  RowAnswer,
+  RowChanges,
+  RowKey,
+  RowStore,
+  RowWrite,
+  TickClaim,
+  WriteOutcome,
+} from "../core/kernel/index.ts";
 export { explainInWords } from "../protocols/membership/swim/index.ts";
 export type {
   ApplicationVersions,
@@ -193,8 +205,8 @@ export function createNode<Metadata = unknown>(
 }
 
 /**
- * The node of this process, which adapters use unless they are given another. It is the first node with `discovery` that the program
- * has created. If there is none, it is made by `createNode({ closeOnSignals: true })`, and started.
+ * The node of this process, which adapters use unless they are given another. It is the first node with `discovery` or a `database`
+ * that the program has created. If there is none, it is made by `createNode({ closeOnSignals: true })`, and started.
  * @throws HearsayError as `createNode`
  */
 export function sharedNode(): HearsayNode {

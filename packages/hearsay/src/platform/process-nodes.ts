@@ -36,7 +36,8 @@ export function makeProcessNode<Metadata>(
   if (typeof given !== "object" || given === null) return construct(named, ports);
   const simulated = globals[SIMULATED]?.createNode(given as Partial<NodeOptions>);
   if (simulated !== undefined) return simulated as HearsayNode<Metadata>;
-  if (given.name !== undefined && given.discovery === undefined) {
+  const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
+  if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
     return construct(withNetworkDefaults(named), ports);
   }
   const launch = { env: process.env, script: process.argv[1], cwd: process.cwd() };

@@ -167,10 +167,10 @@ export class Locks implements Subsystem {
   #groupFor({ ring, tags, policy }: ResolvedLockOptions): Group {
     const rings = this.#rings;
     const { options: known, allowsLocks } = rings.find(ring) ?? {};
-    const chosen = policy ?? known?.policy;
-    if (chosen === undefined || (chosen === "all" && allowsLocks !== true)) {
+    const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
+    if (chosen === "all" && allowsLocks !== true) {
       const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
-      throw optionError("policy", expected, chosen);
+      throw optionError("policy", expected, policy ?? known?.policy);
     }
     // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};

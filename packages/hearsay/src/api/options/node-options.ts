@@ -31,6 +31,7 @@ import type { TopicsOptions } from "../topics/delivery-options.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
+import { checkDatabase, EXPECTED_DATABASE } from "./database-option.ts";
 import type { DiscoveryOption } from "./discovery-options.ts";
 import { WIRE_OPTIONS } from "./encryption-options.ts";
 import type { Filled, WireOptions } from "./encryption-options.ts";
@@ -53,7 +54,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly name: string;
   /**
    * How the node finds the others, for as long as it runs: see docs/discovery.md. With it, the node also reads `HEARSAY_*` variables,
-   * and chooses name, port and address. @default "auto" without a `name`; else none
+   * and chooses name, port and address. @default that of the `database`; else "auto" without a `name`; else none
    */
   readonly discovery?: DiscoveryOption | undefined;
   /**
@@ -229,11 +230,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     seeds: option.orNull(
       option.rule<readonly string[]>("an array of host[:port]", Array.isArray, []),
     ),
-    database: option.rule(
-      "a database, such as postgres(pool) of hearsay/postgres",
-      (value) => typeof (value as Partial<Database> | null)?.connect === "function",
-      undefined,
-    ),
+    database: option.parsed<Database | undefined>(EXPECTED_DATABASE, checkDatabase, undefined),
     discovery: checkedLater("a string, a list, a function, or a provider"),
     cluster: option.rule(
       `text of 1 to ${MAX_CLUSTER_BYTES} bytes`,

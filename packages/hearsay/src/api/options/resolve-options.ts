@@ -129,13 +129,15 @@ export function checkNodeOptions<Metadata = unknown>(
   if (discovery !== undefined && options.seeds.length > 0) {
     throw optionError("seeds", "none beside `discovery`", options.seeds);
   }
+  const database = options.database?.connect(cluster);
+  const defaultDiscovery = options.seeds.length === 0 ? database?.discovery : undefined;
   return {
     name: checkName(options.name, maxNameBytes),
     bind: checkBind(options.bind, transport === undefined),
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
     seeds: checkSeeds(options.seeds),
-    discovery: discovery === undefined ? undefined : providerOf(discovery),
-    database: options.database?.connect(cluster),
+    discovery: discovery === undefined ? defaultDiscovery : providerOf(discovery),
+    database,
     cluster,
     tags: checkTags({ ...options.tags, ...metadataTag(given, metadataCodec) }, cluster),
     metadataCodec,

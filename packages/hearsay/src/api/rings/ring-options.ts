@@ -46,7 +46,7 @@ export interface RingOptions {
   /**
    * Which sides of a partition name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
    * the one with the `oldest` member; `none`; each side with `{ quorum: 3 }` members; or the one that an `{ arbiter }` names.
-   * See docs/run-it-once.md. @default "all"
+   * See docs/run-it-once.md. @default "all"; with the node option `database`, its arbiter
    */
   readonly policy?: RingPolicy;
 }
@@ -113,8 +113,8 @@ export type Resolved<T, Defaulted extends keyof T = never> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = callOptionTable<
-  Resolved<RingOptions, "policy">
+export const RING_OPTIONS: OptionTable<Resolved<RingOptions>> = callOptionTable<
+  Resolved<RingOptions>
 >(
   {
     tags: TAGS_OPTION,
@@ -123,7 +123,7 @@ export const RING_OPTIONS: OptionTable<Resolved<RingOptions, "policy">> = callOp
       (tag) => typeof tag === "string" && tag !== "",
       undefined,
     ),
-    policy: { ...(POLICY_OPTION as OptionRow<RingPolicy>), default: "all" },
+    policy: POLICY_OPTION,
   },
   { group: "ring" },
 );
@@ -135,8 +135,11 @@ export function asObject<T>(options: T, expected = "an object"): T {
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function resolveRingOptions(options: RingOptions): ResolvedRingOptions {
-  const { tags = {}, weightTag, policy } = RING_OPTIONS.resolve(asObject(options));
+export function resolveRingOptions(
+  options: RingOptions,
+  defaultPolicy: RingPolicy = "all",
+): ResolvedRingOptions {
+  const { tags = {}, weightTag, policy = defaultPolicy } = RING_OPTIONS.resolve(asObject(options));
   const sorted = Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1));
   const rule = ruleOf(policy);
   const fingerprint = JSON.stringify([sorted, weightTag, rule]);
@@ -172,8 +175,13 @@ export function checkRingName(name: unknown): void {
  * give the same.
  * @throws HearsayError `ERR_OPTION`
  */
-export function checkSameRing(name: string, open: ResolvedRingOptions, asked: RingOptions): void {
-  const { fingerprint } = resolveRingOptions(asked);
+export function checkSameRing(
+  name: string,
+  open: ResolvedRingOptions,
+  asked: RingOptions,
+  defaultPolicy: RingPolicy,
+): void {
+  const { fingerprint } = resolveRingOptions(asked, defaultPolicy);
   if (Object.keys(asked).length === 0 || fingerprint === open.fingerprint) return;
   const message = `ring ${name} is open already with other options: use the same, or another name`;
   const details = { option: "options", expected: open.fingerprint, received: fingerprint };

@@ -7,8 +7,9 @@
  * @module
  */
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
+import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
-import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { DatabaseServices, NodeEvent } from "../../core/kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -21,12 +22,13 @@ import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
 import { Ring } from "./ring.ts";
 import { checkRingName, checkSameRing, resolveRingOptions } from "./ring-options.ts";
-import type { ResolvedRingOptions, RingOptions } from "./ring-options.ts";
+import type { ResolvedRingOptions, RingOptions, RingPolicy } from "./ring-options.ts";
 import type { RingView } from "./ring-view.ts";
 
 export interface RingsParts {
   readonly self: string;
   readonly groups: Groups;
+  readonly database: DatabaseServices | undefined;
   readonly membership: MembershipConfig;
   readonly buffer: EventBuffer;
   /** `undefined` with the option `requests: false`. */
@@ -64,6 +66,7 @@ export class Rings implements Subsystem {
   readonly host: SubsystemHost;
   readonly clock: Clock;
   readonly groups: Groups;
+  readonly database: DatabaseServices | undefined;
   readonly buffer: EventBuffer;
   readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
@@ -80,11 +83,12 @@ export class Rings implements Subsystem {
   /** Why no further ring can name owners: the node was stopped. */
   #ended: Error | undefined;
 
-  constructor({ self, groups, membership, buffer, requests, halted }: RingsParts) {
+  constructor({ self, groups, database, membership, buffer, requests, halted }: RingsParts) {
     this.self = self;
     this.host = groups.host;
     this.clock = groups.clock;
     this.groups = groups;
+    this.database = database;
     this.buffer = buffer;
     this.requests = requests;
     this.joinTime = new JoinTime(this, membership);
@@ -116,6 +120,14 @@ export class Rings implements Subsystem {
   takeBack(ring: Ring): void {
     const open = this.#open.get(ring.name);
     if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
+  }
+
+  /** The policy of a ring that is opened without one. Maps in memory do not depend on the database. */
+  defaultPolicy(name: string): RingPolicy {
+    const { database } = this;
+    return database === undefined || name === UPDATE_REQUESTS
+      ? "all"
+      : { arbiter: database.arbiter };
   }
 
   /** The ring of this name, if it is open. */
@@ -210,14 +222,15 @@ export class Rings implements Subsystem {
   #opened(name: string, options: RingOptions, isForLocks = false): OpenRing {
     checkRingName(name);
     const known = this.#open.get(name);
+    const defaultPolicy = this.defaultPolicy(name);
     if (known === undefined) {
-      const resolved = resolveRingOptions(options);
+      const resolved = resolveRingOptions(options, defaultPolicy);
       const { rule, tags } = resolved;
       const takesStandbys =
         isForLocks && tags.size === 0 && (rule === "majority" || rule === "oldest");
       return this.#make(name, takesStandbys ? { ...resolved, locks: "user" } : resolved);
     }
-    checkSameRing(name, known.ring.options, options);
+    checkSameRing(name, known.ring.options, options, defaultPolicy);
     return known;
   }
 

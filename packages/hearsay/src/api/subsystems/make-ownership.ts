@@ -19,7 +19,7 @@ import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 type Options = Pick<
   CheckedNodeOptions,
-  "name" | "seeds" | "discovery" | "aloneAfterMs" | "eventBuffer" | "membership"
+  "name" | "seeds" | "discovery" | "database" | "aloneAfterMs" | "eventBuffer" | "membership"
 >;
 
 export interface Ownership {
@@ -32,7 +32,7 @@ export interface Ownership {
 }
 
 export function makeOwnership(
-  { name, seeds, discovery, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
   { clock }: Ports,
   host: SubsystemHost,
   store: SnapshotStore | undefined,
@@ -61,6 +61,7 @@ export function makeOwnership(
   const rings: Rings = new Rings({
     self: name,
     groups,
+    database,
     membership,
     buffer: eventBuffer,
     requests,

@@ -75,6 +75,30 @@ describe("without options", () => {
   });
 });
 
+describe("with a database", () => {
+  const database = { name: "PostgreSQL", connect: () => expect.unreachable() };
+  const optionsOf = (env: Variables, asked: Partial<NodeOptions> = {}) =>
+    choose({ database, ...asked }, { env, script: undefined, cwd: top }).options;
+
+  test("the node listens on the network, needs a secret, and ignores the platform's list", () => {
+    expect(() => optionsOf({})).toThrow(/by its database.*HEARSAY_SECRET/u);
+    expect(optionsOf({ HEARSAY_SECRET, FLY_APP_NAME: "shop" })).toMatchObject({
+      bind: expect.stringMatching(/:7946$/u),
+      secret: HEARSAY_SECRET,
+      discovery: undefined,
+    });
+  });
+
+  test.each([
+    [{}, { discovery: ["a:1"] }],
+    [{}, { seeds: ["a:1"] }],
+    [{ HEARSAY_JOIN: "a:1" }, {}],
+  ])("%j and %j replace its discovery", (env, asked) => {
+    const { discovery } = optionsOf({ ...env, HEARSAY_SECRET }, asked);
+    expect(discovery).toMatchObject({ name: "the list [a:1]" });
+  });
+});
+
 describe("variables", () => {
   test("fill in what the program leaves out", () => {
     const env = { HEARSAY_NAME: "a", HEARSAY_CLUSTER: "shop", HEARSAY_TCP_ONLY: "true" };

@@ -1,8 +1,8 @@
 /**
- * Chooses the options that a program with `discovery` has left out: provider, name, port and
- * address.
+ * Chooses the options that a program with `discovery` or a `database` has left out: provider, name,
+ * port and address.
  *
- *     the program's options ──▶ HEARSAY_* ──▶ the platform's variables ──▶ this machine alone
+ *     the program's options ──▶ HEARSAY_* ──▶ the database ──▶ the platform's variables ──▶ this machine alone
  *
  * @see docs/discovery.md
  * @module
@@ -42,10 +42,11 @@ export function choose<Metadata>(
   const { source, option, reason, doubt } = sourceOf(given, launch, platform);
   const isLocal = source === "local";
   const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
+  const providerName = discovery?.name ?? "its database";
   const { name = nameOf(platform) } = given;
   const addresses = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : addressesOf(given, platform);
   const localHint = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
-  requireSecret({ ...given, ...addresses }, discovery, reason, localHint);
+  requireSecret({ ...given, ...addresses }, providerName, reason, localHint);
   const { region } = platform;
   const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
   const seeds = option === "seeds" ? { seeds: [] } : {};
@@ -67,7 +68,8 @@ export function choose<Metadata>(
 }
 
 interface Source {
-  readonly source: DiscoveryOption;
+  /** `undefined` leaves discovery to the database. */
+  readonly source: DiscoveryOption | undefined;
   /** The option that errors name. */
   readonly option: string;
   readonly reason: string;
@@ -75,7 +77,7 @@ interface Source {
 }
 
 function sourceOf(
-  { discovery = "auto", seeds }: Given,
+  { discovery = "auto", seeds, database }: Given,
   { env }: Launch,
   platform: Platform,
 ): Source {
@@ -89,10 +91,14 @@ function sourceOf(
   if (joined) {
     return { source: `list:${joined}`, option: "HEARSAY_JOIN", reason: "HEARSAY_JOIN says so" };
   }
+  if (database !== undefined) {
+    return { source: undefined, option: "database", reason: "the option `database` is set" };
+  }
   return { ...platform, source: platform.discovery, option: "discovery" };
 }
 
-function providerIn(source: DiscoveryOption, option: string): Discovery {
+function providerIn(source: Source["source"], option: string): Discovery | undefined {
+  if (source === undefined) return undefined;
   return typeof source === "string" ? providerFromText(source, option) : providerOf(source, option);
 }
 
@@ -125,7 +131,7 @@ function addressesOf(
 /** @param localHint the setting that keeps the node on this machine */
 function requireSecret(
   options: Given,
-  discovery: Discovery,
+  providerName: string,
   reason: string,
   localHint: string,
 ): void {
@@ -133,7 +139,7 @@ function requireSecret(
   if ((secret ?? encryption ?? transport) !== undefined) return;
   if (typeof bind !== "string" || isLoopback(bind)) return;
   const expected = "a secret, for a node that listens on the network";
-  const why = `It would find others by ${discovery.name}, because ${reason}`;
+  const why = `It would find others by ${providerName}, because ${reason}`;
   const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${localHint}`;
   const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
