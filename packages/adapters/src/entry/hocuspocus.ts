@@ -29,16 +29,16 @@ export interface ExtensionOptions {
    * @default "hocuspocus"
    */
   readonly key?: string;
-  /** Which side of a cut network stores documents. Clients edit on all sides. @default "all" */
+  /** Which side of a partition stores documents. Clients edit on all sides. @default the arbiter of the node's `database`, or else "all" */
   readonly policy?: RingOptions["policy"];
 }
 
-type Settings = { [K in keyof ExtensionOptions]-?: NonNullable<ExtensionOptions[K]> };
+type Settings = ExtensionOptions & { readonly key: string };
 
 const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     key: topicKeyOption("hocuspocus"),
-    policy: passedOption("the policy of a ring", "all"),
+    policy: passedOption("the policy of a ring", undefined),
   },
   { needsObject: true },
 );
@@ -63,7 +63,8 @@ export function createExtension(
   options: ExtensionOptions = {},
 ): HearsayExtension {
   const { key, policy } = EXTENSION_OPTIONS.resolve(options);
-  const documents = new SharedDocuments(programNode(node), key, { policy });
+  const ring = policy === undefined ? {} : { policy };
+  const documents = new SharedDocuments(programNode(node), key, ring);
   const hooks = {
     onConfigure: ({ instance, version }: { instance: HocuspocusInstance; version: string }) =>
       documents.configure(instance, version),

@@ -175,6 +175,28 @@ test("with a policy, the smaller side of a cut stores only after the repair, and
   );
 });
 
+test("with a database, only one side of a partition stores by default", async () => {
+  await withEditors(
+    async ({ editors, storage, cluster }) => {
+      await Promise.all(editors.map((editor) => editor.open()));
+      cluster.partition(["a"], ["b", "c"]);
+      await cluster.sleep("20s");
+      let stored = 0;
+      const stores = editors.slice(0, 2).map((editor, i) => {
+        editor.type(`${i}`);
+        return editor.store().then(() => stored++);
+      });
+      await cluster.sleep("5s");
+      expect(stored).toBe(1);
+      cluster.repair();
+      await Promise.all(stores);
+      expect([...storage.text()].toSorted()).toEqual(["0", "1"]);
+    },
+    {},
+    true,
+  );
+});
+
 test("reading the storage again does not double a template", async () => {
   await withEditors(async ({ editors: [a, , c], storage }) => {
     storage.template = "t";

@@ -2,6 +2,7 @@
 import { Hocuspocus } from "@hocuspocus/server";
 import type { Document, Extension } from "@hocuspocus/server";
 import type { HearsayNode } from "hearsay";
+import { VirtualDatabase } from "hearsay/sim";
 import type { VirtualCluster } from "hearsay/sim";
 import { vi } from "vitest";
 import * as Y from "yjs";
@@ -119,12 +120,14 @@ interface Scene {
 export async function withEditors(
   program: (scene: Scene) => Promise<void>,
   options: ExtensionOptions = {},
+  hasDatabase = false,
 ): Promise<void> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval"] });
   try {
     await inVirtualTime(async (cluster) => {
       const storage = new Storage(cluster);
-      const [a, b, c] = await cluster.form(["a", "b", "c"]);
+      const nodeOptions = hasDatabase ? { database: new VirtualDatabase(cluster) } : {};
+      const [a, b, c] = await cluster.form(["a", "b", "c"], nodeOptions);
       const editor = (node: HearsayNode): Editor => new Editor(node, storage, options);
       const editors = [editor(a), editor(b), editor(c)] as const;
       await cluster.sleep("2s");

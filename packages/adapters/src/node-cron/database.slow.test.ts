@@ -1,0 +1,71 @@
+/** The real node-cron on simulated machines whose nodes have the option `database`. */
+import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import cron from "node-cron";
+import { expect, onTestFinished, test } from "vitest";
+import { createCoordinator } from "../entry/node-cron.ts";
+import type { CoordinatorOptions } from "../entry/node-cron.ts";
+import { inVirtualTime } from "../test/cluster.ts";
+
+const SILENT = { info() {}, warn() {}, error() {}, debug() {} };
+
+/** A task is due every two seconds, and takes five. After 20 s, `cem` is partitioned for 40 s. */
+async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
+  const cluster = new VirtualCluster({ seed: 1, globals: true });
+  const database = new VirtualDatabase(cluster);
+  onTestFinished(async () => {
+    await cluster.close();
+    for (const task of cron.getTasks().values()) await task.destroy();
+  });
+  const slots: number[] = [];
+  let [running, most] = [0, 0];
+  const run = async ({ date }: { date: Date }): Promise<void> => {
+    slots.push(+date);
+    most = Math.max(most, ++running);
+    // Real time: none passes, because the simulator has replaced this timer.
+    await new Promise((resolve) => setTimeout(resolve, 5000));
+    running--;
+  };
+  for (const name of ["ann", "bob", "cem"]) {
+    cluster.spawn(name, () => {
+      const runCoordinator = createCoordinator({ database }, options);
+      const task = { name: "report", distributed: true, logger: SILENT, runCoordinator, noOverlap };
+      cron.schedule("*/2 * * * * *", run, task);
+    });
+  }
+  await cluster.sleep("20s");
+  const mostBefore = most;
+  cluster.partition(["ann", "bob"], ["cem"]);
+  await cluster.sleep("40s");
+  cluster.repair();
+  await cluster.sleep("30s");
+  return { runs: slots.length, repeats: slots.length - new Set(slots).size, mostBefore };
+}
+
+test("by default, no time runs twice through a partition", async () => {
+  const { runs, repeats, mostBefore } = await simulate({}, false);
+  expect(repeats).toBe(0);
+  expect(runs).toBeGreaterThan(35);
+  expect(mostBefore).toBeGreaterThan(1);
+});
+
+test("noOverlap holds under the default policy", async () => {
+  const { runs, repeats, mostBefore } = await simulate({}, true);
+  expect({ repeats, mostBefore }).toEqual({ repeats: 0, mostBefore: 1 });
+  expect(runs).toBeGreaterThan(8);
+});
+
+test('with the explicit policy "all", both sides of a partition run the task', async () => {
+  expect((await simulate({ policy: "all" }, false)).repeats).toBeGreaterThan(0);
+});
+
+test("a time does not run again after a crash of all instances", async () => {
+  await inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const slot = `report:${new Date(cluster.wallMs()).toISOString()}`;
+    const [a] = await cluster.form(["a"], { database });
+    expect(await createCoordinator(a).shouldRun(slot)).toBe(true);
+    await cluster.kill("a");
+    const [b] = await cluster.form(["b"], { database });
+    expect(await createCoordinator(b).shouldRun(slot)).toBe(false);
+  });
+});
