@@ -1,11 +1,12 @@
 /**
- * `hearsay/conformance`: test suites for transports, samplers, lattices, arbiters and protocols of your own.
+ * `hearsay/conformance`: test suites for transports, samplers, lattices, arbiters, databases and protocols of your own.
  * @module
  */
 
 /** @tier stable */
 export {
   arbiterConformance,
+  databaseConformance,
   datagramConformance,
   discoveryConformance,
   latticeConformance,
@@ -18,6 +19,9 @@ export type {
   ArbiterCase,
   ArbiterStage,
   ArbiterSubject,
+  DatabaseCase,
+  DatabaseStage,
+  DatabaseSubject,
   DiscoveryCase,
   DiscoveryStage,
   DiscoverySubject,

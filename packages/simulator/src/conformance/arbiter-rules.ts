@@ -26,7 +26,7 @@ const RIVALS = 6;
 const ROUNDS = 4;
 
 /** Neighbours become equal in a store that folds case, trims, normalizes, cuts or re-encodes. */
-const NAMES: readonly string[] = [
+export const NAMES: readonly string[] = [
   ["", " ", "a", "A", "a ", "a\0", "a\0b", "a%0000", "a.b", "a-b", "a/b", "..", "%", "_"],
   ["\u00E9", "e\u0301", "\uD800", "\uDC00", "\uFFFD", "\u{1F600}", "__proto__", "'\"\\;$1?#\n"],
   [`${"x".repeat(255)}1`, `${"x".repeat(255)}2`, "\u00E9".repeat(128)],
