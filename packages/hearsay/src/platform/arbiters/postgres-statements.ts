@@ -3,10 +3,10 @@
  * may give each to another connection.
  * @module
  */
+import { DURABLE_COMMIT, IS_READ_ONLY } from "../services/postgres-database.ts";
 
 /** Parameters: cluster, name, and for writes the new version, the value, and the expected version. */
 export interface PostgresStatements {
-  readonly create: string;
   /** Always one row. */
   readonly read: string;
   /** One row if it has stored the value, else none. */
@@ -15,19 +15,16 @@ export interface PostgresStatements {
   readonly update: string;
 }
 
-/** With `synchronous_commit = off`, a crash loses acknowledged writes. This turns it on for one transaction; stricter levels stay. */
-const DURABLY =
-  "CASE current_setting('synchronous_commit') WHEN 'off' " +
-  "THEN set_config('synchronous_commit', 'on', true) END AS durability";
+export const ARBITER_COLUMNS =
+  "(cluster text, name text, version text NOT NULL, value text NOT NULL, PRIMARY KEY (cluster, name))";
+
+const DURABLY = `${DURABLE_COMMIT} AS durability`;
 
 /** @param table quoted */
 export function postgresStatements(table: string): PostgresStatements {
   return {
-    create:
-      `CREATE TABLE IF NOT EXISTS ${table} (cluster text, name text, ` +
-      "version text NOT NULL, value text NOT NULL, PRIMARY KEY (cluster, name))",
     read:
-      "SELECT standby::text, version, value FROM pg_is_in_recovery() AS standby " +
+      `SELECT (${IS_READ_ONLY})::text AS standby, version, value FROM (SELECT) AS always ` +
       `LEFT JOIN ${table} AS record ON cluster = $1 AND name = $2`,
     insert:
       `INSERT INTO ${table} (cluster, name, version, value) VALUES ($1, $2, $3, $4) ` +

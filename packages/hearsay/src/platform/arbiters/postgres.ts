@@ -7,11 +7,11 @@ import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
-import { resultError, standbyError } from "../services/postgres-errors.ts";
+import { resultError, tableObjects } from "../services/postgres-errors.ts";
 import { POSTGRES_ARBITER_OPTIONS, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
 import { withArbiterErrors } from "./arbiter-error.ts";
-import { postgresStatements } from "./postgres-statements.ts";
+import { ARBITER_COLUMNS, postgresStatements } from "./postgres-statements.ts";
 
 /**
  * An arbiter in a table of PostgreSQL. It creates the table at its first call if that is missing. It holds no connection and no
@@ -32,19 +32,19 @@ export function postgresArbiter(
   return withArbiterErrors("PostgreSQL", () => arbiterIn(database, options));
 }
 
-function arbiterIn(
+/** The arbiter, whose calls reject with a `ServiceFailure`. */
+export function arbiterIn(
   database: PostgresQuery | { readonly query: PostgresQuery },
   options: PostgresArbiterOptions,
 ): Arbiter {
   const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);
   const table = quotedTable(names);
-  const { create, read, insert, update } = postgresStatements(table);
-  const postgres = new PostgresDatabase(database, table, create);
+  const { read, insert, update } = postgresStatements(table);
+  const postgres = new PostgresDatabase(database, tableObjects(table, ARBITER_COLUMNS));
   return {
     async read(name, abort = {}) {
       const [row] = await postgres.rows(read, [cluster, name].map(escapeText), abort);
-      const { standby, version, value } = row ?? {};
-      if (standby === "true") throw standbyError();
+      const { version, value } = row ?? {};
       if (version === null) return undefined;
       if (typeof version !== "string" || typeof value !== "string") {
         throw resultError("no row with a version and a value");

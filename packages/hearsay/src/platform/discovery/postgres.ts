@@ -7,6 +7,7 @@ import type { Discovery, DiscoveryQuery, OptionTable } from "../../core/kernel/i
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
+import { tableObjects } from "../services/postgres-errors.ts";
 import { identifier, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresTable } from "../services/postgres-options.ts";
 
@@ -26,6 +27,14 @@ export const POSTGRES_DISCOVERY_OPTIONS: OptionTable<PostgresTable> = optionTabl
   { needsObject: true },
 );
 
+export const NODE_COLUMNS =
+  "(cluster text, address text, name text NOT NULL, expires timestamptz NOT NULL, PRIMARY KEY (cluster, address))";
+
+interface Registry extends Discovery {
+  find(query: DiscoveryQuery): Promise<string[]>;
+  withdraw(query: DiscoveryQuery): Promise<void>;
+}
+
 /**
  * Finds the instances in a table of your database, and creates the table if it is missing. Nodes with different `cluster` names can
  * share it.
@@ -43,8 +52,12 @@ export function postgresDiscovery(
 ): Discovery {
   const given = { ...options, table: options.table ?? undefined };
   const table = quotedTable(POSTGRES_DISCOVERY_OPTIONS.resolve(given));
+  return discoveryIn(new PostgresDatabase(database, tableObjects(table, NODE_COLUMNS)), table);
+}
+
+/** @param table quoted */
+export function discoveryIn(postgres: PostgresDatabase, table: string): Registry {
   const sql = statementsOf(table);
-  const postgres = new PostgresDatabase(database, table, sql.create);
   const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>
     [cluster, address, name].map(escapeText);
   return {
@@ -62,11 +75,8 @@ export function postgresDiscovery(
   };
 }
 
-function statementsOf(table: string): Record<"create" | "register" | "list" | "withdraw", string> {
+function statementsOf(table: string): Record<"register" | "list" | "withdraw", string> {
   return {
-    create:
-      `CREATE TABLE IF NOT EXISTS ${table} (cluster text, address text, ` +
-      "name text NOT NULL, expires timestamptz NOT NULL, PRIMARY KEY (cluster, address))",
     register:
       `INSERT INTO ${table} (cluster, address, name, expires) ` +
       "VALUES ($1, $2, $3, now() + $4::text::int * interval '1 millisecond') " +

@@ -14,6 +14,7 @@ export function escapeText(text: string): string {
 }
 
 export function unescapeText(text: string): string {
+  if (!text.includes("%")) return text;
   return text.replaceAll(/%[\da-f]{4}/gu, (escaped) => {
     return String.fromCharCode(Number.parseInt(escaped.slice(1), 16));
   });

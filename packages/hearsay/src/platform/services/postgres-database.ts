@@ -1,15 +1,24 @@
 /**
- * Runs statements through the program's own connection, and creates the table when one of them misses it.
+ * Runs statements through the program's own connection, creates missing tables, and discards
+ * connections to a standby.
  * @module
  */
-import { abortable, describeThrown, optionError } from "../../core/kernel/index.ts";
+import { abortable, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { ServiceFailure } from "./service-failure.ts";
-import { creationError, resultError, SQLSTATE, statementError } from "./postgres-errors.ts";
+import {
+  creationError,
+  driverError,
+  resultError,
+  SQLSTATE,
+  standbyError,
+  statementError,
+} from "./postgres-errors.ts";
+import type { PostgresObjects } from "./postgres-errors.ts";
 
 /**
  * Runs one statement with the parameters `$1`, `$2`, … outside of any transaction. It resolves with `{ rows }`, as `pg` does, or
- * with the rows. Its errors have PostgreSQL's SQLSTATE as `code`.
+ * with the rows. Its errors have PostgreSQL's SQLSTATE as `code`, or wrap such an error as ORMs do.
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 
@@ -27,58 +36,102 @@ const MAX_ABANDONED_STATEMENTS = 64;
  */
 const MAX_STATEMENT_ATTEMPTS = 20;
 
+/** Connections of a pool that hearsay examines to find the one that is connected to a standby. */
+const MAX_EXAMINED_CONNECTIONS = 32;
+
+/** True on a standby, and on a primary that was demoted with `default_transaction_read_only`. */
+export const IS_READ_ONLY = "current_setting('transaction_read_only') = 'on'";
+
+/** `off` loses commits in a crash, and `local` in a failover. This raises both for one transaction; other levels stay. */
+export const DURABLE_COMMIT: string =
+  "CASE WHEN current_setting('synchronous_commit') IN ('off', 'local') " +
+  "THEN set_config('synchronous_commit', 'on', true) END";
+
+const DISCARD = `SELECT pg_terminate_backend(pg_backend_pid()) WHERE ${IS_READ_ONLY}`;
+
+const MISSING: ReadonlySet<unknown> = new Set([
+  SQLSTATE.undefinedSchema,
+  SQLSTATE.undefinedTable,
+  SQLSTATE.undefinedFunction,
+  SQLSTATE.olderSchema,
+]);
+
 export class PostgresDatabase {
   readonly #query: PostgresQuery;
-  readonly #table: string;
-  readonly #create: string;
+  readonly #objects: PostgresObjects;
+  /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
+  readonly #isPool: boolean;
   /** A query function cannot cancel. Without a limit, a frozen server would fill the queue of the program's pool. */
   readonly #abandoned = new Set<Promise<unknown>>();
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(
-    source: PostgresQuery | { readonly query: PostgresQuery },
-    table: string,
-    create: string,
-  ) {
+  constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
     this.#query = queryOf(source);
-    this.#table = table;
-    this.#create = create;
+    this.#objects = objects;
+    this.#isPool = !("connectionParameters" in source);
   }
 
-  /** @throws ServiceFailure; the reason of the signal */
+  /**
+   * A statement that only reads must return `IS_READ_ONLY` as the string `standby`, or raise an error on a standby.
+   * @throws ServiceFailure; the reason of the signal
+   */
   async rows(text: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
     let running: Promise<unknown> | undefined;
     try {
-      return rowsOf(await abortable(() => (running = this.#run(text, values, options)), options));
+      return await abortable(() => (running = this.#run(text, values, options)), options);
     } catch (error) {
       if (running !== undefined && options.signal?.aborted === true) this.#abandon(running);
       throw error;
     }
   }
 
-  async #run(text: string, values: string[], { signal }: AbortOptions): Promise<unknown> {
+  async #run(text: string, values: string[], { signal }: AbortOptions): Promise<PostgresRow[]> {
     if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) throw backlogError();
     let creation: { readonly error?: unknown } | undefined;
+    let result: unknown;
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#query(text, values);
+        result = await this.#query(text, values);
+        break;
       } catch (error) {
-        const { code } = describeThrown(error);
-        if (code === SQLSTATE.undefinedTable) {
-          if (creation) throw creationError(creation.error ?? error, this.#table, this.#create);
-          creation = await this.#createTable();
-        } else if (code !== SQLSTATE.serializationFailure || attempt >= MAX_STATEMENT_ATTEMPTS) {
-          throw statementError(error, this.#table);
+        const { code } = driverError(error);
+        if (MISSING.has(code) && creation === undefined) creation = await this.#create();
+        else if (code !== SQLSTATE.serializationFailure || attempt >= MAX_STATEMENT_ATTEMPTS) {
+          throw await this.#failure(error, creation?.error);
         }
       }
       if (signal?.aborted === true) throw signal.reason;
     }
+    const rows = rowsOf(result);
+    if (rows[0]?.["standby"] === "true") throw await this.#leaveStandby();
+    return rows;
+  }
+
+  async #failure(error: unknown, ofCreation: unknown): Promise<ServiceFailure> {
+    const isMissing = MISSING.has(driverError(error).code);
+    const cause = isMissing ? (ofCreation ?? error) : error;
+    if (driverError(cause).code === SQLSTATE.readOnlyTransaction) return this.#leaveStandby(cause);
+    return (isMissing ? creationError : statementError)(cause, this.#objects);
+  }
+
+  /**
+   * A pool keeps a connection to a demoted primary for as long as the connection is in use. Drivers
+   * and poolers have no common way to discard it, so the backend terminates itself.
+   */
+  async #leaveStandby(cause?: unknown): Promise<ServiceFailure> {
+    try {
+      for (let i = 0; i < (this.#isPool ? MAX_EXAMINED_CONNECTIONS : 0); i++)
+        await this.#query(DISCARD, []);
+    } catch {
+      // The statement fails when it has terminated its connection.
+    }
+    return standbyError(cause);
   }
 
   /** `IF NOT EXISTS` fails in several ways when another process wins the race. So an error counts only if the table is still missing. */
-  async #createTable(): Promise<{ readonly error?: unknown }> {
+  async #create(): Promise<{ readonly error?: unknown }> {
     try {
-      await this.#query(this.#create, []);
+      await this.#query(this.#objects.create, []);
       return {};
     } catch (error) {
       return { error };
@@ -115,5 +168,6 @@ function backlogError(): Error {
     expected: "answers to earlier statements",
     received: `none to ${MAX_ABANDONED_STATEMENTS} of them`,
     cure: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",
+    mayHaveRun: false,
   });
 }

@@ -5,41 +5,95 @@
 import { describeThrown } from "../../core/kernel/index.ts";
 import { ServiceFailure } from "./service-failure.ts";
 
-/** From the appendix "PostgreSQL Error Codes" of the manual. */
+/** From the appendix "PostgreSQL Error Codes" of the manual. The class `HS` is raised by our functions. */
 export const SQLSTATE = {
   readOnlyTransaction: "25006",
   inFailedTransaction: "25P02",
+  undefinedSchema: "3F000",
   serializationFailure: "40001",
   insufficientPrivilege: "42501",
   undefinedColumn: "42703",
+  undefinedFunction: "42883",
   undefinedTable: "42P01",
+  newerSchema: "HS001",
+  olderSchema: "HS002",
 } as const;
+
+/** What statements need in the database. */
+export interface PostgresObjects {
+  /** For messages, such as `the table "nodes"`. */
+  readonly name: string;
+  /** The statement that creates the objects. */
+  readonly create: string;
+  /** What an administrator runs if privileges are missing. */
+  readonly grant: string;
+  /** What an administrator runs if the objects are missing. */
+  readonly setUp: string;
+}
+
+/** The server has rolled the statement back, or no connection was made. After any other error, it may have committed. */
+const NOT_RUN =
+  /^(?:(?:0A|2[2358]|3[DF]|42|5[45]|HS)\w{3}|40001|40P01|53300|57014|57P03|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001)$/u;
+
+/** Where Drizzle, Sequelize and Prisma keep the driver's error. */
+const WRAPPERS = ["cause", "parent", "meta", "driverAdapterError"];
+const WRAPPER_DEPTH = 4;
 
 const USE_THE_PRIMARY = "connect to the primary server, with transactions that may write";
 
-export function statementError(cause: unknown, table: string): ServiceFailure {
+/** @param table quoted */
+export function tableObjects(table: string, columns: string): PostgresObjects {
+  const create = `CREATE TABLE IF NOT EXISTS ${table} ${columns}`;
+  const grant = `GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO <your role>`;
+  return { name: `the table ${table}`, create, grant, setUp: `${create}; ${grant}` };
+}
+
+/** The innermost error that has a code. An ORM's own message may contain the parameters, so it is a last resort. */
+export function driverError(error: unknown): { message: string; code: string | undefined } {
+  let found = { message: describeThrown(error).message, code: undefined as string | undefined };
+  let level = [error];
+  for (let depth = 0; depth <= WRAPPER_DEPTH; depth++) {
+    const objects = level.filter((each) => typeof each === "object" && each !== null);
+    for (const each of objects as Record<string, unknown>[]) {
+      const code = each["originalCode"] ?? each["code"];
+      const message = each["originalMessage"] ?? each["message"];
+      if (typeof code === "string") {
+        found = { code, message: typeof message === "string" ? message : found.message };
+      } else if (found.code === undefined && typeof message === "string") found.message = message;
+    }
+    level = objects.flatMap((each) => WRAPPERS.map((key) => Reflect.get(each, key) as unknown));
+  }
+  return found;
+}
+
+export function statementError(cause: unknown, objects: PostgresObjects): ServiceFailure {
+  const { code } = driverError(cause);
   return new ServiceFailure({
-    expected: `an answer from the table ${table}`,
+    expected: `an answer from ${objects.name}`,
     received: describeCause(cause),
-    cure: cureOf(describeThrown(cause).code, table),
+    cure: cureOf(code, objects),
     cause,
+    mayHaveRun: !NOT_RUN.test(code ?? ""),
   });
 }
 
-export function creationError(cause: unknown, table: string, create: string): ServiceFailure {
+export function creationError(cause: unknown, objects: PostgresObjects): ServiceFailure {
   return new ServiceFailure({
-    expected: `the table ${table}, or the right to create it`,
+    expected: `${objects.name}, or the right to create it`,
     received: describeCause(cause),
-    cure: `check the schema, and let an administrator run: ${create}; ${grantOn(table)}`,
+    cure: `check the schema, and let an administrator run: ${objects.setUp}`,
     cause,
+    mayHaveRun: false,
   });
 }
 
-export function standbyError(): ServiceFailure {
+export function standbyError(cause?: unknown): ServiceFailure {
   return new ServiceFailure({
     expected: "the primary server",
-    received: "a standby, whose records may be old",
+    received: cause === undefined ? "a standby, whose records may be old" : describeCause(cause),
     cure: USE_THE_PRIMARY,
+    cause,
+    mayHaveRun: false,
   });
 }
 
@@ -51,26 +105,22 @@ export function resultError(received: string): ServiceFailure {
   });
 }
 
-function cureOf(code: unknown, table: string): string {
+function cureOf(code: string | undefined, objects: PostgresObjects): string {
   switch (code) {
     case SQLSTATE.insufficientPrivilege:
-      return `give the role USAGE on the schema, and run: ${grantOn(table)}`;
-    case SQLSTATE.readOnlyTransaction:
-      return USE_THE_PRIMARY;
+      return `give the role USAGE on the schema, and run: ${objects.grant}`;
     case SQLSTATE.inFailedTransaction:
       return "give hearsay a pool, or a client that runs no transactions";
     case SQLSTATE.undefinedColumn:
-      return "this table has other columns; choose another with the option table";
+      return "this table has other columns; choose another with the option table or schema";
+    case SQLSTATE.newerSchema:
+      return "a later version of hearsay has migrated the schema; upgrade this node";
     default:
       return "check that the database runs, and that the pool can connect to it";
   }
 }
 
-function grantOn(table: string): string {
-  return `GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO <your role>`;
-}
-
 function describeCause(cause: unknown): string {
-  const { message, code } = describeThrown(cause);
+  const { message, code } = driverError(cause);
   return code === undefined ? `"${message}"` : `"${message}" (${code})`;
 }

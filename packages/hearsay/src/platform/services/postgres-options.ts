@@ -44,8 +44,11 @@ export function identifier<T extends string | undefined>(byDefault: T): OptionRo
   return option.rule(expected, accepts, byDefault);
 }
 
-/** An identifier cannot be a parameter. Between double quotes, only the double quote has a meaning. */
 export function quotedTable({ schema, table }: PostgresTable): string {
-  const names = schema === undefined ? [table] : [schema, table];
-  return names.map((name) => `"${name.replaceAll('"', '""')}"`).join(".");
+  return (schema === undefined ? [table] : [schema, table]).map(quotedName).join(".");
+}
+
+/** An identifier cannot be a parameter. Between double quotes, only the double quote has a meaning. */
+export function quotedName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
 }

@@ -8,15 +8,19 @@ interface FailureDetails {
   readonly received: string;
   readonly cure: string;
   readonly cause?: unknown;
+  /** False if the request certainly had no effect. @default true */
+  readonly mayHaveRun?: boolean;
 }
 
 export class ServiceFailure extends Error {
   readonly expected: string;
   readonly received: string;
+  readonly mayHaveRun: boolean;
 
-  constructor({ expected, received, cure, cause }: FailureDetails) {
+  constructor({ expected, received, cure, cause, mayHaveRun = true }: FailureDetails) {
     super(`expected ${expected}, got ${received}; ${cure}`, { cause });
     this.expected = expected;
     this.received = received;
+    this.mayHaveRun = mayHaveRun;
   }
 }

@@ -1,0 +1,120 @@
+/**
+ * The tables of `postgres(pool)`, and the statement that creates or migrates them.
+ * @see docs/decisions/0067-postgres-schema.md
+ * @module
+ */
+import { ARBITER_COLUMNS } from "../arbiters/postgres-statements.ts";
+import { NODE_COLUMNS } from "../discovery/postgres.ts";
+import { DURABLE_COMMIT } from "../services/postgres-database.ts";
+import { SQLSTATE } from "../services/postgres-errors.ts";
+import { quotedName } from "../services/postgres-options.ts";
+import { postgresFunctions } from "./postgres-functions.ts";
+import type { Quote } from "./postgres-functions.ts";
+import { POSTGRES_SCHEMA_OPTIONS } from "./postgres-options.ts";
+import type { PostgresSchemaOptions } from "./postgres-options.ts";
+
+/**
+ * Step n leads to version n. All steps run in each migration, which also replaces dropped tables,
+ * so they must be idempotent. Add a step whenever a table or a function changes.
+ */
+const MIGRATIONS: readonly ((schema: string) => string)[] = [firstTables];
+
+export const SCHEMA_VERSION: number = MIGRATIONS.length;
+
+/** "hearsay" in ASCII. */
+const MIGRATION_LOCK = "29384913928675705";
+
+/**
+ * The SQL that creates or migrates the tables of `postgres(pool)`, for teams that migrate by hand.
+ * It can run repeatedly, and while nodes are running.
+ *
+ * @example
+ * ```ts
+ * await admin.query(postgresSchema({ role: "my_app" }));
+ * ```
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function postgresSchema(options: PostgresSchemaOptions = {}): string {
+  const { schema: name, role } = POSTGRES_SCHEMA_OPTIONS.resolve(options);
+  const schema = quotedName(name);
+  const block = migrationBlock(schema, (body) => `$function$${body}$function$`);
+  const sql = `-- The tables of hearsay, version ${SCHEMA_VERSION}.\nDO $migration$${block}$migration$;\n`;
+  if (role === undefined) return sql;
+  const grantee = quotedName(role);
+  return `${sql}
+GRANT USAGE ON SCHEMA ${schema} TO ${grantee};
+GRANT SELECT ON ${schema}.migrations TO ${grantee};
+GRANT SELECT, INSERT, UPDATE, DELETE
+  ON ${schema}.rows, ${schema}.ticks, hearsay_arbiter, hearsay_nodes TO ${grantee};
+`;
+}
+
+/** The same migration without dollar quotes, which Sequelize takes for parameters. */
+export function migrationStatement(schema: string): string {
+  const quote: Quote = (body) => `'${body.replaceAll("'", "''")}'`;
+  return `DO ${quote(migrationBlock(schema, quote))}`;
+}
+
+/** `IF NOT EXISTS` needs privileges and takes locks even if the object exists, so the block looks first. */
+function migrationBlock(schema: string, quote: Quote): string {
+  return `
+BEGIN
+PERFORM pg_advisory_xact_lock(${MIGRATION_LOCK});
+PERFORM ${DURABLE_COMMIT};
+IF to_regnamespace('${schema}') IS NULL THEN
+  CREATE SCHEMA ${schema};
+END IF;
+IF to_regclass('${schema}.migrations') IS NULL THEN
+  CREATE TABLE ${schema}.migrations (version int PRIMARY KEY, applied timestamptz NOT NULL DEFAULT now());
+END IF;
+IF (SELECT max(version) FROM ${schema}.migrations) > ${SCHEMA_VERSION} THEN
+  RAISE 'the schema is newer than version ${SCHEMA_VERSION}' USING ERRCODE = '${SQLSTATE.newerSchema}';
+END IF;
+${MIGRATIONS.map((step) => step(schema)).join("\n")}
+
+${postgresFunctions(schema, quote)}
+
+INSERT INTO ${schema}.migrations (version) VALUES (${SCHEMA_VERSION}) ON CONFLICT DO NOTHING;
+END `;
+}
+
+/**
+ * The views occupy the names that `postgresArbiter` and `postgresDiscovery` use, so that a node with
+ * those functions cannot create a second table later. The secondary indexes are on an expression, so
+ * that the planner never prefers them to the primary key.
+ */
+function firstTables(schema: string): string {
+  const shared = (name: string, columns: string): string => `
+IF to_regclass('hearsay_${name}') IS NULL THEN
+  CREATE TABLE IF NOT EXISTS ${schema}.${name} ${columns};
+  CREATE VIEW hearsay_${name} AS SELECT * FROM ${schema}.${name};
+END IF;`;
+  return `${shared("arbiter", ARBITER_COLUMNS)}${shared("nodes", NODE_COLUMNS)}
+IF to_regclass('${schema}.rows') IS NULL THEN
+  CREATE TABLE ${schema}.rows (
+    cluster text COLLATE "C",
+    map text COLLATE "C",
+    key text COLLATE "C", -- a hash if the key is too long for an index
+    long_key text,
+    stamp bigint NOT NULL, -- microseconds since 1970
+    writer text NOT NULL,
+    value bytea, -- NULL for a deletion
+    expires_at bigint, -- milliseconds since 1970; for a deletion, its time
+    xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
+    PRIMARY KEY (cluster, map, key)
+  );
+  CREATE INDEX rows_by_xid ON ${schema}.rows ((cluster || ''), xid);
+  CREATE INDEX rows_by_expiry ON ${schema}.rows ((cluster || ''), expires_at) WHERE expires_at IS NOT NULL;
+END IF;
+IF to_regclass('${schema}.ticks') IS NULL THEN
+  CREATE TABLE ${schema}.ticks (
+    cluster text COLLATE "C",
+    ring text COLLATE "C",
+    key text COLLATE "C",
+    claimant text NOT NULL,
+    expires_at bigint NOT NULL,
+    PRIMARY KEY (cluster, ring, key)
+  );
+  CREATE INDEX ticks_by_expiry ON ${schema}.ticks (expires_at);
+END IF;`;
+}

@@ -1,0 +1,86 @@
+/**
+ * PostgreSQL as the database of a cluster.
+ * @module
+ */
+import { HearsayError } from "../../core/kernel/index.ts";
+import type { Database, DatabaseServices } from "../../core/kernel/index.ts";
+import { arbiterIn } from "../arbiters/postgres.ts";
+import { discoveryIn } from "../discovery/postgres.ts";
+import { PostgresDatabase } from "../services/postgres-database.ts";
+import type { PostgresQuery } from "../services/postgres-database.ts";
+import { quotedName } from "../services/postgres-options.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { POSTGRES_OPTIONS } from "./postgres-options.ts";
+import type { PostgresOptions } from "./postgres-options.ts";
+import { recordsIn } from "./postgres-records.ts";
+import { rowsIn } from "./postgres-rows.ts";
+import { migrationStatement } from "./postgres-schema.ts";
+
+/**
+ * PostgreSQL 13 or later as the source of truth for discovery, jobs, locks, ticks and durable maps.
+ * The tables are created on first use. No connection is held between calls.
+ *
+ * @example
+ * ```ts
+ * const node = createNode({ database: postgres(new pg.Pool()) });
+ * ```
+ * @param pool a pool of `pg`, or a function that runs a statement; docs/postgres.md has one for each driver
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function postgres(
+  pool: PostgresQuery | { readonly query: PostgresQuery },
+  options: PostgresOptions = {},
+): Database {
+  const settings = POSTGRES_OPTIONS.resolve(options);
+  const schema = quotedName(settings.schema);
+  const grant = "the SQL of postgresSchema({ role }) from hearsay/postgres";
+  const database = new PostgresDatabase(pool, {
+    name: `the schema ${schema}`,
+    create: migrationStatement(schema),
+    grant,
+    setUp: grant,
+  });
+  const givenArbiter = settings.arbiter && arbiterIn(pool, settings.arbiter);
+  return {
+    name: "PostgreSQL",
+    connect(cluster = ""): DatabaseServices {
+      const discovery = discoveryIn(database, '"hearsay_nodes"');
+      const arbiter = givenArbiter ?? recordsIn(database, cluster);
+      const { rows, claimTick } = rowsIn(database, schema, cluster);
+      return {
+        discovery: {
+          ...discovery,
+          find: (query) => writing(discovery.find({ ...query, cluster })),
+          withdraw: (query) => writing(discovery.withdraw({ ...query, cluster })),
+        },
+        arbiter: {
+          read: (...args) => reading(arbiter.read(...args)),
+          swap: (...args) => writing(arbiter.swap(...args)),
+        },
+        rows: {
+          write: (...args) => writing(rows.write(...args)),
+          read: (...args) => reading(rows.read(...args)),
+          load: (...args) => reading(rows.load(...args)),
+          changes: (...args) => reading(rows.changes(...args)),
+          cleanUp: (...args) => writing(rows.cleanUp(...args)),
+        },
+        claimTick: (...args) => writing(claimTick(...args)),
+      };
+    },
+  };
+}
+
+function reading<T>(call: Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => fail(error, false));
+}
+
+function writing<T>(call: Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => fail(error, true));
+}
+
+/** Anything but a `ServiceFailure` is the reason of the caller's signal. */
+function fail(error: unknown, isWrite: boolean): never {
+  if (!(error instanceof ServiceFailure)) throw error;
+  const failure = new HearsayError("ERR_DATABASE", `PostgreSQL: ${error.message}`, error);
+  throw Object.assign(failure, { mayHaveRun: isWrite && error.mayHaveRun });
+}
