@@ -12,9 +12,10 @@
  * @module
  */
 import { execFile, execFileSync } from "node:child_process";
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Client, Pool } from "pg";
 import { freePort } from "../../scripts/free-port.mjs";
@@ -49,13 +50,21 @@ export class PostgresServer {
    * Creates a database, and starts its server.
    * @param {Record<string, string>} [settings] Tests kill processes and not the machine, so `fsync` is off unless it is given here.
    */
-  static async create(settings = {}) {
+  static create(settings = {}) {
+    const flags = ["--auth=trust", "--username=postgres", "--no-sync", "--no-locale", "-EUTF8"];
+    return PostgresServer.#start(settings, (directory) => run("initdb", [...flags, directory]));
+  }
+
+  /**
+   * @param {Record<string, string>} settings
+   * @param {(directory: string) => Promise<unknown>} fill
+   */
+  static async #start(settings, fill) {
     const directory = mkdtempSync(join(tmpdir(), "hearsay-postgres-"));
     const as = { cwd: directory, ...unprivileged() };
     try {
       if (as.uid !== undefined) chownSync(directory, as.uid, as.gid);
-      const flags = ["--auth=trust", "--username=postgres", "--no-sync", "--no-locale", "-EUTF8"];
-      await promisify(execFile)(join(programs ?? "", "initdb"), [...flags, directory], as);
+      await fill(directory);
       const server = new PostgresServer(directory, await freePort(), settings, as);
       await server.process.start();
       return server;
@@ -86,7 +95,7 @@ export class PostgresServer {
     };
     const flags = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
     const line = [join(programs ?? "", "postgres"), "-D", directory, ...flags];
-    this.process = new ServerProcess(line, () => this.#answers(), as);
+    this.process = new ServerProcess(line, () => this.query("SELECT").then(() => true), as);
   }
 
   /**
@@ -101,6 +110,48 @@ export class PostgresServer {
     return pool;
   }
 
+  /** Starts an independent server from a base backup of this one. The caller removes it. */
+  copy() {
+    return PostgresServer.#start({}, (directory) => this.#backUp(directory));
+  }
+
+  /** Starts a standby, and resolves once this server's commits wait for it. The caller removes it. */
+  async synchronousStandby() {
+    const { host, port, user } = this.connection;
+    const settings = { primary_conninfo: `host=${host} port=${port} user=${user}` };
+    const standby = await PostgresServer.#start(settings, async (directory) => {
+      await this.#backUp(directory);
+      writeFileSync(join(directory, "standby.signal"), "");
+    });
+    await this.query("ALTER SYSTEM SET synchronous_standby_names = '*'");
+    await this.query("SELECT pg_reload_conf()");
+    const isSynchronous = "SELECT FROM pg_stat_replication WHERE sync_state = 'sync'";
+    // Real time: the interval of a poll without a deadline.
+    while ((await this.query(isSynchronous)).length === 0) await sleep(50);
+    return standby;
+  }
+
+  /** Makes this standby a primary, and waits for that. Kill the old primary first. */
+  async promote() {
+    await this.query("SELECT pg_promote(true, 240)");
+  }
+
+  /**
+   * Runs a statement as the superuser, on a connection of its own.
+   * @param {string} text
+   * @returns {Promise<Record<string, unknown>[]>}
+   */
+  async query(text) {
+    const client = new Client(this.connection);
+    client.on("error", () => {});
+    await client.connect();
+    try {
+      return (await client.query(text)).rows;
+    } finally {
+      await client.end();
+    }
+  }
+
   async remove() {
     // An immediate shutdown: unlike a kill, it frees the shared memory.
     await this.process.stop("SIGQUIT");
@@ -108,17 +159,22 @@ export class PostgresServer {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  async #answers() {
-    const client = new Client(this.connection);
-    client.on("error", () => {});
-    await client.connect();
-    await client.end();
-    return true;
+  /** @param {string} directory */
+  #backUp(directory) {
+    const { host, port, user } = this.connection;
+    const flags = ["--checkpoint=fast", "--no-sync", "--no-manifest", "-D", directory];
+    return run("pg_basebackup", [`-h${host}`, `-p${port}`, `-U${user}`, ...flags]);
   }
 }
 
-/** PostgreSQL refuses to run as root. */
-function unprivileged() {
+/** @type {(program: string, flags: string[]) => Promise<unknown>} */
+function run(program, flags) {
+  const as = { cwd: tmpdir(), ...unprivileged() };
+  return promisify(execFile)(join(programs ?? "", program), flags, as);
+}
+
+/** PostgreSQL and PgBouncer refuse to run as root. */
+export function unprivileged() {
   if (process.getuid?.() !== 0) return {};
   const id = (/** @type {string} */ flag) => Number(execFileSync("id", [flag, "nobody"]));
   return { uid: id("-u"), gid: id("-g") };
