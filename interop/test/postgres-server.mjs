@@ -28,7 +28,9 @@ const DEBIAN = "/usr/lib/postgresql";
 const programs = [
   ...(process.env["PATH"] ?? "").split(delimiter),
   ...(existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, "bin")) : []),
-].find((folder) => ["initdb", "postgres"].every((name) => existsSync(join(folder, name))));
+].find((folder) =>
+  ["initdb", "postgres", "pg_basebackup"].every((name) => existsSync(join(folder, name))),
+);
 
 /** Like `lacksProgram`. */
 export function lacksPostgres() {
