@@ -2,12 +2,16 @@
  * Instances that all ask for the same tick every few seconds, each by its own wall clock.
  * @module
  */
-import type { HearsayNode, NodeOptions } from "../../../hearsay/src/entry/index.ts";
+import type { HearsayNode, NodeOptions, RingOptions } from "../../../hearsay/src/entry/index.ts";
 import { VirtualArbiter } from "../programs/virtual-arbiter.ts";
 import { VirtualCluster } from "../programs/virtual-cluster.ts";
+import { VirtualDatabase } from "../programs/virtual-database.ts";
 import type { VirtualClusterOptions } from "../programs/virtual-cluster.ts";
 
 export type PolicyName = "all" | "majority" | "oldest" | "arbiter";
+
+/** `database` is the node option; `databaseArbiter` is only its arbiter, as `postgresArbiter(pool)` is. */
+export type SetUp = PolicyName | "database" | "databaseArbiter";
 
 interface InstanceOptions extends Omit<NodeOptions, "name"> {
   /** How far its wall clock is behind, such as `"4m"`. */
@@ -26,6 +30,7 @@ export async function removeMissing(cluster: VirtualCluster): Promise<void> {
 export class TickFleet {
   readonly cluster: VirtualCluster;
   readonly arbiter: VirtualArbiter;
+  readonly database: VirtualDatabase;
   /** By key, the instances that ran the tick. */
   readonly runs: Map<string, string[]> = new Map();
   /** Keys that a `trouble` event has reported as skipped. */
@@ -38,6 +43,7 @@ export class TickFleet {
   constructor(options: VirtualClusterOptions, periodMs = 2000) {
     this.cluster = new VirtualCluster({ network: { latencyMs: [1, 5] }, ...options });
     this.arbiter = new VirtualArbiter(this.cluster);
+    this.database = new VirtualDatabase(this.cluster);
     this.#periodMs = periodMs;
   }
 
@@ -52,9 +58,10 @@ export class TickFleet {
   }
 
   /** Starts instances together. By default, they join all that run. */
-  async start(names: string[], policy: PolicyName, given: InstanceOptions = {}): Promise<void> {
+  async start(names: string[], setUp: SetUp, given: InstanceOptions = {}): Promise<void> {
     const { cluster } = this;
-    const { behind, ...options } = given;
+    const { behind, ...own } = given;
+    const options = setUp === "database" ? { ...own, database: this.database } : own;
     const seeds = [...cluster.nodes.map(({ name }) => name), ...names];
     const found = options.discovery === undefined ? { seeds } : {};
     const launch = (name: string): Promise<HearsayNode> => {
@@ -65,9 +72,14 @@ export class TickFleet {
           if (error.code !== "ERR_TICK_SKIPPED") return;
           for (const key of error.received as string[]) this.skipped.add(key);
         });
-        const ring = node.ring("cron", {
-          policy: policy === "arbiter" ? { arbiter: this.arbiter.client(node, platform) } : policy,
-        });
+        const ringOptions = (): RingOptions => {
+          if (setUp === "database") return {};
+          if (setUp === "arbiter")
+            return { policy: { arbiter: this.arbiter.client(node, platform) } };
+          if (setUp !== "databaseArbiter") return { policy: setUp };
+          return { policy: { arbiter: this.database.client(name).connect(undefined).arbiter } };
+        };
+        const ring = node.ring("cron", ringOptions());
         for (;;) {
           const slot = Math.floor(platform.wallMs() / this.#periodMs) + 1;
           await platform.sleep(slot * this.#periodMs - platform.wallMs());

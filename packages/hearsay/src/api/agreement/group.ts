@@ -17,6 +17,7 @@ import { noop } from "../noop.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../rings/readiness.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
 
 export interface ClaimOptions {
@@ -61,6 +62,7 @@ const NOT_READY: Halt = {
 export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
+  readonly skipped: SkippedTicks;
   readonly #groups: GroupContext;
   /** `undefined` if its votes are kept in memory only. */
   readonly #file: VoterFile | undefined;
@@ -80,6 +82,7 @@ export class Group {
   ) {
     this.name = name;
     this.options = options;
+    this.skipped = new SkippedTicks(name, groups.clock, (error) => groups.host.trouble(error));
     this.#isDormant = isDormant;
     this.#groups = groups;
     this.#file = file;
@@ -94,6 +97,11 @@ export class Group {
 
   get isClosed(): boolean {
     return this.#phase === "closed";
+  }
+
+  /** Whether `claim` would throw. */
+  get isFull(): boolean {
+    return this.#claims.size >= MAX_CLAIMS;
   }
 
   /** Whether a member of hearsay 0.1 or 0.2 is alive. This node then acts in no group. */
@@ -189,7 +197,7 @@ export class Group {
    * @throws HearsayError `ERR_QUEUE_FULL`
    */
   claim(options: ClaimOptions): ClaimHandle {
-    if (this.#claims.size >= MAX_CLAIMS) {
+    if (this.isFull) {
       const message = `${MAX_CLAIMS} calls wait in ring ${this.name} already: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
@@ -273,6 +281,7 @@ export class Group {
       rule: this.options.rule,
       dropsUnlisted: this.options.policy === "listed-majority",
       takesStandbys: this.options.locks !== undefined && this.#file === undefined,
+      ...(this.options.claimsRows === true && { claimsRows: true }),
       ...this.#candidacy,
       isDormant: this.#isDormant,
       ...memory,

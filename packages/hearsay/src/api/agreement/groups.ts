@@ -12,13 +12,11 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../rings/readiness.ts";
-import { resolveRingOptions } from "../rings/ring-options.ts";
+import { arbiterOf, resolveRingOptions } from "../rings/ring-options.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { Group } from "./group.ts";
-import { SkippedTicks } from "./skipped-ticks.ts";
-import type { SkipReason } from "./skipped-ticks.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
 
@@ -29,7 +27,6 @@ interface Entry {
   readonly arbiter: ArbiterClient | undefined;
   /** Policies of other members that were reported. */
   readonly otherRules: Set<string>;
-  readonly skipped: SkippedTicks;
 }
 
 const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
@@ -112,12 +109,11 @@ export class Groups implements Subsystem {
     const trouble = (error: Error): void => host.trouble(error);
     const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
-    const given = typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
+    const given = arbiterOf(policy);
     const arbiter =
       given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
     const group = new Group(name, options, isDormant, this, file);
-    const skipped = new SkippedTicks(name, clock, trouble);
-    this.#entries.set(name, { group, file, arbiter, otherRules: new Set(), skipped });
+    this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();
     else group.refresh();
     return group;
@@ -126,10 +122,6 @@ export class Groups implements Subsystem {
   /** Calls back when another member founds or coordinates a ring that is not open here. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;
-  }
-
-  reportSkipped(ring: string, key: string, why: SkipReason): void {
-    this.#entries.get(ring)?.skipped.add(key, why);
   }
 
   /** The policy of a ring that other members have founded. */

@@ -7,18 +7,26 @@ import { HearsayError, REPORT_INTERVAL_MS } from "../../core/kernel/index.ts";
 import { listed } from "../../protocols/locks/agreement/index.ts";
 import type { Clock } from "../host/clock.ts";
 
-export type SkipReason = "late" | "uncovered";
+type SkipReason = "late" | "uncovered" | "unreachable" | "inDoubt";
 
 const EXPLANATIONS: Readonly<Record<SkipReason, string>> = {
   late: "the ring did not answer within ttlMs",
   uncovered: "while the calls waited, members whose memory this ring lacks may have run them",
+  unreachable: "the database did not answer within ttlMs",
+  inDoubt:
+    "the calls ended before the database confirmed their claims, which may keep other members from running them",
 };
 
 export class SkippedTicks {
   readonly #ring: string;
   readonly #clock: Clock;
   readonly #trouble: (error: Error) => void;
-  readonly #keys: Record<SkipReason, string[]> = { late: [], uncovered: [] };
+  readonly #keys: Record<SkipReason, string[]> = {
+    late: [],
+    uncovered: [],
+    unreachable: [],
+    inDoubt: [],
+  };
   #lateReportedAt = -Infinity;
 
   constructor(ring: string, clock: Clock, trouble: (error: Error) => void) {
@@ -28,18 +36,23 @@ export class SkippedTicks {
   }
 
   /** Calls that end together share a report. */
-  add(key: string, why: SkipReason): void {
-    // Without a quorum, every call times out, for as long as that lasts.
-    if (why === "late" && this.#clock.now() - this.#lateReportedAt < REPORT_INTERVAL_MS) return;
-    if (this.#keys[why].push(key) === 1) void Promise.resolve().then(() => this.#report(why));
+  add(key: string, why: SkipReason, cause?: string): void {
+    // Without a quorum or the database, every call times out, for as long as that lasts.
+    if (isTimeout(why) && this.#clock.now() - this.#lateReportedAt < REPORT_INTERVAL_MS) return;
+    if (this.#keys[why].push(key) === 1)
+      void Promise.resolve().then(() => this.#report(why, cause));
   }
 
-  #report(why: SkipReason): void {
+  #report(why: SkipReason, cause: string | undefined): void {
     const keys = this.#keys[why].splice(0);
-    if (why === "late") this.#lateReportedAt = this.#clock.now();
+    if (isTimeout(why)) this.#lateReportedAt = this.#clock.now();
     const message =
-      `ring ${this.#ring} skipped ${listed(keys)} on this node, because ${EXPLANATIONS[why]}. ` +
+      `ring ${this.#ring} skipped ${listed(keys)} on this node, because ${EXPLANATIONS[why]}${cause === undefined ? "" : ` (${cause})`}. ` +
       "Check whether the work was done. See docs/run-it-once.md";
     this.#trouble(new HearsayError("ERR_TICK_SKIPPED", message, { received: keys }));
   }
+}
+
+function isTimeout(why: SkipReason): boolean {
+  return why === "late" || why === "unreachable";
 }

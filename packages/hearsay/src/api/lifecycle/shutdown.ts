@@ -226,7 +226,11 @@ export class Shutdown {
 
   #endJobs(run: ShutdownRun): Promise<void> | undefined {
     const { subsystems } = this.#node;
-    const jobs = [...subsystems.need("singles").endAll(), ...subsystems.need("locks").endAll()];
+    const jobs = [
+      ...subsystems.need("singles").endAll(),
+      ...subsystems.need("locks").endAll(),
+      ...(subsystems.need("rings").rowTicks?.endAll() ?? []),
+    ];
     if (jobs.length === 0) return undefined;
     return this.#endWork(run, jobs, this.#limit("work"));
   }

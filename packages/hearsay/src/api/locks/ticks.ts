@@ -2,7 +2,6 @@
  * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
  * @module
  */
-import { MAX_CLAIM_KEY_BYTES } from "../../protocols/locks/agreement/index.ts";
 import {
   DAY_MS,
   later,
@@ -12,12 +11,11 @@ import {
   SECOND_MS,
   waitFor,
 } from "../../core/kernel/index.ts";
-import type { AbortOptions, OptionTable, Waiter } from "../../core/kernel/index.ts";
+import type { AbortOptions, Instant, OptionTable, Waiter } from "../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "../agreement/group.ts";
 import type { Groups } from "../agreement/groups.ts";
 import { SIGNAL_OPTION } from "../rings/ring-options.ts";
 import type { Resolved } from "../rings/ring-options.ts";
-import { checkShortText } from "../requests/request-options.ts";
 
 /** Options of `ring.once`. */
 export interface OnceOptions extends AbortOptions {
@@ -39,18 +37,39 @@ export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOpt
   { group: "options" },
 );
 
-/** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
-export async function runsOnce(
+/** A call of `ring.once`. */
+export interface Tick {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly askedAt: Instant;
+}
+
+interface RingClaimOptions extends AbortOptions {
+  readonly headStartMs?: number;
+  /** Called at the moment of the grant, before the promise resolves. */
+  readonly granted?: () => void;
+}
+
+/** The key of a tick in the ring's ledger. */
+export function tickKey(name: string): string {
+  return `tick:${name}`;
+}
+
+/** Whether the ring lists a tick as taken by another member. */
+export function isTaken(group: Group, { name }: Tick): boolean {
+  const { isCommitted, ledger, run } = group.state ?? {};
+  const grant = ledger?.grants.get(tickKey(name));
+  return isCommitted === true && grant?.isTaken === true && grant.run !== run;
+}
+
+/** Resolves with whether the ring grants the tick to this call. @throws HearsayError `ERR_QUEUE_FULL` */
+export function claimInRing(
   group: Group,
-  name: string,
-  options: OnceOptions,
-  groups: Groups,
+  tick: Tick,
+  { clock }: Groups,
+  { signal, headStartMs = 0, granted }: RingClaimOptions,
 ): Promise<boolean> {
-  checkShortText("key", name, MAX_CLAIM_KEY_BYTES);
-  const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
-  const key = `tick:${name}`;
-  const { clock } = groups;
-  const askedAt = clock.now();
+  const { name, ttlMs, askedAt } = tick;
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
     // An old member may run the tick now, so this node must not run it when that member has gone.
     if (group.isBlocked) {
@@ -61,12 +80,12 @@ export async function runsOnce(
     const claim = (): void => {
       try {
         handle = group.claim({
-          key,
+          key: tickKey(name),
           ttlMs,
           askedAt,
-          granted: () => resolve(true),
+          granted: () => (granted?.(), resolve(true)),
           ended: (why) => {
-            if (why === "late" || why === "uncovered") groups.reportSkipped(group.name, name, why);
+            if (why === "late" || why === "uncovered") group.skipped.add(name, why);
             resolve(false);
           },
         });
@@ -75,13 +94,12 @@ export async function runsOnce(
       }
     };
     const unwatch = group.watch(() => {
-      const { isCommitted, ledger } = group.state ?? {};
-      const isTaken = isCommitted === true && ledger?.grants.get(key)?.isTaken === true;
-      if (group.isClosed || group.isBlocked || (isTaken && handle === undefined)) resolve(false);
+      const isLost = handle === undefined && isTaken(group, tick);
+      if (group.isClosed || group.isBlocked || isLost) resolve(false);
     });
     // Most members see meanwhile that the tick is taken, and need not ask.
-    const waitMs = group.headStartMs(name);
-    const cancel = waitMs === 0 ? void claim() : clock.wake(later(clock.now(), waitMs), claim);
+    const cancel =
+      headStartMs === 0 ? void claim() : clock.wake(later(clock.now(), headStartMs), claim);
     return () => {
       cancel?.();
       unwatch();
@@ -89,7 +107,7 @@ export async function runsOnce(
     };
   };
   const onTimeout = (): boolean => {
-    groups.reportSkipped(group.name, name, "late");
+    group.skipped.add(name, "late");
     return false;
   };
   const deadline = { clock, at: later(askedAt, ttlMs), onTimeout };

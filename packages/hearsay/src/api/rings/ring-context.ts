@@ -6,6 +6,7 @@ import type { MemberView } from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Clock } from "../host/clock.ts";
+import type { RowTicks } from "../locks/row-ticks.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { ReportedHalt } from "../../protocols/membership/diagnosis/index.ts";
 
@@ -14,6 +15,7 @@ export interface RingContext {
   readonly host: SubsystemHost;
   readonly clock: Clock;
   readonly groups: Groups;
+  readonly rowTicks: RowTicks | undefined;
   readonly buffer: EventBuffer;
   readonly joinTime: { readonly isAway: boolean };
   readonly haltMs: number;

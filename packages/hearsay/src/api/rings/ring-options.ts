@@ -57,6 +57,8 @@ export interface ResolvedRingOptions extends OwnerRules {
   readonly rule: QuorumRule;
   /** Set in a ring that a lock has opened, and that takes standby voters. */
   readonly locks?: "user" | "standby";
+  /** Set if the arbiter is that of the node's database, which then also has the ticks. */
+  readonly claimsRows?: boolean;
   /** The same string for the same options. */
   readonly fingerprint: string;
 }
@@ -145,6 +147,11 @@ export function resolveRingOptions(
   const fingerprint = JSON.stringify([sorted, weightTag, rule]);
   const own = typeof policy === "object" ? { ...policy } : policy;
   return { tags: new Map(sorted), weightTag, policy: own, rule, fingerprint };
+}
+
+/** @internal */
+export function arbiterOf(policy: RingPolicy): Arbiter | undefined {
+  return typeof policy === "object" && "arbiter" in policy ? policy.arbiter : undefined;
 }
 
 function ruleOf(policy: RingPolicy): QuorumRule {

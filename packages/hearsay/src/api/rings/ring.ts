@@ -7,6 +7,7 @@
  * @see docs/ownership.md
  * @module
  */
+import { MAX_CLAIM_KEY_BYTES } from "../../protocols/locks/agreement/index.ts";
 import type { Halt } from "../../protocols/locks/agreement/index.ts";
 import {
   checkOptions,
@@ -32,7 +33,8 @@ import type {
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import type { Group } from "../agreement/group.ts";
-import { runsOnce } from "../locks/ticks.ts";
+import { checkShortText } from "../requests/request-options.ts";
+import { claimInRing, ONCE_OPTIONS } from "../locks/ticks.ts";
 import type { OnceOptions } from "../locks/ticks.ts";
 import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./ring-context.ts";
@@ -154,11 +156,17 @@ export class Ring {
    * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
    * of its own each time, such as `"report:2026-12-24"`. While this node may not act, the call waits. A call that the ring cannot
    * answer safely is false, and a `trouble` event with `ERR_TICK_SKIPPED` reports it. While a member of hearsay 0.1 or 0.2 is alive, every
-   * call is false.
+   * call is false. With the node option `database` and no `policy`, the tick is a row in the database, and needs no leader.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
    */
-  once(key: string, options: OnceOptions = {}): Promise<boolean> {
-    return runsOnce(this.group, key, options, this.#rings.groups);
+  async once(key: string, options: OnceOptions = {}): Promise<boolean> {
+    checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
+    const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
+    const { group } = this;
+    const { groups, clock, rowTicks } = this.#rings;
+    const tick = { name: key, ttlMs, askedAt: clock.now() };
+    if (this.options.claimsRows && rowTicks) return rowTicks.once(group, tick, { signal });
+    return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
   }
 
   /** Names of the members that can own keys, in order. */

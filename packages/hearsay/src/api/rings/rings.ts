@@ -14,6 +14,7 @@ import type { MemberView, MembershipConfig } from "../../protocols/membership/sw
 import type { Groups } from "../agreement/groups.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Clock } from "../host/clock.ts";
+import { RowTicks } from "../locks/row-ticks.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
@@ -21,7 +22,7 @@ import type { OwnHalt } from "./ring-context.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
 import { Ring } from "./ring.ts";
-import { checkRingName, checkSameRing, resolveRingOptions } from "./ring-options.ts";
+import { arbiterOf, checkRingName, checkSameRing, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions, RingOptions, RingPolicy } from "./ring-options.ts";
 import type { RingView } from "./ring-view.ts";
 
@@ -66,12 +67,14 @@ export class Rings implements Subsystem {
   readonly host: SubsystemHost;
   readonly clock: Clock;
   readonly groups: Groups;
-  readonly database: DatabaseServices | undefined;
+  readonly rowTicks: RowTicks | undefined;
   readonly buffer: EventBuffer;
   readonly requests: RingsParts["requests"];
   readonly joinTime: JoinTime;
   /** A halt is reported after this time, which is longer than an election takes. */
   readonly haltMs: number;
+  /** `undefined` without a database. */
+  readonly #databasePolicy: RingPolicy | undefined;
   readonly #halted: () => void;
   readonly #openWatchers = new Map<string, () => void>();
   readonly #joinExchanges = new JoinExchanges(this);
@@ -88,7 +91,8 @@ export class Rings implements Subsystem {
     this.host = groups.host;
     this.clock = groups.clock;
     this.groups = groups;
-    this.database = database;
+    this.rowTicks = database && new RowTicks(groups, database);
+    this.#databasePolicy = database && { arbiter: database.arbiter };
     this.buffer = buffer;
     this.requests = requests;
     this.joinTime = new JoinTime(this, membership);
@@ -124,10 +128,7 @@ export class Rings implements Subsystem {
 
   /** The policy of a ring that is opened without one. Maps in memory do not depend on the database. */
   defaultPolicy(name: string): RingPolicy {
-    const { database } = this;
-    return database === undefined || name === UPDATE_REQUESTS
-      ? "all"
-      : { arbiter: database.arbiter };
+    return name === UPDATE_REQUESTS ? "all" : (this.#databasePolicy ?? "all");
   }
 
   /** The ring of this name, if it is open. */
@@ -211,6 +212,7 @@ export class Rings implements Subsystem {
 
   close(error: Error): void {
     this.#ended = error;
+    for (const tick of this.rowTicks?.endAll() ?? []) tick.giveUp();
     this.#invalidate();
     for (const { ring } of this.#open.values()) ring.end(error);
   }
@@ -225,7 +227,10 @@ export class Rings implements Subsystem {
     const defaultPolicy = this.defaultPolicy(name);
     if (known === undefined) {
       const resolved = resolveRingOptions(options, defaultPolicy);
-      const { rule, tags } = resolved;
+      const { rule, tags, policy } = resolved;
+      if (rule === "arbiter" && arbiterOf(policy) === arbiterOf(defaultPolicy)) {
+        return this.#make(name, { ...resolved, claimsRows: true });
+      }
       const takesStandbys =
         isForLocks && tags.size === 0 && (rule === "majority" || rule === "oldest");
       return this.#make(name, takesStandbys ? { ...resolved, locks: "user" } : resolved);

@@ -28,6 +28,9 @@ export const IS_FORMING = "B" as Channel;
  */
 export const OMITS_DIRECTORY = "C" as Channel;
 
+/** Set by a node with the option `database`. @internal */
+export const HAS_DATABASE = "D" as Channel;
+
 /** The bit of a letter in a set; -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;

@@ -8,7 +8,14 @@
  * @see docs/protocols/agreement.md
  * @module
  */
-import { Deadlines, earlier, HAS_DIRECTORY, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  earlier,
+  HAS_DATABASE,
+  HAS_DIRECTORY,
+  NEVER,
+  NO_PEER,
+} from "../../../core/kernel/index.ts";
 import { restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../../../core/kernel/index.ts";
 import type {
@@ -52,6 +59,8 @@ export interface AgreementParts {
   readonly probeIntervalMs: number;
   /** See `MemberProcess.hasExternalWork`. */
   readonly hasExternalWork?: boolean | undefined;
+  /** Whether the node has the option `database`, which it then advertises. */
+  readonly hasDatabase?: boolean | undefined;
 }
 
 interface Context {
@@ -66,16 +75,9 @@ interface Context {
  */
 const FULL_BYTES: number = 64 << 20;
 
-const WIRE: TenantWire<AgreementMessage> = wiring({
-  messages: AGREEMENT_MESSAGES,
-  // Members without this capability count as nodes of 0.1 or 0.2, and take no part.
-  capabilities: [HAS_DIRECTORY],
-  sessions: { fullBytes: FULL_BYTES },
-});
-
 export class AgreementProtocol implements Tenant<AgreementMessage, AgreementCommand> {
   readonly name = "hearsay.agreement";
-  readonly wire: TenantWire<AgreementMessage> = WIRE;
+  readonly wire: TenantWire<AgreementMessage>;
   readonly cluster: ClusterState;
   readonly #self: string;
   readonly #peers: Peers;
@@ -86,11 +88,23 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   private readonly forceLeaves = new Map<number, Set<string>>();
   private readonly notices: Notices;
 
-  constructor({ name, peers, probeIntervalMs, hasExternalWork = false }: AgreementParts) {
+  constructor({
+    name,
+    peers,
+    probeIntervalMs,
+    hasExternalWork = false,
+    hasDatabase = false,
+  }: AgreementParts) {
+    this.wire = wiring({
+      messages: AGREEMENT_MESSAGES,
+      // Members without `HAS_DIRECTORY` count as nodes of 0.1 or 0.2, and take no part.
+      capabilities: hasDatabase ? [HAS_DIRECTORY, HAS_DATABASE] : [HAS_DIRECTORY],
+      sessions: { fullBytes: FULL_BYTES },
+    });
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.cluster = new ClusterState(peers, hasExternalWork);
+    this.cluster = new ClusterState(peers, hasExternalWork, hasDatabase);
     this.notices = new Notices({
       self: name,
       peers,

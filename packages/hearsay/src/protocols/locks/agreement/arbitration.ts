@@ -21,6 +21,7 @@ import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
 import { drawTimed, ledgerPositionOf } from "./ring-state.ts";
 import type { CoordinatorState, RingStep, LeaderRecord } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
+import { recordSharing } from "./tick-rows.ts";
 
 /** Fencing tokens that one swap reserves. Far more than a ring grants in one beat. */
 const RESERVED_TOKENS: number = 1 << 20;
@@ -93,7 +94,14 @@ function renew(step: RingStep, lead: CoordinatorState): void {
   const own = { term: ring.term, coordinator: step.self, run: ring.run };
   const memory = recordTicks(step, seats.length);
   lead.ticks.recording = ledgerPositionOf(ring).version;
-  callArbiter(step, { ...own, round: Math.max(1, lead.round), seats, ceiling, memory });
+  callArbiter(step, {
+    ...own,
+    round: Math.max(1, lead.round),
+    seats,
+    ceiling,
+    memory,
+    ...recordSharing(step),
+  });
 }
 
 function seatsInSync(step: RingStep, lead: CoordinatorState): number[] {
@@ -142,7 +150,13 @@ function tryTakeOver(step: RingStep): void {
   // could take its stale ledger for the latest.
   const next = isListed ? [ring.seat, ...others] : seats;
   const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
-  callArbiter(step, { ...own, seats: next, ceiling: floor + RESERVED_TOKENS, memory });
+  callArbiter(step, {
+    ...own,
+    seats: next,
+    ceiling: floor + RESERVED_TOKENS,
+    memory,
+    ...recordSharing(step),
+  });
 }
 
 /** @param seenAt since when the record `before` was known */
@@ -163,7 +177,9 @@ function completeTakeOver(
   ring.floor = Math.max(ring.floor, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return becomeCoordinator(step, { leasesEndAt });
   // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
-  if (before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined)) {
+  const isLost = before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined);
+  // If the previous leader claimed rows too, the database has all ticks.
+  if (isLost && !(ring.claimsRows && before.sharedAt !== undefined)) {
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
   }
   inheritRecord(step, before, seenAt);

@@ -7,6 +7,7 @@
  */
 import {
   CONVERGENCE_MS,
+  HAS_DATABASE,
   HAS_DIRECTORY,
   NO_PEER,
   OMITS_DIRECTORY,
@@ -51,6 +52,7 @@ export class ClusterState {
   readonly hasExternalWork: boolean;
   readonly instances: InstanceList = new InstanceList();
   readonly #peers: Peers;
+  readonly #hasDatabase: boolean;
   /** All other members that the failure detector counts as alive. */
   readonly living: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
@@ -69,7 +71,8 @@ export class ClusterState {
   /** Members whose latest process has certainly exited. */
   private readonly exitedMembers = new Map<string, Instant>();
 
-  constructor(peers: Peers, hasExternalWork = false) {
+  constructor(peers: Peers, hasExternalWork = false, hasDatabase = false) {
+    this.#hasDatabase = hasDatabase;
     this.hasExternalWork = hasExternalWork;
     this.#peers = peers;
   }
@@ -77,6 +80,13 @@ export class ClusterState {
   /** The living members that take part in agreement. */
   get participants(): string[] {
     return [...this.living.keys()].filter((name) => this.participates(name));
+  }
+
+  /** Whether this node has a database, and a living participant has none. */
+  get hasMemberWithoutDatabase(): boolean {
+    const lacksOne = (name: string): boolean =>
+      !this.#peers.understands(this.peerOf(name), HAS_DATABASE);
+    return this.#hasDatabase && this.participants.some(lacksOne);
   }
 
   /** Addresses that never answer an election: of dismissed members, and of plain Serf or memberlist. */

@@ -29,6 +29,8 @@ export interface OpenRingCommand {
   readonly dropsUnlisted?: boolean;
   /** Whether other members join as standby voters while the ring has too few. */
   readonly takesStandbys?: boolean;
+  /** Whether this node claims the ring's ticks as rows of a database: see `tick-rows.ts`. */
+  readonly claimsRows?: boolean;
   /** The bytes of the last `ringSave`. */
   readonly saved: Uint8Array | undefined;
 }

@@ -13,6 +13,7 @@
  *     voter-state, kept-ledgers                 what a disk keeps
  *     leases, follower, own-claims              who may act now
  *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
+ *     tick-rows                                 when a tick in a database also needs the ring
  *     arbitration, record-watch                 a store outside the cluster in place of quorums
  *
  * @module
@@ -34,5 +35,8 @@ export type { RingState } from "./ring-state.ts";
 export { listed, oldMembersHalt } from "./halt.ts";
 export type { Halt } from "./halt.ts";
 export { needsNoStandby } from "./standby-voters.ts";
+export { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+export { tickRouteOf } from "./tick-rows.ts";
+export type { TickRoute } from "./tick-rows.ts";
 export { timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";

@@ -64,11 +64,15 @@ export function sendWish(step: RingStep): void {
   const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
   const isClosing = wanted.isClosing && !isEligible;
   const { weight, kept } = wanted;
-  const isSame = isEligible === told.isEligible && isClosing === told.isClosing;
+  const { claimsRows } = ring;
+  const isSame =
+    isEligible === told.isEligible &&
+    isClosing === told.isClosing &&
+    claimsRows === (told.claimsRows === true);
   const process = processOf(step);
   if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
   if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
-  ring.told = { isEligible, weight, isClosing, kept, process };
+  ring.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
   if (ring.coordinator === undefined) return;
   sendTo(step, ring.coordinator, { type: "wish", wish: ring.told });
 }

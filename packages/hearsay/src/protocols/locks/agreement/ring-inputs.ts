@@ -64,6 +64,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
       if (!command.isDormant) wake(step, 0);
       ring.dropsUnlisted = command.dropsUnlisted === true;
       ring.takesStandbys = command.takesStandbys === true;
+      ring.claimsRows = command.claimsRows === true;
       // The ring was still closing, and its new user needs all records.
       ring.changedRecords = undefined;
       reportRecords(step);

@@ -39,6 +39,8 @@ export interface RingState {
   dropsUnlisted: boolean;
   /** See `OpenRingCommand.takesStandbys`. */
   takesStandbys: boolean;
+  /** See `OpenRingCommand.claimsRows`. */
+  claimsRows: boolean;
   isDormant: boolean;
   hasLeft: boolean;
 
@@ -119,6 +121,8 @@ export interface TickMemory {
   readonly awaited: Set<string>;
   /** The last ring that has ended. Late messages from its members are no evidence. */
   ended: Pick<LedgerPosition, "lineage" | "term">;
+  /** For a node that claims rows: when it last saw a ring of this name with another policy, in ms since 1970. */
+  otherPolicyAt?: number;
 }
 
 export interface OwnClaim extends KeyClaim {
@@ -250,6 +254,8 @@ export interface LeaderRecord {
   readonly ceiling: number;
   /** Version 0.3 ignores it, and writes none. */
   readonly memory?: RecordedTicks | undefined;
+  /** When a node that claims no rows may last have run a tick, in ms since 1970: see `tick-rows.ts`. */
+  readonly sharedAt?: number;
 }
 
 export interface RecordedTicks {
@@ -354,8 +360,8 @@ export function mayKeepLedger({ hasDisk, ring }: OpenRingCommand): boolean {
 }
 
 export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
-  const { ring: name, rule, isEligible, weight, isDormant } = command;
-  const wish = { isEligible, weight, isClosing: false };
+  const { ring: name, rule, isEligible, weight, isDormant, claimsRows = false } = command;
+  const wish = { isEligible, weight, isClosing: false, ...(claimsRows && { claimsRows }) };
   const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
   const never = -Infinity as Instant;
   const unwatched = { value: undefined, isDoubted: false, touchedAt: undefined, wroteAt: never };
@@ -367,6 +373,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     wallOrigin: command.wallMs - now,
     dropsUnlisted: command.dropsUnlisted === true,
     takesStandbys: command.takesStandbys === true,
+    claimsRows,
     isDormant,
     hasLeft: false,
     seat: drawId(rng),

@@ -81,8 +81,10 @@ export function reportedFloor({ ring, now }: RingStep): number {
 }
 
 /** There is evidence that a ring with this policy has the name, and may run ticks. */
-export function noteHolder({ ring }: RingStep, rule: string): void {
+export function noteHolder(step: RingStep, rule: string): void {
+  const { ring } = step;
   const { ledger, memory } = ring;
+  if (ledger === undefined) noteOtherPolicy(step, rule);
   const isForeign = rule !== String(ring.rule);
   if (ledger === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
 }
@@ -115,6 +117,7 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
   ring.floor = Math.max(ring.floor, lastToken);
   keepTicks(step, ticks);
   if (ring.ledger !== undefined) return;
+  noteOtherPolicy(step, rule);
   if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
   ring.memory.ended = { lineage, term };
   forgetHolder(step);
@@ -148,6 +151,10 @@ export function forgetHolder({ ring: { memory } }: RingStep): void {
   memory.heldUnder = "";
   memory.tokenOrigin = -Infinity;
   memory.awaited.clear();
+}
+
+function noteOtherPolicy({ ring, now }: RingStep, rule: string): void {
+  if (ring.claimsRows && rule !== ring.rule) ring.memory.otherPolicyAt = ring.wallOrigin + now;
 }
 
 /** Until when a ring that this node has not inherited from may have held the name. */

@@ -32,6 +32,8 @@ export interface RingWish {
   /** The latest checkpoint that its store has. */
   readonly kept?: string | undefined;
   readonly process?: MemberProcess | undefined;
+  /** See `OpenRingCommand.claimsRows`. */
+  readonly claimsRows?: boolean | undefined;
 }
 
 /** A request for a job, a lock or a tick. */
@@ -279,8 +281,15 @@ const process = optional(
   record<MemberProcess>({ id: name, hasDisk: bool(), hasExternalWork: bool() }),
 );
 const wish = record<RingWish>(
-  { isEligible: bool(), weight, isClosing: bool(), kept: optional(text(64)), process },
-  2,
+  {
+    isEligible: bool(),
+    weight,
+    isClosing: bool(),
+    kept: optional(text(64)),
+    process,
+    claimsRows: optional(bool()),
+  },
+  3,
 );
 const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
 const claim = record<ReportedClaim>(
