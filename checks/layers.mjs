@@ -32,7 +32,7 @@ const protocols = (group, ...names) => names.map((name) => `protocols/${group}/$
  *     entry                                  one file for each subpath that a program may import
  *     platform                               sockets, files and services of Node
  *     api                                    what programs call
- *     core/recording  updates
+ *     core/recording  updates  durable
  *     core/composition  replication  agreement
  *     the other protocols, core/directory    siblings meet only through contracts in the kernel
  *     core/codec  core/multicast
@@ -55,7 +55,7 @@ export const library = {
       "protocols/serf",
     ],
     ["core/composition", "protocols/maps/replication", "protocols/locks/agreement"],
-    ["core/recording", "protocols/maps/updates"],
+    ["core/recording", "protocols/maps/updates", "protocols/maps/durable"],
     ["api"],
     ["platform"],
     ["entry"],

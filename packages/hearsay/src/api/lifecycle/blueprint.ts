@@ -54,6 +54,7 @@ export interface Blueprint {
   /** Only for a node with `discovery`. */
   readonly isForming?: boolean;
   readonly hasExternalWork?: boolean;
+  readonly hasDatabase?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
   /** Which hooks the application has given. */
@@ -94,6 +95,7 @@ export function blueprintOf(
     hasSeeds: options.seeds.length > 0 || options.discovery !== undefined,
     ...(options.discovery && { isForming: true }),
     ...(options.externalWork === true && { hasExternalWork: true }),
+    ...(options.database && { hasDatabase: true }),
     envelopeBytes: wire.envelope.overheadBytes,
     asks: {
       admit: options.admit !== undefined,

@@ -23,6 +23,7 @@ import { SerfLayer } from "../../protocols/serf/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
 import { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import { mapMachine } from "../../protocols/maps/replication/index.ts";
+import { DurableProtocol } from "../../protocols/maps/durable/index.ts";
 import { UpdatesProtocol } from "../../protocols/maps/updates/index.ts";
 import { serfMembersOf } from "../serf/serf-members.ts";
 import type { TenantContext } from "./tenant-context.ts";
@@ -41,6 +42,8 @@ export interface MadeNode {
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
+  /** `undefined` without a database, or without maps. */
+  readonly durable: DurableProtocol | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
   readonly agreement: AgreementProtocol;
@@ -169,6 +172,12 @@ export function makeNode(
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
   if (antiEntropy && requests)
     all.push(new UpdatesProtocol({ name, agreement, maps: antiEntropy }));
+  const keepMs = configs.maps?.forgetAfterMs ?? 0;
+  const durable =
+    antiEntropy && blueprint.hasDatabase === true
+      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs })
+      : undefined;
+  if (durable !== undefined) all.push(durable);
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);
@@ -184,6 +193,7 @@ export function makeNode(
     pubSub,
     channels,
     agreement,
+    durable,
     ...others,
     ownTenants,
     warnings,

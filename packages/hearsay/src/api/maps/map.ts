@@ -65,7 +65,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   /** Number of keys with a value. */
   get size(): number {
-    return this.store?.size ?? 0;
+    return this.contents?.size ?? 0;
   }
 
   /**
@@ -81,7 +81,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    * there is at most one. The next `set` replaces all of them.
    */
   all(key: string): V[] {
-    return this.#decodeAll(key, this.store?.values(key) ?? []);
+    return this.#decodeAll(key, this.contents?.values(key) ?? []);
   }
 
   /**
@@ -97,7 +97,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   /** Whether the key has a value on this node. */
   has(key: string): boolean {
-    return (this.store?.values(key).length ?? 0) > 0;
+    return (this.contents?.values(key).length ?? 0) > 0;
   }
 
   /** With `copies: "all"`, the result says which replicas have confirmed the write. */

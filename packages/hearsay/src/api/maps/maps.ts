@@ -6,7 +6,14 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import { HearsayError, Latch, OUTAGE_MS, SECOND_MS, Waiters } from "../../core/kernel/index.ts";
+import {
+  HearsayError,
+  Latch,
+  optionError,
+  OUTAGE_MS,
+  SECOND_MS,
+  Waiters,
+} from "../../core/kernel/index.ts";
 import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
 import {
   readStoreName,
@@ -25,7 +32,9 @@ import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
-import { describeKind, MapReports, shownName } from "./map-reports.ts";
+import { DurableMaps } from "./durable-maps.ts";
+import type { DurablePorts } from "./durable-maps.ts";
+import { describeKind, MapReports, shownName, untransferredPart } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
@@ -41,6 +50,7 @@ import type { Snapshots } from "./snapshots.ts";
 export interface MapsPorts extends ClosingPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
+  readonly database: Pick<DurablePorts, "rows" | "node"> | undefined;
   readonly rng: Rng;
   readonly readiness: Pick<Readiness, "by" | "ready" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
@@ -59,7 +69,8 @@ interface OpenMap {
   /** Its name in the cluster. */
   readonly store: string;
   readonly shared: AnyShared;
-  readonly ready: Latch;
+  ready: Latch;
+  isDurable: boolean;
   /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
   isHeld: boolean;
 }
@@ -76,6 +87,8 @@ export class Maps implements Subsystem {
   readonly #writes: MapWrites;
   readonly #closing: ClosingMaps;
   readonly #reports: MapReports;
+  /** `undefined` without a database. */
+  readonly #durable: DurableMaps | undefined;
   /** Calls of `has` that wait for the directory. */
   readonly #listed = new Waiters();
   /** Rejects when the node has stopped. */
@@ -103,6 +116,18 @@ export class Maps implements Subsystem {
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
     this.#reports = new MapReports(trouble, host.now, ports.snapshots);
+    this.#durable =
+      ports.database &&
+      new DurableMaps({
+        ...ports.database,
+        host,
+        hosted: this.#hosted,
+        config: options.config,
+        joined: () => this.#joined(),
+        ready: (map, error) => this.#settleDurable(map, error),
+        changed: (event) => this.#open.get(event.map)?.shared.deliver(event),
+        heardOf: (map) => this.#heardOfDurable(map),
+      });
   }
 
   get clockOffMs(): number {
@@ -121,19 +146,28 @@ export class Maps implements Subsystem {
     const own = checked.policy && resolveRingOptions({ policy: checked.policy });
     const { encoding, conflict, merge } = options;
     checkStoreName(kind, name);
-    if (own !== undefined) this.#needUpdates();
+    const { durable } = checked;
+    if (durable === true && this.#durable === undefined) {
+      const message = `durable: map ${JSON.stringify(name)} needs a database. Create the node with the option database, such as postgres(pool) from "hearsay/postgres"`;
+      throw new HearsayError("ERR_OPTION", message, { option: "durable", received: true });
+    }
+    if (own !== undefined && durable !== true) this.#needUpdates();
+    if (durable === true) this.#makeHeldDurable(name);
     const known = this.#used(name);
-    const isOfKind = conflict === undefined || conflict === known?.kind.label;
+    const isOfKind = (conflict === undefined && durable !== true) || kind === known?.kind;
     if (known?.shared instanceof ReplicatedMap && isOfKind) {
       const map = known.shared as ReplicatedMap<V>;
+      if (durable !== undefined && durable !== known.isDurable) {
+        throw optionError("durable", `${known.isDurable}, with which the map was opened`, durable);
+      }
       map.form({ encoding, merge });
-      if (own !== undefined) this.#updates?.setPolicy(known.store, own);
+      if (own !== undefined && !known.isDurable) this.#updates?.setPolicy(known.store, own);
       return map;
     }
     const make = (ports: SharedPorts): ReplicatedMap<V> => {
       return new ReplicatedMap<V>(name, { encoding, merge }, ports);
     };
-    return this.#opened(kind, name, make, own);
+    return this.#opened(kind, name, make, own, durable);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -159,7 +193,9 @@ export class Maps implements Subsystem {
   }
 
   get stats(): Readonly<Record<"open" | "loading", number>> {
-    const loading = [...this.#open.keys()].filter((store) => !this.#hosted.isReady(store));
+    const loading = [...this.#open.values()].filter(({ store, isDurable, ready }) => {
+      return isDurable ? !ready.isSettled : !this.#hosted.isReady(store);
+    });
     return { open: this.#open.size, loading: loading.length };
   }
 
@@ -186,6 +222,7 @@ export class Maps implements Subsystem {
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
+    this.#durable?.start();
     void this.#closing.start();
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
@@ -193,10 +230,16 @@ export class Maps implements Subsystem {
 
   /** Takes the events of maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
+    if (this.#durable?.deliver(given) === true) return true;
     const event = given as MapEvent;
     switch (event.type) {
       case "mapChanged":
-        this.#open.get(event.map)?.shared.deliver(event);
+        if (this.#durable?.has(event.map) === true) {
+          this.#durable.plainChanged(
+            event.map,
+            event.changes.map(({ key }) => key),
+          );
+        } else this.#open.get(event.map)?.shared.deliver(event);
         this.#hosted.changed(event.map);
         return true;
       case "mapInStep":
@@ -230,14 +273,18 @@ export class Maps implements Subsystem {
    * transferred. From now on, the node confirms no writes of others.
    */
   async handOn(limitMs: number): Promise<readonly string[]> {
-    return (await this.#closing.all(this.#open, limitMs)).map(shownName);
+    const [uncommitted, failed] = await this.#transferAll(limitMs);
+    return [...new Set([...uncommitted, ...failed])].map(shownName);
   }
 
   /** Like `handOn`, but describes what could not be transferred. Without `isAwaited`, it only starts the hand-overs. @internal */
   async flushAll(ms: number, isAwaited: boolean): Promise<string[]> {
-    if (!isAwaited) this.#closing.beginAll(this.#open);
-    const failed = isAwaited ? await this.#closing.all(this.#open, ms) : [];
-    return failed.map((store) => this.#closing.describe(store));
+    if (!isAwaited) this.#closing.beginAll(this.#withStores());
+    const [uncommitted, failed] = isAwaited ? await this.#transferAll(ms) : [[], []];
+    return [
+      ...uncommitted.map((name) => untransferredPart(name, true)),
+      ...failed.map((store) => this.#closing.describe(store)),
+    ];
   }
 
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
@@ -264,9 +311,23 @@ export class Maps implements Subsystem {
     this.#ended = error;
     for (const open of this.#open.values()) endMap(open, error);
     this.#writes.close(error);
+    this.#durable?.stop(error);
     this.#closed.reject(error);
     this.#listed.reject(error);
     this.#stopHolding();
+  }
+
+  /** Resolves with the durable maps whose writes have not committed in time, and the stores that were not handed over. */
+  #transferAll(limitMs: number): Promise<[string[], string[]]> {
+    const uncommitted = this.#durable?.drainAll(limitMs) ?? [];
+    return Promise.all([uncommitted, this.#closing.all(this.#withStores(), limitMs)]);
+  }
+
+  /** A durable map has a store only while it migrates. */
+  #withStores(): ReadonlyMap<string, OpenMap> {
+    if (this.#durable === undefined) return this.#open;
+    const { host } = this.#ports;
+    return new Map([...this.#open].filter(([store, open]) => !open.isDurable || host.store(store)));
   }
 
   /** The open value of this name, of any kind. */
@@ -290,6 +351,7 @@ export class Maps implements Subsystem {
     name: string,
     make: (ports: SharedPorts) => S,
     policy?: ResolvedRingOptions,
+    isDurable = false,
   ): S {
     const known = this.#named(name);
     if (known !== undefined) {
@@ -305,14 +367,16 @@ export class Maps implements Subsystem {
     }
     const store = storeNameOf(kind, name);
     const shared = make(this.#portsOf(name, kind, () => open));
-    const open: OpenMap = { kind, store, shared, ready: new Latch(), isHeld: false };
+    const open: OpenMap = { kind, store, shared, ready: new Latch(), isDurable, isHeld: false };
     this.#open.set(store, open);
-    if (shared instanceof ReplicatedMap) this.#updates?.opened(store, policy);
+    if (shared instanceof ReplicatedMap && !isDurable) this.#updates?.opened(store, policy);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
       return shared;
     }
-    if (!this.#closing.cancel(store)) {
+    this.#durable?.finishClosing(store, isDurable);
+    if (isDurable) this.#durable?.open(store, this.#closing.cancel(store));
+    else if (!this.#closing.cancel(store)) {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
     this.#closing.opened(store);
@@ -328,14 +392,38 @@ export class Maps implements Subsystem {
   #settle(store: string, error?: Error): void {
     const open = this.#open.get(store);
     if (open === undefined) return;
+    if (open.isDurable) return this.#durable?.plainSettled(store, error);
     if (error !== undefined) return open.ready.reject(error);
     const resolve = (): void => {
-      if (this.#open.get(store) !== open) return;
+      if (this.#open.get(store) !== open || open.isDurable) return;
       this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
       open.ready.resolve();
     };
     if (this.#updates === undefined) resolve();
     else this.#updates.whenCurrent(store, resolve);
+  }
+
+  #settleDurable(name: string, error?: Error): void {
+    const open = this.#open.get(name);
+    if (open?.isDurable !== true || open.ready.isSettled) return;
+    if (error !== undefined) return open.ready.reject(error);
+    this.#ports.ready(name, undefined);
+    open.ready.resolve();
+  }
+
+  /** A map that is open only because of `holdAll` must not block the updates of its durable replicas. */
+  #makeHeldDurable(name: string): void {
+    const open = this.#open.get(name);
+    if (open?.isHeld !== true || open.isDurable || this.#ended !== undefined) return;
+    this.#updates?.closed(name);
+    open.isDurable = true;
+    if (open.ready.isSettled) open.ready = new Latch();
+    this.#durable?.open(name, true);
+  }
+
+  #heardOfDurable(name: string): void {
+    if (this.#named(name) === undefined) this.#heardOf(name);
+    else this.#makeHeldDurable(name);
   }
 
   /** Takes a map from the program. Returns the error for what still waits. */
@@ -351,14 +439,18 @@ export class Maps implements Subsystem {
   #portsOf(name: string, kind: KindNames, open: () => OpenMap): SharedPorts {
     const { host, undecodable, onError, buffer } = this.#ports;
     const store = storeNameOf(kind, name);
+    const durable = (): DurableMaps | undefined => (open().isDurable ? this.#durable : undefined);
     return {
       kind: kind.label,
-      write: (asked, options) => this.#writes.write(store, asked, options),
-      updates: () => this.#needUpdates().of(store),
-      store: () => host.store(store),
-      holders: () => host.replicasOf(store),
+      write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
+      updates: () => durable()?.updates(store) ?? this.#needUpdates().of(store),
+      table: () => durable()?.machine?.table(store),
+      isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
+      store: () => (open().isDurable ? undefined : host.store(store)),
+      holders: () => durable()?.machine?.replicas(store) ?? host.replicasOf(store),
       ready: (options) => open().ready.wait(options),
       close: (options: CloseOptions) =>
+        durable()?.close(store, this.#remove(open())) ??
         this.#closing.close(store, () => this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
@@ -380,13 +472,19 @@ export class Maps implements Subsystem {
     const stores = Object.values(KIND_NAMES).map((kind) => storeNameOf(kind, name));
     const saved = (await snapshots?.maps())?.find((store) => stores.includes(store));
     if (saved !== undefined) return saved;
-    while (!this.#hosted.knowsMembers || this.#closed.isSettled) {
-      await this.#closed.wait({ deadline: deadlineAfter(host, POLL_MS, noop) });
-    }
+    await this.#joined();
     const listed = this.#listed.wait();
     host.command({ type: "list" });
     await listed;
+    if (this.#durable?.machine?.isListed(name) === true) return name;
     return stores.find((store) => host.replicasOf(store).length > 0);
+  }
+
+  /** Resolves when the node has joined its cluster, or is alone. */
+  async #joined(): Promise<void> {
+    while (!this.#hosted.knowsMembers || this.#closed.isSettled) {
+      await this.#closed.wait({ deadline: deadlineAfter(this.#ports.host, POLL_MS, noop) });
+    }
   }
 
   /**
@@ -404,6 +502,7 @@ export class Maps implements Subsystem {
     if (!this.#makeRoom()) return this.#retrySoon();
     if (kind.label === "set") this.set(name);
     else if (kind.label === "counter") this.counter(name);
+    else if (this.#durable?.machine?.isListed(store) === true) this.map(name, { durable: true });
     else this.map(name, { conflict: kind.label });
     const open = this.#open.get(store);
     if (open !== undefined) open.isHeld = true;
@@ -417,7 +516,7 @@ export class Maps implements Subsystem {
       const heardAt = host.store(store)?.heardAt ?? 0;
       return heardAt === 0 ? Infinity : host.now() - heardAt;
     };
-    const held = [...this.#open.values()].filter(({ isHeld }) => isHeld);
+    const held = [...this.#open.values()].filter(({ isHeld, isDurable }) => isHeld && !isDurable);
     const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
     if (oldest === undefined || idleMs(oldest) < OUTAGE_MS) return false;
     void this.#closing.drop(oldest.store, this.#remove(oldest), true);

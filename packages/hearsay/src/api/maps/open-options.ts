@@ -30,6 +30,11 @@ export interface MapOptions<V> {
    * the map. @default that of the ring "hearsay.maps"
    */
   readonly policy?: RingPolicy;
+  /**
+   * Keeps the map in the node's `database`: a write resolves after its commit, and `update`, `add` and `latest` need no `policy`.
+   * @default that of the open map, or else false
+   */
+  readonly durable?: boolean;
 }
 
 export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">> = callOptionTable<
@@ -40,10 +45,16 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
     conflict: option.oneOf(["last-writer-wins", "observed-remove"], "last-writer-wins"),
     merge: option.function(undefined),
     policy: POLICY_OPTION,
+    durable: option.boolean(undefined),
   },
   {
     group: "map",
-    check: ({ conflict, merge }) => {
+    check: ({ conflict, merge, durable }) => {
+      if (durable === true && conflict === "observed-remove") {
+        const expected =
+          '"last-writer-wins" for a durable map; use update() to merge concurrent writes';
+        throw optionError("conflict", expected, conflict);
+      }
       if (merge === undefined || conflict === "observed-remove") return;
       throw optionError("merge", "none where the last writer wins", "a function");
     },

@@ -29,12 +29,19 @@ export interface UpdatingNode {
 /** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
 export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;
 
+/** `add`, `latest` and `update` of one map. */
+export interface KeyUpdates {
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
+  read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
+  update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
+}
+
 /** UTF-16 units of the key of a request. A longer key is cut: only the value names the map's key. */
 const MAX_UNITS = 80;
 /** Ends a request that names a policy which the map has replaced since. */
 const OTHER_POLICY = new Error("the policy of the map has changed");
 
-export class OwnUpdates {
+export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
   readonly #replicas: () => MapGroup;

@@ -15,13 +15,14 @@ import type {
   MapRowChange,
   MapStore,
 } from "../../protocols/maps/replication/index.ts";
+import type { DurableTable } from "../../protocols/maps/durable/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { asObject } from "../rings/ring-options.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { partialError } from "./map-reports.ts";
-import type { OwnUpdates } from "./own-updates.ts";
+import type { KeyUpdates } from "./own-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
@@ -46,6 +47,10 @@ export interface MapView {
   readonly watchers: number;
   /** Changes that iterators have missed because they were too slow. */
   readonly missed: number;
+  /** Only for a durable map. */
+  readonly isDurable?: true;
+  /** Only for a durable map: whether `add`, `update` and `latest` wait, because replicas without the option remain or their rows are being imported. */
+  readonly isMigrating?: boolean;
 }
 
 /** Options of `ready` of maps, sets, counters, stores and presence. */
@@ -65,7 +70,11 @@ export interface SharedPorts {
    */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
-  updates(): OwnUpdates;
+  updates(): KeyUpdates;
+  /** The rows of a durable map, which has no `store`. */
+  table(): DurableTable | undefined;
+  /** `undefined` unless it is a durable map. */
+  isMigrating(): boolean | undefined;
   store(): MapStore | undefined;
   holders(): readonly string[];
   ready(options: AbortOptions): Promise<void>;
@@ -146,24 +155,27 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** What this node knows about the map, set or counter: its size, conflicts, and the other nodes that have it. */
   view(): MapView {
-    const store = this.store;
+    const { store, contents } = this;
+    const table = this.#table;
+    const isMigrating = this.ports.isMigrating();
     return {
       name: this.name,
       kind: this.ports.kind,
-      keys: store?.size ?? 0,
-      bytes: store?.room.bytes ?? 0,
+      keys: contents?.size ?? 0,
+      bytes: table?.bytes ?? store?.room.bytes ?? 0,
       conflicts: [...(store?.conflicts() ?? [])].length,
-      deleted: store?.map.tombstones ?? 0,
-      holders: store === undefined ? [] : this.ports.holders(),
+      deleted: table?.deleted ?? store?.map.tombstones ?? 0,
+      holders: contents === undefined ? [] : this.ports.holders(),
       writes: this.#writes,
       changes: this.#changes,
       watchers: this.#watchers,
       missed: this.#emitter.missed,
+      ...(isMigrating !== undefined && { isDurable: true, isMigrating }),
     };
   }
 
   /** @internal */
-  deliver({ changes, isLocal }: Changed): void {
+  deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
     this.#changes += changes.length;
     if (this.#watchers === 0) return;
     for (const change of changes) {
@@ -194,6 +206,15 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** `undefined` while the node does not run, and after `close`. */
   protected get store(): MapStore | undefined {
     return this.#ended === undefined ? this.ports.store() : undefined;
+  }
+
+  /** The keys and values, of a store or of a durable map. */
+  protected get contents(): Pick<MapStore, "size" | "values" | "keys"> | undefined {
+    return this.#table ?? this.store;
+  }
+
+  get #table(): DurableTable | undefined {
+    return this.#ended === undefined ? this.ports.table() : undefined;
   }
 
   /** The change as watchers get it; `undefined` if its value cannot be read. */
@@ -228,7 +249,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if ("prefix" in asked && asked.prefix === undefined)
       throw optionError("prefix", "text", undefined);
     this.checkOpen();
-    const stampOf = (key: string): number => this.store?.map.rowsAt(key)[0]?.order ?? 0;
+    const stampOf = (key: string): number =>
+      this.#table?.row(key)?.stamp ?? this.store?.map.rowsAt(key)[0]?.order ?? 0;
     const keys = [...this.#keysWith(prefix)];
     const stamps = keys.map(stampOf);
     for (let first = 0; first < keys.length; first += CLEARED_AT_ONCE) {
@@ -253,7 +275,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   *#keysWith(prefix: string): IterableIterator<string> {
-    for (const key of this.store?.keys() ?? []) if (key.startsWith(prefix)) yield key;
+    for (const key of this.contents?.keys() ?? []) if (key.startsWith(prefix)) yield key;
   }
 
   async #counted(pending: PendingWrite): PendingWrite {

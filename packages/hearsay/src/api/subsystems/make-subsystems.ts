@@ -145,7 +145,7 @@ function makeState(
 }
 
 function makeMaps(
-  { eventBuffer, seeds, discovery }: SubsystemOptions,
+  { eventBuffer, seeds, discovery, database }: SubsystemOptions,
   options: ResolvedMaps,
   store: SnapshotStore | undefined,
   ports: Ports,
@@ -157,6 +157,7 @@ function makeMaps(
   return new Maps({
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
+    database: database && { rows: database.rows, node: host },
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,

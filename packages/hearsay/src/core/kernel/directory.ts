@@ -12,10 +12,10 @@ import type { PeerId } from "./ids.ts";
 
 /**
  * Each kind has its own namespace. A node that floods declares the empty name of the kind `flood`.
- * 0.3 nodes store and forward that key, and otherwise ignore it.
+ * 0.3 nodes store and forward the keys of `flood` and `durable`, and otherwise ignore them.
  * @internal
  */
-export type DirectoryKind = "topic" | "store" | "flood";
+export type DirectoryKind = "topic" | "store" | "flood" | "durable";
 
 /** The zones and ring positions of members, relative to this node. @internal */
 export interface MemberPlaces {

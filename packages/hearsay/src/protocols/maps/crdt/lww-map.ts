@@ -154,6 +154,20 @@ export class LWWMap<V> extends LastWriterWins<V> {
     return this.put(key, value, wallMs, expires);
   }
 
+  /** @internal Writes with a stamp from elsewhere. Returns false if there is no room for the key. */
+  writeStamped(
+    key: string,
+    stamp: number,
+    value: V | undefined,
+    wallMs: number,
+    expires: number | undefined,
+  ): boolean {
+    if (value !== undefined && !this.has(key) && this.size >= this.limits.maxEntries) return false;
+    const arrived = this.clock.observe(stamp, wallMs) ? undefined : wallMs;
+    this.write(key, stamp, value, timesOf(arrived, expires));
+    return true;
+  }
+
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   delete(key: string, wallMs: number): Delta<V> {
     return this.erase(key, wallMs);

@@ -9,6 +9,7 @@
  * @module
  */
 export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
+export { sumOf } from "./addition.ts";
 export { replicaOfSum } from "./counter/sum-names.ts";
 export { kindOf, KINDS } from "./kinds/kinds.ts";
 export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
@@ -19,6 +20,7 @@ export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
 export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
 export type {
   AwaitedCopies,
+  CommittedRow,
   HandedOn,
   MapEvent,
   MapMutation,

@@ -41,10 +41,22 @@ export type AgreedMutation =
   /** The next comparison also brings the checkpoints of the other node. */
   | { readonly type: "askSeen" };
 
+/** A row of a durable map, for replicas without the option. `order` is above the stamp of the key in the store. */
+export interface CommittedRow {
+  readonly key: string;
+  readonly order: number;
+  /** `undefined` for a deletion. */
+  readonly value: Uint8Array | undefined;
+  /** Ms since 1970. */
+  readonly expires: number | undefined;
+}
+
 /** What a store can be asked to do. */
 export type MapMutation =
   | MapWrite
   | AgreedMutation
+  /** Writes rows that the database has committed, and sends them. */
+  | { readonly type: "committed"; readonly rows: readonly CommittedRow[] }
   /**
    * The rows of a snapshot. The store takes them up after a comparison with another node, so that it knows which of them
    * were deleted meanwhile; or after `patienceMs` without a comparison.

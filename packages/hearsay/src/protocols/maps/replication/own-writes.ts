@@ -16,11 +16,13 @@ import { AwaitedWrites } from "./awaited-writes.ts";
 import type { CounterFolding } from "./counter/folding.ts";
 import { Custody } from "./custody.ts";
 import type { Forgetting } from "./forgetting.ts";
+import type { LastWriterMap } from "./kinds/last-writer.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 import type {
   AgreedMutation,
   AwaitedCopies,
+  CommittedRow,
   MapEvent,
   MapMutation,
   MapWrite,
@@ -93,6 +95,9 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       case "delete":
       case "add":
         return this.#write(asked, turn);
+      case "committed":
+        this.#writeCommitted(asked.rows, turn);
+        return undefined;
       case "spread":
         this.#spread(turn, asked.isMany);
         return undefined;
@@ -232,6 +237,19 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     }
     turn.spread(bytes, awaited && this.#toConfirm(awaited));
     return undefined;
+  }
+
+  #writeCommitted(rows: readonly CommittedRow[], turn: StoreTurn): void {
+    const map = this.#store.map as SharedCrdt as LastWriterMap;
+    const nowMs = this.#store.clusterMs(turn);
+    const keys: string[] = [];
+    for (const { key, order, value, expires } of rows) {
+      if (map.writeStamped(key, order, value, nowMs, expires)) keys.push(key);
+      else turn.drop("tooManyEntries");
+    }
+    for (const key of keys) this.#gather(key, undefined);
+    this.#store.changed(keys, turn);
+    this.#spread(turn, keys.length >= MANY_WRITES);
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */

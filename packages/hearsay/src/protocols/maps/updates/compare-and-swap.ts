@@ -2,7 +2,8 @@
  * Compare-and-swap and atomic addition: the requests to the leader of a map, and the leader's decision. Values travel in base64.
  * @module
  */
-import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
+import { decodeBase64, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
+import { sumOf } from "../replication/index.ts";
 
 interface OfKey {
   readonly store: string;
@@ -52,7 +53,7 @@ export interface UpdateOutcome {
  */
 export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): UpdateOutcome {
   if ("amount" in asked) {
-    const sum = sumOf(asked, known[0]);
+    const sum = sumOf(asked.key, known[0], asked.amount);
     return { answer: sum, isWrite: true, value: encodeUtf8(String(sum)) };
   }
   const { before, after, turn } = asked;
@@ -74,17 +75,4 @@ export function updatedBytes(text: string): Uint8Array {
   const bytes = decodeBase64(text);
   if (bytes === undefined) throw new Error("the value of an update is not base64");
   return bytes;
-}
-
-function sumOf({ key, amount }: ValueAddition, value: Uint8Array | undefined): number {
-  const text = value === undefined ? "0" : decodeUtf8(value);
-  const before = Number(text);
-  if (text.trim() === "" || !Number.isSafeInteger(before)) {
-    const shown = text.slice(0, 40);
-    throw new Error(`${JSON.stringify(key)} has another value than a whole number: ${shown}`);
-  }
-  if (Number.isSafeInteger(before + amount)) return before + amount;
-  throw new Error(
-    `${JSON.stringify(key)} is ${before}: ${amount} more is more than a number can hold`,
-  );
 }

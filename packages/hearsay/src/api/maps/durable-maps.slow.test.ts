@@ -1,0 +1,287 @@
+/** Durable maps: the database orders the writes, and the nodes are caches. */
+import { describe, expect, test } from "vitest";
+import { seeds } from "../../../../../scripts/gate.mjs";
+import type { ReplicatedMap } from "./map.ts";
+import { contentsOf, failureOf, simulate } from "./test/durable-cluster.ts";
+
+const range = (length: number, first = 0): number[] => Array.from({ length }, (_, i) => first + i);
+
+function changesOf(map: ReplicatedMap<number>): string[] {
+  const changes: string[] = [];
+  map.watch(({ key, value, isLocal }) => changes.push(`${key}=${value}${isLocal ? " here" : ""}`));
+  return changes;
+}
+
+describe("writes", () => {
+  test("resolve after their commit, and reach all watchers within milliseconds", () =>
+    simulate(async ({ cluster, database, three, troubles }) => {
+      const [a, b, c] = await three();
+      const [here, there] = [changesOf(b), changesOf(c)];
+      await b.set("k", 1);
+      expect([b.get("k"), database.row("m", "k")?.value]).toEqual([1, Uint8Array.of(0x31)]);
+      await b.delete("k");
+      await cluster.sleep(20);
+      expect([here, there]).toEqual([
+        ["k=1 here", "k=undefined here"],
+        ["k=1", "k=undefined"],
+      ]);
+      await cluster.sleep("5s");
+      expect([here.length, there.length, troubles]).toEqual([2, 2, []]);
+      expect(a.view()).toMatchObject({ isDurable: true, isMigrating: false, deleted: 1 });
+    }));
+
+  test("of one iteration share a statement, across maps and in the order of each key", () =>
+    simulate(async ({ cluster, database, replica }) => {
+      const map = await replica("a");
+      const other = cluster.node("a").map<number>("other", { durable: true });
+      const writes = range(100).flatMap((i) => [map.set(`k${i % 10}`, i), other.set("k", i)]);
+      await Promise.all([...writes, map.delete("k0")]);
+      expect([map.size, map.get("k9"), other.get("k")]).toEqual([9, 99, 99]);
+      expect(database.calls["rows.write"]).toBe(1);
+    }));
+
+  test("survive a restart of all nodes, in more than one page", () =>
+    simulate(async ({ cluster, replica }) => {
+      const map = await replica("a");
+      await Promise.all(range(2500).map((i) => map.set(`${i % 2 ? "odd" : "even"}:${i}`, i)));
+      await map.clear({ prefix: "odd:" });
+      await map.add("invoice");
+      await cluster.kill("a");
+      const next = await replica("b");
+      expect([next.size, [...next.keys({ prefix: "odd:" })]]).toEqual([1251, []]);
+      expect(await next.add("invoice")).toBe(2);
+    }));
+
+  test("expire by the database's clock", () =>
+    simulate(async ({ cluster, three }) => {
+      const [a, b, c] = await three();
+      cluster.stepClock("b", "1h");
+      const changes = changesOf(c);
+      await b.set("k", 7, { ttlMs: 2000 });
+      await cluster.sleep(1900);
+      expect([a, b, c].map((map) => map.get("k"))).toEqual([7, 7, 7]);
+      await cluster.sleep(200);
+      expect([a.size, b.size, changes]).toEqual([0, 0, ["k=7", "k=undefined"]]);
+      expect([await a.latest("k"), await a.add("k")]).toEqual([undefined, 1]);
+    }));
+
+  test('with copies: "all" wait for the other replicas, and name those that are silent', () =>
+    simulate(async ({ cluster, three }) => {
+      const [a, b, c] = await three();
+      expect(await a.set("k", 1, { copies: "all" })).toEqual({ copies: 2, unconfirmed: [] });
+      expect([b.get("k"), c.get("k")]).toEqual([1, 1]);
+      cluster.pause("c", "2s");
+      expect(await a.delete("k", { copies: "all" })).toEqual({ copies: 1, unconfirmed: ["c"] });
+      await a.set("k", 2, { copies: 9 });
+    }));
+
+  test("in flight are awaited by close() of the map and of the node", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b, c] = await three();
+      database.commitDelayMs = 500;
+      const writes = [a.set("a", 1), b.set("b", 2), b.update("u", () => 3)];
+      await Promise.all([a.close(), cluster.node("b").close()]);
+      await Promise.all(writes);
+      await cluster.sleep(20);
+      expect(contentsOf(c)).toEqual({ a: 1, b: 2, u: 3 });
+      const again = cluster.node("a").map<number>("m", { durable: true });
+      await again.ready();
+      expect(again.size).toBe(3);
+    }));
+
+  test("are refused beyond the limits of maps", () =>
+    simulate(async ({ replica }) => {
+      const map = await replica("a", { maps: { limits: { maxEntries: 1, maxValueBytes: 3 } } });
+      await map.set("k", 1);
+      const calls = [map.set("k", 1234), map.set("more", 1), map.set("\ud800", 1)];
+      expect(await Promise.all(calls.map(failureOf))).toMatchObject([
+        { code: "ERR_MESSAGE_TOO_LARGE" },
+        { code: "ERR_QUEUE_FULL" },
+        { code: "ERR_OPTION" },
+      ]);
+    }));
+});
+
+test("the option needs a database, the last writer to win, and a map that was opened with it", () =>
+  simulate(async ({ cluster, node }) => {
+    const without = await cluster.launch({ name: "without" });
+    expect(() => without.map("m", { durable: true })).toThrow(/option database/);
+    const one = await node("a");
+    expect(() => one.map("m", { durable: true, conflict: "observed-remove" })).toThrow(/conflict/);
+    expect(one.map("m", { durable: true })).toBe(one.map("m"));
+    one.map("plain");
+    expect(() => one.map("plain", { durable: true })).toThrow(/with which the map was opened/);
+  }));
+
+describe("updates", () => {
+  test.for(seeds(2, 20))("of several nodes give each number once: seed %d", (seed) =>
+    simulate(async ({ three }) => {
+      const maps = await three();
+      const calls = range(60).map((i) => {
+        const map = maps[i % 3] as ReplicatedMap<number>;
+        return i < 30 ? map.add("n") : map.update("n", (n = 0) => n + 1);
+      });
+      expect(new Set(await Promise.all(calls))).toEqual(new Set(range(60, 1)));
+      expect(await maps[0].latest("n")).toBe(60);
+    }, seed),
+  );
+
+  test("with a slow function are not starved by a busy key", () =>
+    simulate(async ({ cluster, three }) => {
+      const [a, b] = await three();
+      const busy = { isOver: false, adds: 0 };
+      const adding = (async () => {
+        for (; !busy.isOver; busy.adds++) await a.add("n");
+      })();
+      await b.update("n", async (n = 0) => (await cluster.sleep(50), n + 1_000_000));
+      busy.isOver = true;
+      await adding;
+      expect(await b.latest("n")).toBe(1_000_000 + busy.adds);
+    }));
+
+  test("recognize their own write after a lost reply", () =>
+    simulate(async ({ cluster, database, replica }) => {
+      const map = await replica("a");
+      database.losesAnswers = true;
+      cluster.setTimeout(() => database.mend(), 300);
+      expect(await map.add("n")).toBe(1);
+      expect(await map.latest("n")).toBe(1);
+    }));
+
+  test("are not repeated if another write hides whether they have happened", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b] = await three();
+      database.losesAnswers = true;
+      const lost = failureOf(a.add("n"));
+      await cluster.until(() => database.row("m", "n") !== undefined);
+      database.mend();
+      database.refused.add("a");
+      expect(await b.add("n")).toBe(2);
+      database.mend();
+      expect(await lost).toMatchObject({ code: "ERR_DATABASE", mayHaveRun: true });
+      expect(await a.latest("n")).toBe(2);
+    }));
+
+  test("refuse to add to what is not a whole number", () =>
+    simulate(async ({ replica }) => {
+      const map = await replica("a");
+      await map.set("n", 1.5);
+      expect(await failureOf(map.add("n"))).toMatchObject({ code: "ERR_HANDLER" });
+    }));
+});
+
+describe("polling", () => {
+  test("brings the write of a node that died before it could gossip", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b, c] = await three();
+      database.commitDelayMs = 100;
+      void failureOf(b.set("k", 1));
+      await cluster.sleep(50);
+      await cluster.kill("b");
+      await cluster.sleep(1100);
+      expect([a.get("k"), c.get("k")]).toEqual([1, 1]);
+    }));
+
+  test("costs one query a second, whatever the nodes and their maps", () =>
+    simulate(async ({ cluster, database, node }) => {
+      for (const i of range(6)) {
+        const one = await node(`n${i}`);
+        await Promise.all([`own${i}`, "m"].map((name) => one.map(name, { durable: true }).ready()));
+      }
+      await cluster.sleep("5s");
+      const before = { ...database.calls };
+      await cluster.sleep("30s");
+      expect(database.calls["rows.changes"] - before["rows.changes"]).toBe(30);
+      expect(database.calls["rows.cleanUp"] - before["rows.cleanUp"]).toBe(3);
+      // The poller does not have this map.
+      const write = { map: "own5", key: "k", writer: "w", value: Uint8Array.of(0x31) };
+      await database.connect(undefined).rows.write([{ ...write, ttlMs: undefined }]);
+      await cluster.sleep(1100);
+      expect(cluster.node("n5").map("own5").get("k")).toBe(1);
+    }));
+
+  test.for(["partition", "poller without a database"])("continues with a %s", (fault) =>
+    simulate(async ({ cluster, database, three }) => {
+      const [, b, c] = await three();
+      if (fault === "partition") cluster.partition(["a", "b"], ["c"]);
+      else {
+        cluster.partition(["b"], ["a", "c"]);
+        database.cutOff.add("a");
+      }
+      await b.set("k", 1);
+      await cluster.sleep(3100);
+      expect(c.get("k")).toBe(1);
+    }),
+  );
+
+  test("lets no key return from a node that was paused for longer than deletions are kept", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b, c] = await three({ maps: { forgetAfterMs: 60_000 } });
+      await a.set("old", 1);
+      await a.set("stays", 1);
+      // The answer to this write waits at the paused node.
+      const late = failureOf(c.set("late", 1));
+      await cluster.sleep(0.5);
+      cluster.pause("c");
+      await cluster.sleep("2s");
+      expect(a.get("late")).toBe(1);
+      await Promise.all([a.delete("old"), a.delete("late")]);
+      await cluster.sleep("100s");
+      expect(database.row("m", "old")).toBeUndefined();
+      const changes = changesOf(b);
+      cluster.resume("c");
+      await late;
+      await cluster.sleep("20s");
+      expect([changes, contentsOf(c)]).toEqual([[], { stays: 1 }]);
+    }));
+});
+
+describe("outages", () => {
+  test.for([
+    ["isDown", false],
+    ["isPaused", true],
+  ] as const)("%s: reads continue, writes fail in time, and all resumes", ([fault, mayHaveRun]) =>
+    simulate(async ({ cluster, database, three, troubles }) => {
+      const [a, b] = await three();
+      await a.set("k", 1);
+      database[fault] = true;
+      const began = cluster.now();
+      const failure = await failureOf(b.set("late", 2, { timeoutMs: 2000 }));
+      expect(failure).toMatchObject({ code: "ERR_DATABASE", mayHaveRun });
+      expect([cluster.now() - began < 2010, b.get("k")]).toEqual([true, 1]);
+      await cluster.sleep("20s");
+      expect(troubles.filter(({ message }) => message.includes("Durable maps"))).toHaveLength(3);
+      database.mend();
+      await b.set("k", 3);
+      await cluster.sleep("7s");
+      expect(contentsOf(a)).toEqual(mayHaveRun ? { k: 3, late: 2 } : { k: 3 });
+    }),
+  );
+
+  test("a write that commits late does not undo a later deletion", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b] = await three();
+      database.commitDelayMs = 20_000;
+      await failureOf(a.set("k", 1));
+      database.mend();
+      await b.delete("k");
+      await cluster.sleep("20s");
+      expect([a.has("k"), await b.latest("k")]).toEqual([false, undefined]);
+    }));
+
+  test("a restore is reported, and all nodes reload", () =>
+    simulate(async ({ cluster, database, three, troubles }) => {
+      const maps = await three();
+      const [a, b] = maps;
+      await Promise.all([a.set("changed", 1), a.set("deleted", 1)]);
+      const backup = database.backup();
+      await Promise.all([b.set("changed", 2), b.delete("deleted"), b.set("new", 2)]);
+      await cluster.sleep("2s");
+      database.restore(backup);
+      await cluster.sleep("2s");
+      for (const map of maps) expect(contentsOf(map)).toEqual({ changed: 1, deleted: 1 });
+      const reports = troubles.filter(({ received }) => received === "restored");
+      expect(reports.map(({ node }) => node).sort()).toEqual(["a", "b", "c"]);
+      expect(await b.add("changed")).toBe(2);
+    }));
+});

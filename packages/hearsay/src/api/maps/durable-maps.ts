@@ -1,0 +1,310 @@
+/**
+ * The durable maps of a node: calls become commands of the machine (protocols/maps/durable/), and its events become promises.
+ * @module
+ */
+import { CONVERGENCE_MS, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { REPORT_INTERVAL_MS, Throttle, within } from "../../core/kernel/index.ts";
+import type { NodeEvent, RowStore, Waiter } from "../../core/kernel/index.ts";
+import { DURABLE } from "../../protocols/maps/durable/index.ts";
+import type { DurableCommand, DurableEvent } from "../../protocols/maps/durable/index.ts";
+import type { DurableProtocol, DurableResult } from "../../protocols/maps/durable/index.ts";
+import type { Operation } from "../../protocols/maps/durable/index.ts";
+import { KIND_NAMES } from "../../protocols/maps/replication/index.ts";
+import type {
+  HostedMaps,
+  MapsConfig,
+  NodeMapHost,
+} from "../../protocols/maps/replication/index.ts";
+import { noop } from "../noop.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import { deadlineAfter } from "./closing-maps.ts";
+import { DurableLimits } from "./durable-limits.ts";
+import { DurableUpdates } from "./durable-updates.ts";
+import type { AskedWrite, PendingWrite } from "./map-writes.ts";
+import { RowCalls } from "./row-calls.ts";
+import type { Snapshots } from "./snapshots.ts";
+import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
+
+export interface DurablePorts {
+  readonly rows: RowStore;
+  readonly node: Pick<SubsystemHost, "running" | "need" | "trouble">;
+  readonly host: NodeMapHost<Snapshots>;
+  readonly hosted: HostedMaps;
+  readonly config: MapsConfig;
+  /** Resolves when the node has joined its cluster, or is alone. */
+  joined(): Promise<void>;
+  ready(map: string, error?: Error): void;
+  changed(event: Extract<DurableEvent, { type: "durableChanged" }>): void;
+  /** Another node has opened a durable map that is not open here. */
+  heardOf(map: string): void;
+}
+
+interface Entry {
+  readonly updates: DurableUpdates;
+  /** Whether the plain store of the map is open, for a migration. */
+  hasPlain: boolean;
+  /** Set while the map waits for its last writes. Opening the map again clears it. */
+  closing: Error | undefined;
+}
+
+/** Operations on durable maps that wait at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
+const MAX_DURABLE_OPERATIONS = 65_536;
+/** The default timeout of a write. */
+const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;
+
+export class DurableMaps {
+  readonly #ports: DurablePorts;
+  readonly #calls: RowCalls;
+  readonly #limits: DurableLimits;
+  readonly #entries = new Map<string, Entry>();
+  readonly #waiting = new Map<number, Waiter<DurableResult> & { readonly map: string }>();
+  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
+  #count = 0;
+  #isStarted = false;
+  #isFlushDue = false;
+
+  constructor(ports: DurablePorts) {
+    this.#ports = ports;
+    this.#calls = new RowCalls(ports.rows, (command) => this.#command(command));
+    this.#limits = new DurableLimits(ports.config);
+  }
+
+  /** `undefined` while the node does not run. */
+  get machine(): DurableProtocol | undefined {
+    return this.#ports.node.running?.durable;
+  }
+
+  /** Whether this map is open, or is being closed. */
+  has(map: string): boolean {
+    return this.#entries.has(map);
+  }
+
+  /** `hasPlain`: the plain store of this name is open already. */
+  open(map: string, hasPlain = false): void {
+    const known = this.#entries.get(map);
+    if (known !== undefined) {
+      known.closing = undefined;
+      if (this.machine?.isReady(map) === true) this.#ports.ready(map);
+      return;
+    }
+    const updates = new DurableUpdates(this.#ports.host, (key, operation, timeoutMs) =>
+      this.#operate(map, key, operation, timeoutMs),
+    );
+    const entry = { updates, hasPlain, closing: undefined };
+    this.#entries.set(map, entry);
+    if (this.#isStarted) this.#begin(map, entry);
+  }
+
+  /** A name is opened again. Without the option, its durable map cannot wait for its last writes. */
+  finishClosing(map: string, isDurable: boolean): void {
+    const closing = this.#entries.get(map)?.closing;
+    if (closing !== undefined && !isDurable) this.#end(map, closing);
+  }
+
+  start(): void {
+    this.#isStarted = true;
+    for (const [map, entry] of this.#entries) this.#begin(map, entry);
+  }
+
+  /** For a map that is open. */
+  updates(map: string): DurableUpdates {
+    return (this.#entries.get(map) as Entry).updates;
+  }
+
+  /** @throws HearsayError if the write is invalid, or the node does not run */
+  write(map: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite {
+    const { copies, strict, timeoutMs } = options;
+    if (strict === true && copies !== "all") {
+      throw optionError("copies", '"all", because `strict` is set', copies);
+    }
+    if (asked.type === "add") throw new Error("BUG: a counter cannot be durable");
+    const { value, ttlMs } = asked.type === "set" ? asked : { value: undefined, ttlMs: undefined };
+    const written = this.#operate(map, asked.key, { type: "put", value, ttlMs }, timeoutMs);
+    return written.then(copies === "all" ? () => this.#confirm(map, strict === true) : noop);
+  }
+
+  /** Resolves with the maps whose writes in flight have not ended within `timeoutMs`. */
+  async drainAll(timeoutMs: number): Promise<string[]> {
+    const maps = [...this.#entries.keys()];
+    const areDrained = await Promise.all(maps.map((map) => this.#drain(map, timeoutMs)));
+    return maps.filter((_, i) => areDrained[i] !== true);
+  }
+
+  async #drain(map: string, timeoutMs: number): Promise<boolean> {
+    const { host } = this.#ports;
+    const endsAt = host.now() + timeoutMs;
+    const updates = this.#entries.get(map)?.updates.inFlight;
+    if (updates) await within(updates, { deadline: deadlineAfter(host, timeoutMs, noop) });
+    if (this.machine?.table(map) === undefined) return true;
+    const leftMs = Math.max(0, endsAt - host.now());
+    const drained = this.#ask(map, (id) => ({ type: "drain", id, map, timeoutMs: leftMs }));
+    return (await drained.catch((): DurableResult => ({}))).isDrained !== false;
+  }
+
+  /** Closes a map after its writes in flight. Those that remain reject with `closed`. */
+  async close(map: string, closed: Error): Promise<void> {
+    const entry = this.#entries.get(map);
+    if (entry === undefined) return;
+    entry.closing = closed;
+    await this.#drain(map, CLOSE_TIMEOUT_MS);
+    if (this.#entries.get(map)?.closing === closed) this.#end(map, closed);
+  }
+
+  /** The node has stopped. */
+  stop(error: Error): void {
+    this.#calls.close();
+    for (const map of this.#entries.keys()) this.#abandon(map, error);
+  }
+
+  /** The plain store of a durable map has changed. */
+  plainChanged(map: string, keys: readonly string[]): void {
+    this.#command({ type: "plainChanged", map, keys });
+  }
+
+  /** Takes the events of durable maps; false for any other event. */
+  deliver(given: NodeEvent): boolean {
+    const event = given as DurableEvent;
+    const ports = this.#ports;
+    switch (event.type) {
+      case "databaseCall":
+        void this.#calls.perform(event.call, event.request);
+        return true;
+      case "databaseCallEnded":
+        this.#calls.abort(event.call);
+        return true;
+      case "durableSettled":
+        this.#settle(event);
+        return true;
+      case "durableChanged":
+        ports.changed(event);
+        return true;
+      case "durableReady":
+        ports.ready(event.map);
+        return true;
+      case "durableUnknown":
+        ports.heardOf(event.map);
+        return true;
+      case "plainWanted":
+        this.#setPlain(event.map, event.isOpen);
+        return true;
+      case "databaseFailing": {
+        if (!this.#reports.passes("", ports.host.now())) return true;
+        const message = `calls of the database fail: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
+        ports.node.trouble(new HearsayError("ERR_DATABASE", message));
+        return true;
+      }
+      case "databaseRestored": {
+        const message =
+          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already";
+        ports.node.trouble(new HearsayError("ERR_DATABASE", message, { received: "restored" }));
+        return true;
+      }
+      default:
+        return false;
+    }
+  }
+
+  #begin(map: string, entry: Entry): void {
+    const { host } = this.#ports;
+    this.#command({ type: "open", map });
+    Promise.all([host.snapshots?.maps(), this.#ports.joined()]).then(([saved]) => {
+      if (this.#entries.get(map) !== entry) return;
+      const hasSnapshot = entry.hasPlain || saved?.includes(map) === true;
+      this.#command({ type: "joined", map, hasSnapshot });
+    }, noop);
+  }
+
+  /** The plain store is closed when the database has all its rows, so it needs no hand-over and no snapshot. */
+  #setPlain(map: string, isOpen: boolean): void {
+    const { hosted } = this.#ports;
+    const entry = this.#entries.get(map);
+    if (entry === undefined) return;
+    const hadPlain = entry.hasPlain;
+    entry.hasPlain = isOpen;
+    if (!isOpen) return hosted.close(map, false, noop);
+    if (!hadPlain) {
+      hosted.open(map, KIND_NAMES["last-writer-wins"], (error) => this.plainSettled(map, error));
+    } else if (hosted.isReady(map)) this.plainSettled(map);
+  }
+
+  /** The plain store of a durable map has ended its search, or cannot be opened. */
+  plainSettled(map: string, error?: Error): void {
+    if (error === undefined) this.#command({ type: "plainReady", map });
+    else this.#ports.ready(map, error);
+  }
+
+  #operate(
+    map: string,
+    key: string,
+    operation: Operation,
+    timeoutMs: number,
+  ): Promise<DurableResult> {
+    const { node, host } = this.#ports;
+    const machine = node.need().durable as DurableProtocol;
+    if (machine.table(map) === undefined) {
+      throw new HearsayError(
+        "ERR_STATE",
+        `${JSON.stringify(map)} is closed, or its node has not started`,
+      );
+    }
+    this.#limits.check(machine, map, key, operation);
+    if (this.#waiting.size >= MAX_DURABLE_OPERATIONS) {
+      const message = `${MAX_DURABLE_OPERATIONS} operations wait for the database already: await some of them`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    if (!this.#isFlushDue) host.nextTurn(this.#flush);
+    this.#isFlushDue = true;
+    return this.#ask(map, (id) => ({ type: "operate", id, map, key, operation, timeoutMs }));
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    this.#command({ type: "flush" });
+  };
+
+  async #confirm(map: string, isStrict: boolean): Promise<WriteResult> {
+    const isOpen = this.machine?.table(map) !== undefined;
+    const { copies = 0, unconfirmed = [] } = isOpen
+      ? await this.#ask(map, (id) => ({ type: "confirm", id, map }))
+      : {};
+    if (!isStrict || unconfirmed.length === 0) return { copies, unconfirmed };
+    const message = `copies: the write is committed, but was not confirmed by ${unconfirmed.join(", ")}, which may still read the old value`;
+    throw new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: unconfirmed });
+  }
+
+  #ask(map: string, command: (id: number) => DurableCommand): Promise<DurableResult> {
+    const id = ++this.#count;
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(id, { map, resolve, reject });
+      this.#command(command(id));
+    });
+  }
+
+  #settle({ id, result = {}, failure }: Extract<DurableEvent, { type: "durableSettled" }>): void {
+    const waiter = this.#waiting.get(id);
+    this.#waiting.delete(id);
+    if (failure === undefined) return waiter?.resolve(result);
+    const { code, message, mayHaveRun } = failure;
+    waiter?.reject(Object.assign(new HearsayError(code, message), { mayHaveRun }));
+  }
+
+  #end(map: string, closed: Error): void {
+    if (this.#entries.get(map)?.hasPlain === true) this.#ports.hosted.close(map, true, noop);
+    this.#entries.delete(map);
+    this.#command({ type: "close", map });
+    this.#abandon(map, closed);
+  }
+
+  #abandon(map: string, cause: Error): void {
+    for (const [id, waiter] of this.#waiting) {
+      if (waiter.map !== map) continue;
+      this.#waiting.delete(id);
+      const message = `${cause.message} before the database had answered. A write may have happened`;
+      waiter.reject(Object.assign(new HearsayError("ERR_STATE", message), { mayHaveRun: true }));
+    }
+  }
+
+  #command(command: DurableCommand): void {
+    this.#ports.node.running?.driver.command(DURABLE, command);
+  }
+}

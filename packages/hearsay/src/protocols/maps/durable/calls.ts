@@ -1,0 +1,46 @@
+/**
+ * Calls of the database, which the host performs: their timeouts, the pause after a failure, and the database's clock.
+ * @module
+ */
+import { CONVERGENCE_MS, earlier, later, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { DatabaseCall } from "./events.ts";
+import { notify } from "./state.ts";
+import type { CallPurpose, OpenCall, Step } from "./state.ts";
+
+/** Half the default timeout of a write, so that a write whose reply is lost has time to find its row. */
+export const CALL_TIMEOUT_MS: number = CONVERGENCE_MS;
+const FIRST_PAUSE_MS = 25;
+const LONGEST_PAUSE_MS = RESPONSE_MS / 2;
+
+export function callDatabase(step: Step, request: DatabaseCall, purpose: CallPurpose): void {
+  const { state, now } = step;
+  const call = ++state.count;
+  state.calls.set(call, { purpose, sentAt: now, generation: state.generation });
+  state.callTimeouts.set(call, later(now, CALL_TIMEOUT_MS));
+  notify(step, { type: "databaseCall", call, request });
+}
+
+export function endCall({ state }: Step, id: number): OpenCall | undefined {
+  const call = state.calls.get(id);
+  state.calls.delete(id);
+  state.callTimeouts.delete(id);
+  return call;
+}
+
+/** The database has read its clock between the start of the call and now. */
+export function noteAnswer({ state, now }: Step, { sentAt }: OpenCall, nowMs: number): void {
+  state.origin = Math.min(Math.max(state.origin ?? -Infinity, nowMs - now), nowMs - sentAt);
+  state.outage = undefined;
+}
+
+export function noteFailure({ state, now }: Step, message: string): void {
+  const outage = (state.outage ??= { since: now, message, pauseMs: FIRST_PAUSE_MS / 2 });
+  outage.message = message;
+  outage.pauseMs = Math.min(2 * outage.pauseMs, LONGEST_PAUSE_MS);
+  state.retryAt = earlier(state.retryAt, later(now, outage.pauseMs));
+}
+
+/** The database's clock, in ms since 1970; 0 before its first answer. */
+export function databaseMs({ state, now }: Step): number {
+  return state.origin === undefined ? 0 : state.origin + now;
+}

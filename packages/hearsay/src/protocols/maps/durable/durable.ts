@@ -1,0 +1,353 @@
+/**
+ * Durable maps as a protocol of a node. This file carries inputs to the parts of the machine.
+ * @module
+ */
+import { assertNever, earlier, later, NEVER, restoreState } from "../../../core/kernel/index.ts";
+import { saveState, wiring } from "../../../core/kernel/index.ts";
+import type {
+  DatabaseRow,
+  DirectoryInput,
+  Instant,
+  NodeSignal,
+} from "../../../core/kernel/index.ts";
+import type { PeerId, Rng, RowAnswer, RowChanges, Saved } from "../../../core/kernel/index.ts";
+import type { SessionInput, Tenant, TenantInput, TenantWire } from "../../../core/kernel/index.ts";
+import type { WriteOutcome } from "../../../core/kernel/index.ts";
+import { CALL_TIMEOUT_MS, databaseMs, endCall, noteAnswer, noteFailure } from "./calls.ts";
+import { DURABLE } from "./events.ts";
+import type { DurableCommand } from "./events.ts";
+import { confirm, endConfirmation, MIN_KEEP_MS, onConfirmed, onRows } from "./gossip.ts";
+import { reportChanges } from "./gossip.ts";
+import { continueLoad, onPage } from "./loading.ts";
+import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
+import { CLEAN_UP_MS, cleanUp, HAS_DATABASE, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
+import { poll, POLL_MS, pollIfDue } from "./polling.ts";
+import { newMap, newState, notify, workAt } from "./state.ts";
+import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
+import type { DurableTable } from "./table.ts";
+import { DURABLE_MESSAGES, MAX_STATEMENT_ROWS } from "./wire.ts";
+import type { DurableMessage } from "./wire.ts";
+import { endYield, enqueue, flush, onClaim, onRead, onStatementFailed } from "./writes.ts";
+import { onWritten, settle } from "./writes.ts";
+
+type Effects = Step["effects"];
+
+/** Bytes of committed rows that wait for one peer. Beyond it, the peer gets further rows by polling (`peerFull`). */
+const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
+const TWO_32 = 0x1_0000_0000;
+const NO_ANSWER = `the database has not answered within ${CALL_TIMEOUT_MS} ms`;
+
+export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
+  readonly name: string = DURABLE;
+  readonly wire: TenantWire<DurableMessage> = wiring({
+    messages: DURABLE_MESSAGES,
+    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES },
+  });
+  readonly #parts: DurableParts;
+  private readonly state: DurableState = newState();
+
+  constructor(parts: DurableParts) {
+    this.#parts = { ...parts, keepMs: Math.max(parts.keepMs, MIN_KEEP_MS) };
+  }
+
+  get deadline(): Instant {
+    const { timeouts, callTimeouts, retryAt, tickAt, cleanUpAt, workAt: at } = this.state;
+    return Math.min(timeouts.next, callTimeouts.next, retryAt, tickAt, cleanUpAt, at) as Instant;
+  }
+
+  /** The estimated memory of all tables. */
+  get bytes(): number {
+    let bytes = 0;
+    for (const { table } of this.state.maps.values()) bytes += table.bytes;
+    return bytes;
+  }
+
+  table(map: string): DurableTable | undefined {
+    return this.state.maps.get(map)?.table;
+  }
+
+  isReady(map: string): boolean {
+    return this.state.maps.get(map)?.isReady === true;
+  }
+
+  /** Whether updates of this map wait for replicas without the option, or for an import. */
+  isMigrating(name: string): boolean {
+    const map = this.state.maps.get(name);
+    return map?.membership === "listed" && isMigrating(this.#parts, map);
+  }
+
+  /** The other living members that have this map open, with or without the option. */
+  replicas(name: string): string[] {
+    const { directory, peers } = this.#parts;
+    const all = [
+      ...directory.membersWith("durable", name),
+      ...directory.membersWith("store", name),
+    ];
+    return Array.from(new Set(all), (peer) => peers.nameOf(peer));
+  }
+
+  /** Whether another living member has this map open with the option. */
+  isListed(name: string): boolean {
+    return this.#parts.directory.membersWith("durable", name).length > 0;
+  }
+
+  handle(
+    input: TenantInput<DurableMessage, DurableCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { state } = this;
+    const step = { parts: this.#parts, state, now, effects };
+    if (input.type === "start") {
+      state.run = [0, 0, 0].map(() => rng.below(TWO_32).toString(36)).join("");
+      state.cleanUpAt = later(now, CLEAN_UP_MS);
+      declare(step, HAS_DATABASE, true);
+    } else if (input.type === "command") onCommand(step, input.command);
+    else if (input.type === "timeout") onTimeout(step);
+    else if (input.type === "signal") onSignal(step, input.signal);
+    else if (input.type !== "message") return;
+    else if (input.isPosted === true) onMessage(step, input.peer, input.message);
+    else effects.drop("notLinked");
+  }
+
+  handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
+    const { state } = this;
+    if (input.type === "flushed") {
+      onConfirmed({ parts: this.#parts, state, now, effects }, input.ticket, input.peer);
+    } else if (input.type === "sessionFull") state.full.add(input.peer);
+    else state.full.delete(input.peer);
+  }
+
+  handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
+    const { state } = this;
+    const step = { parts: this.#parts, state, now, effects };
+    if (input.type !== "changed" && input.type !== "settled") return;
+    if (state.maps.size > 0) workAt(step, now);
+    if (input.type !== "changed" || input.kind !== "durable" || !input.isOpen) return;
+    for (const map of input.names) {
+      if (!state.maps.has(map) && !map.startsWith("~"))
+        notify(step, { type: "durableUnknown", map });
+    }
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+}
+
+function onCommand(step: Step, command: DurableCommand): void {
+  const { state, now } = step;
+  if (command.type === "flush") return flush(step);
+  if (command.type === "open") return open(step, command.map);
+  if (command.type === "answered") return onAnswer(step, command.call, command.answer);
+  if (command.type === "failed") {
+    return onFailure(step, command.call, command.message, command.mayHaveRun);
+  }
+  const map = state.maps.get(command.map);
+  if (map === undefined) return;
+  switch (command.type) {
+    case "operate": {
+      const { id, key, operation, timeoutMs } = command;
+      const pending = { id, map: map.name, key, operation, timeoutMs, mayHaveRun: false };
+      state.pending.set(id, pending);
+      state.timeouts.set(id, later(now, timeoutMs));
+      const mustWait = map.blocked.size > 0 || isMigrating(step.parts, map);
+      if (operation.type !== "put" && mustWait) map.blocked.add(pending);
+      else enqueue(step, map, pending);
+      return;
+    }
+    case "confirm":
+      return confirm(step, command.id, map);
+    case "close":
+      return close(step, map);
+    case "drain":
+      map.drains.set(command.id, later(now, command.timeoutMs));
+      break;
+    case "joined":
+      map.membership = "joined";
+      map.hasSnapshot = command.hasSnapshot;
+      break;
+    case "plainReady":
+      if (map.migration?.phase === "searching") map.migration.phase = "found";
+      break;
+    case "plainChanged":
+      if (map.migration?.phase !== "comparing") return;
+      for (const key of command.keys) map.migration.changed.add(key);
+      break;
+    default:
+      assertNever(command);
+  }
+  workAt(step, now);
+}
+
+function open(step: Step, name: string): void {
+  const { state, now } = step;
+  if (state.maps.has(name)) return;
+  const map = newMap(name, ++state.count);
+  state.maps.set(name, map);
+  declare(step, name, true);
+  if (state.maps.size > 1) return continueLoad(step, map);
+  declare(step, HAS_MAPS, true);
+  state.tickAt = later(now, POLL_MS);
+  poll(step);
+}
+
+function close(step: Step, { name }: DurableMap): void {
+  const { state } = step;
+  state.maps.delete(name);
+  declare(step, name, false);
+  for (const { id, map } of state.pending.values()) {
+    if (map !== name) continue;
+    state.pending.delete(id);
+    state.timeouts.delete(id);
+  }
+  if (state.maps.size > 0) return;
+  declare(step, HAS_MAPS, false);
+  state.tickAt = NEVER;
+  state.polling.cursor = undefined;
+}
+
+function declare({ effects }: Step, name: string, isOpen: boolean): void {
+  effects.signalDirectory({ type: "declare", kind: "durable", name, isOpen });
+}
+
+function onMessage(step: Step, peer: PeerId, message: DurableMessage): void {
+  if (message.type === "polled") return onPolled(step, peer, message);
+  if (message.type === "claim") return onClaim(step, peer, message);
+  onRows(step, message);
+  if (step.state.yielded.size === 0) return;
+  for (const { key } of message.rows) endYield(step, { map: message.map, key }, peer);
+  flush(step);
+}
+
+function onAnswer(step: Step, id: number, answer: unknown): void {
+  const { state, now } = step;
+  // After a pause of this process, the rows may be older than deletions that are forgotten.
+  if (now >= state.callTimeouts.get(id)) return onFailure(step, id, NO_ANSWER, true);
+  const call = endCall(step, id);
+  if (call === undefined || call.purpose.type === "background") return;
+  const { purpose } = call;
+  const rows = answer as RowAnswer<DatabaseRow>;
+  noteAnswer(step, call, rows.nowMs);
+  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as RowChanges);
+  else if ("queues" in purpose) {
+    if (purpose.type === "read") onRead(step, call, purpose.queues, rows);
+    else onWritten(step, call, purpose.queues, answer as RowAnswer<WriteOutcome>);
+  } else {
+    const map = state.maps.get(purpose.map);
+    if (map?.opening !== purpose.opening) return;
+    if (purpose.type === "load") onPage(step, map, call, rows);
+    else onMark(step, map, rows.items[0]?.stamp ?? 0);
+    migrate(step, map);
+  }
+  flush(step);
+}
+
+function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean): void {
+  const call = endCall(step, id);
+  if (call === undefined) return;
+  const { purpose } = call;
+  if (purpose.type === "background") return notify(step, { type: "databaseFailing", message });
+  noteFailure(step, message);
+  // A single failure is repeated silently.
+  if (step.now - (step.state.outage?.since ?? step.now) >= POLL_MS) {
+    notify(step, { type: "databaseFailing", message });
+  }
+  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, undefined);
+  else if ("queues" in purpose) {
+    onStatementFailed(step, purpose.queues, mayHaveRun && purpose.type === "write");
+  } else {
+    const map = step.state.maps.get(purpose.map);
+    if (map?.opening !== purpose.opening) return;
+    if (purpose.type === "load") onPage(step, map, call, undefined);
+    else onMark(step, map, undefined);
+  }
+}
+
+function onSignal(step: Step, signal: NodeSignal): void {
+  const { failed, exited } = step.state;
+  const { type, peer } = signal;
+  if (type !== "peerUp" && type !== "peerDown" && type !== "processExited") return;
+  const hasFailed = signal.type === "peerDown" && signal.reason === "failed";
+  if (hasFailed && !exited.has(peer)) failed.set(peer, step.now);
+  else failed.delete(peer);
+  if (type === "processExited") exited.add(peer);
+  else exited.delete(peer);
+  if (step.state.maps.size > 0) workAt(step, step.now);
+}
+
+function onTimeout(step: Step): void {
+  const { state, now } = step;
+  for (let call; (call = state.callTimeouts.takeDue(now)) !== undefined;) {
+    notify(step, { type: "databaseCallEnded", call });
+    onFailure(step, call, NO_ANSWER, true);
+  }
+  for (let id; (id = state.timeouts.takeDue(now)) !== undefined;) {
+    const pending = state.pending.get(id);
+    if (pending === undefined) endConfirmation(step, id);
+    else timeOut(step, pending);
+  }
+  if (now >= state.cleanUpAt) cleanUp(step);
+  if (now < earlier(earlier(state.retryAt, state.tickAt), state.workAt)) return;
+  if (now >= state.retryAt) state.retryAt = NEVER;
+  if (now >= state.tickAt) tick(step);
+  state.workAt = NEVER;
+  for (const yielded of state.yielded.values()) {
+    if (now >= yielded.until) endYield(step, yielded, yielded.peer);
+    else workAt(step, yielded.until);
+  }
+  for (const map of state.maps.values()) work(step, map);
+  flush(step);
+}
+
+function tick(step: Step): void {
+  const { state, parts, now } = step;
+  state.tickAt = later(now, POLL_MS);
+  pollIfDue(step);
+  for (const [peer, at] of state.failed)
+    if (now - at >= FAILED_REPLICA_MS) state.failed.delete(peer);
+  for (const { table, migration } of state.maps.values()) {
+    table.forget(databaseMs(step) - parts.keepMs);
+    for (const key of migration?.delayed ?? []) migration?.changed.add(key);
+    migration?.delayed.clear();
+  }
+}
+
+function work(step: Step, map: DurableMap): void {
+  const { now } = step;
+  const nowMs = databaseMs(step);
+  reportChanges(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS), false);
+  workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
+  continueLoad(step, map);
+  migrate(step, map);
+  const left = map.queues.size + (map.migration?.changed.size ?? 0);
+  for (const [id, at] of map.drains) {
+    if (left > 0 && now < at) workAt(step, at);
+    else {
+      map.drains.delete(id);
+      notify(step, { type: "durableSettled", id, result: { isDrained: left === 0 } });
+    }
+  }
+}
+
+function timeOut(step: Step, pending: Pending): void {
+  const { key, operation, timeoutMs, mayHaveRun } = pending;
+  const map = step.state.maps.get(pending.map) as DurableMap;
+  const verb = operation.type === "read" ? "read" : "write";
+  const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
+  if (map.blocked.delete(pending)) {
+    const message = `${what}: ${describeWait(step, map)}`;
+    return settle(step, pending, { failure: { code: "ERR_TIMEOUT", message, mayHaveRun } });
+  }
+  const why = step.state.outage?.message ?? "the database is slow, or the key is contended";
+  const advice = mayHaveRun
+    ? "The write may have happened: read the key before you repeat it"
+    : "Nothing was written, so it is safe to repeat";
+  const message = `${what}: ${why}. ${advice}`;
+  settle(step, pending, { failure: { code: "ERR_DATABASE", message, mayHaveRun } });
+}

@@ -1,0 +1,122 @@
+/**
+ * Commands and events of durable maps.
+ * @module
+ */
+import type { ErrorCode, RowKey, RowWrite } from "../../../core/kernel/index.ts";
+import type { MapRowChange } from "../replication/index.ts";
+
+/** The name of the tenant. */
+export const DURABLE = "hearsay.durable";
+
+/** The state of a key. The stamp is 0 if the key has no row. */
+export interface Version {
+  readonly stamp: number;
+  readonly value: Uint8Array | undefined;
+}
+
+/** What the application asks of a key. A value of `undefined` deletes the key. */
+export type Operation =
+  | {
+      readonly type: "put";
+      readonly value: Uint8Array | undefined;
+      readonly ttlMs: number | undefined;
+    }
+  | { readonly type: "add"; readonly amount: number; readonly ttlMs: number | undefined }
+  | { readonly type: "read" }
+  | {
+      readonly type: "swap";
+      readonly ifStamp: number;
+      readonly value: Uint8Array | undefined;
+      readonly ttlMs: number | undefined;
+      /** How many earlier swaps of this update have lost. */
+      readonly losses: number;
+    };
+
+/** A call of a `RowStore`, which the host performs. */
+export type DatabaseCall =
+  | { readonly method: "write"; readonly writes: readonly RowWrite[] }
+  | { readonly method: "read"; readonly keys: readonly RowKey[] }
+  | {
+      readonly method: "load";
+      readonly map: string;
+      readonly after: string | undefined;
+      readonly limit: number;
+    }
+  | { readonly method: "changes"; readonly cursor: string | undefined; readonly limit: number }
+  | { readonly method: "cleanUp"; readonly keepMs: number };
+
+export type DurableCommand =
+  | { readonly type: "open"; readonly map: string }
+  /** `durableSettled` follows when the map's writes have ended, or after `timeoutMs`. */
+  | {
+      readonly type: "drain";
+      readonly id: number;
+      readonly map: string;
+      readonly timeoutMs: number;
+    }
+  /** Operations that are still open get no event. */
+  | { readonly type: "close"; readonly map: string }
+  /** `durableSettled` follows within `timeoutMs`. */
+  | {
+      readonly type: "operate";
+      readonly id: number;
+      readonly map: string;
+      readonly key: string;
+      readonly operation: Operation;
+      readonly timeoutMs: number;
+    }
+  /** Sends the operations of this event-loop iteration. */
+  | { readonly type: "flush" }
+  /** `durableSettled` follows when the other replicas have the rows that this node has sent. */
+  | { readonly type: "confirm"; readonly id: number; readonly map: string }
+  | { readonly type: "answered"; readonly call: number; readonly answer: unknown }
+  | {
+      readonly type: "failed";
+      readonly call: number;
+      readonly message: string;
+      readonly mayHaveRun: boolean;
+    }
+  /** The node knows its cluster, and whether it has a snapshot from before the map was durable. */
+  | { readonly type: "joined"; readonly map: string; readonly hasSnapshot: boolean }
+  /** The plain store that `plainWanted` has asked for has ended its search. */
+  | { readonly type: "plainReady"; readonly map: string }
+  | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
+
+/** What an operation resolves with. A `swap` that has lost has the current `version`. */
+export interface DurableResult {
+  readonly version?: Version;
+  readonly sum?: number;
+  readonly isDrained?: boolean;
+  readonly copies?: number;
+  readonly unconfirmed?: readonly string[];
+}
+
+export interface DurableFailure {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly mayHaveRun: boolean;
+}
+
+export type DurableEvent =
+  | { readonly type: "databaseCall"; readonly call: number; readonly request: DatabaseCall }
+  /** The machine no longer waits for this call. */
+  | { readonly type: "databaseCallEnded"; readonly call: number }
+  | { readonly type: "databaseFailing"; readonly message: string }
+  | { readonly type: "databaseRestored" }
+  | {
+      readonly type: "durableSettled";
+      readonly id: number;
+      readonly result?: DurableResult;
+      readonly failure?: DurableFailure;
+    }
+  | {
+      readonly type: "durableChanged";
+      readonly map: string;
+      readonly changes: readonly MapRowChange[];
+      readonly isLocal: boolean;
+    }
+  | { readonly type: "durableReady"; readonly map: string }
+  /** Another node has opened a durable map that is not open here. */
+  | { readonly type: "durableUnknown"; readonly map: string }
+  /** The host must open or close the plain store of this map. */
+  | { readonly type: "plainWanted"; readonly map: string; readonly isOpen: boolean };

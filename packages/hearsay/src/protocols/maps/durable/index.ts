@@ -1,0 +1,26 @@
+/**
+ * Durable maps, as one pure machine: the database orders the writes of each key, and the nodes are caches of its rows.
+ *
+ *     durable, state      the protocol of a node, and what it keeps
+ *     table               the rows of one map
+ *     calls               calls of the database, their timeouts, and the database's clock
+ *     writes              the queue of each key, batches, and compare-and-swap
+ *     gossip              committed rows go to the other replicas
+ *     polling, loading    what gossip has missed, and whole maps
+ *     migration           replicas without the option `durable`
+ *
+ * @see docs/protocols/durable-maps.md
+ * @module
+ */
+export { DurableProtocol } from "./durable.ts";
+export { DURABLE } from "./events.ts";
+export type {
+  DatabaseCall,
+  DurableCommand,
+  DurableEvent,
+  DurableFailure,
+  DurableResult,
+  Operation,
+  Version,
+} from "./events.ts";
+export type { DurableTable } from "./table.ts";

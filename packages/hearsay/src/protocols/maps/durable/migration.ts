@@ -1,0 +1,207 @@
+/**
+ * A map becomes durable by a rolling deployment. While _plain_ replicas (those without the option) remain, or a snapshot from before,
+ * each durable replica also opens the plain store of the map, and keeps it equal to its table.
+ *
+ *     plain replicas ◀── replication ──▶ plain store ── newer row: import ──▶ database ──▶ table
+ *                                             ▲──────── newer row: export ─────────────────┘
+ *
+ * Updates wait until no member has the plain store open: then no leader decides updates outside the database, and each row of the
+ * plain replicas has been imported.
+ * @see docs/decisions/0066-maps-migrate-through-their-plain-store.md
+ * @module
+ */
+import { NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { PeerId } from "../../../core/kernel/index.ts";
+import { stampCount, stampMs, stampOf } from "../crdt/index.ts";
+import type { Row } from "../crdt/index.ts";
+import type { CommittedRow, MapStore } from "../replication/index.ts";
+import { callDatabase, databaseMs } from "./calls.ts";
+import { notify, workAt } from "./state.ts";
+import type { DurableMap, Migration, Step } from "./state.ts";
+import { MAX_STATEMENT_ROWS } from "./wire.ts";
+import { enqueue, queueOf } from "./writes.ts";
+
+/** A plain replica that was declared dead, without evidence that it has exited, may be partitioned and still decide updates. */
+export const FAILED_REPLICA_MS: number = OUTAGE_MS / 2;
+/** A map that no program can open. The stamp of its key says when the map of that name was last imported. */
+const MARKS = "~imported";
+/** Imports of one map in progress. Further keys wait in the plain store. */
+const MAX_IMPORTS = 4 * MAX_STATEMENT_ROWS;
+/** The id of a command whose outcome no tenant awaits. The host's ids are positive. */
+const UNAWAITED = -3;
+const MICROSECONDS = 1000;
+
+/** Whether `add`, `update` and `latest` must wait. */
+export function isMigrating({ directory }: Step["parts"], map: DurableMap): boolean {
+  if (map.membership !== "listed" || map.migration !== undefined || map.plain.size > 0) return true;
+  return directory.membersWith("store", map.name).length > 0;
+}
+
+/** Why updates wait, and what to do. */
+export function describeWait({ parts: { directory, peers } }: Step, map: DurableMap): string {
+  if (map.membership !== "listed") return "this node has not joined its cluster yet";
+  if (map.plain.size > 0) {
+    const names = [...map.plain.values()].join(", ");
+    return `updates wait until no replica without the option durable remains (${names}). Open the map with durable: true there, or stop them`;
+  }
+  const others = directory.membersWith("store", map.name).map((peer) => peers.nameOf(peer));
+  const names = others.length > 0 ? others.join(", ") : "this node";
+  return `the import of the map's earlier contents has not finished on ${names}`;
+}
+
+/** Does what is possible now for the migration of a map, its waiting updates, and its readiness. */
+export function migrate(step: Step, map: DurableMap): void {
+  const { parts } = step;
+  const { name } = map;
+  if (map.membership === "joined" && parts.directory.isSettled("durable", name)) {
+    map.membership = "listed";
+  }
+  if (map.membership !== "listed") return;
+  map.plain = plainReplicas(step, map);
+  if (map.migration === undefined && (map.plain.size > 0 || map.hasSnapshot)) begin(step, map);
+  if (map.migration !== undefined && map.load === undefined) advance(step, map, map.migration);
+  if (map.blocked.size > 0 && !isMigrating(parts, map)) {
+    for (const pending of map.blocked) enqueue(step, map, pending);
+    map.blocked.clear();
+  }
+  if (map.isReady || map.load !== undefined || map.migration?.first !== undefined) return;
+  map.isReady = true;
+  notify(step, { type: "durableReady", map: name });
+}
+
+/** `stamp` is 0 if the map has no mark, and `undefined` if the call has failed. */
+export function onMark(step: Step, map: DurableMap, stamp: number | undefined): void {
+  const { migration, table } = map;
+  const store = step.parts.plain.store(map.name) as MapStore | undefined;
+  if (migration?.phase !== "readingMark" || store === undefined) return;
+  migration.phase = stamp === undefined ? "found" : "comparing";
+  if (stamp === undefined) return;
+  migration.importedStamp = stamp;
+  for (const { key } of store.map.save().rows) {
+    migration.changed.add(key);
+    migration.first?.add(key);
+  }
+  for (const key of table.keys()) migration.changed.add(key);
+}
+
+function plainReplicas({ parts, state }: Step, map: DurableMap): Map<PeerId, string> {
+  const plain = new Map([...map.plain].filter(([peer]) => state.failed.has(peer)));
+  const stores = parts.directory.membersWith("store", map.name);
+  if (stores.length === 0) return plain;
+  const durable = new Set(parts.directory.membersWith("durable", map.name));
+  for (const peer of stores) if (!durable.has(peer)) plain.set(peer, parts.peers.nameOf(peer));
+  return plain;
+}
+
+function begin(step: Step, map: DurableMap): void {
+  map.hasSnapshot = false;
+  map.migration = {
+    phase: "searching",
+    importedStamp: 0,
+    changed: new Set(),
+    delayed: new Set(),
+    first: new Set(),
+    importing: new Set(),
+  };
+  notify(step, { type: "plainWanted", map: map.name, isOpen: true });
+}
+
+function advance(step: Step, map: DurableMap, migration: Migration): void {
+  const { name, opening } = map;
+  if (migration.phase === "found" && step.state.retryAt === NEVER) {
+    migration.phase = "readingMark";
+    const request = { method: "read", keys: [{ map: MARKS, key: name }] } as const;
+    callDatabase(step, request, { type: "readMark", map: name, opening });
+  }
+  if (migration.phase !== "comparing") return;
+  compareChanged(step, map, migration);
+  const isOver = map.plain.size + migration.changed.size + migration.importing.size === 0;
+  if (isOver || migration.first?.size === 0) {
+    migration.first = undefined;
+    const mark = { map: MARKS, key: name, writer: "", value: Uint8Array.of(1), ttlMs: undefined };
+    callDatabase(step, { method: "write", writes: [mark] }, { type: "background" });
+  }
+  if (!isOver) return;
+  map.migration = undefined;
+  notify(step, { type: "plainWanted", map: name, isOpen: false });
+}
+
+function compareChanged(step: Step, map: DurableMap, migration: Migration): void {
+  const { parts, now, effects } = step;
+  const store = parts.plain.store(map.name) as MapStore | undefined;
+  if (store === undefined) return;
+  const rows: CommittedRow[] = [];
+  let left = MAX_STATEMENT_ROWS;
+  for (const key of migration.changed) {
+    if (migration.importing.size >= MAX_IMPORTS) break;
+    if (left-- === 0) {
+      workAt(step, now + 1);
+      break;
+    }
+    migration.changed.delete(key);
+    const plain = store.map.rowsAt(key)[0] as Row<Uint8Array> | undefined;
+    const exported = compare(step, map, migration, key, plain);
+    if (exported !== undefined) rows.push(exported);
+    if (!migration.importing.has(key)) migration.first?.delete(key);
+  }
+  if (rows.length === 0) return;
+  const [mutation, wallMs] = [{ type: "committed", rows }, parts.plain.wallMs(now)];
+  const command = { type: "mutate", id: UNAWAITED, store: map.name, mutation, wallMs };
+  effects.command(parts.plain.name, command);
+}
+
+/** Imports the plain row of a key if it is newer than the durable row. Returns the row to export if it is older. */
+function compare(
+  step: Step,
+  map: DurableMap,
+  migration: Migration,
+  key: string,
+  plain: Row<Uint8Array> | undefined,
+): CommittedRow | undefined {
+  const row = map.table.row(key);
+  const nowMs = databaseMs(step);
+  const known = row?.stamp ?? 0;
+  let stamp = plain === undefined ? 0 : stampOfOrder(plain.order);
+  const after = (plain?.order ?? 0) + 1;
+  if (stamp <= known) {
+    const expiresAt = row?.expiresAt ?? plain?.expires;
+    const isExpiring = expiresAt !== undefined && !(row?.value && plain?.value);
+    if (areEqual(row?.value, plain?.value) && (stamp === known || !plain?.value)) return undefined;
+    // The two clocks expire the same write at different moments.
+    if (stamp === known && isExpiring) return undefined;
+    // Plain stamps are finer than microseconds, so a later write can get the stamp of an earlier one.
+    if (stamp === known && stampCount(after - 1) >= MICROSECONDS) stamp++;
+    else {
+      const order = Math.max(
+        after,
+        stampOf(Math.floor(known / MICROSECONDS), known % MICROSECONDS),
+      );
+      const expires = row?.value && row.expiresAt && Math.ceil(row.expiresAt);
+      return { key, order, value: row?.value, expires };
+    }
+  }
+  if (row === undefined && stamp < (nowMs - step.parts.keepMs) * MICROSECONDS) {
+    if (plain?.value === undefined) return undefined;
+    // An earlier import has seen this row, so the key was deleted, and the deletion has been cleaned up.
+    if (stamp < migration.importedStamp) {
+      return { key, order: after, value: undefined, expires: undefined };
+    }
+  }
+  const leftMs = plain?.expires === undefined ? undefined : Math.ceil(plain.expires - nowMs);
+  const value = leftMs !== undefined && leftMs <= 0 ? undefined : plain?.value;
+  const ttlMs = value === undefined ? undefined : leftMs;
+  const writer = `${step.state.run}~${(++step.state.count).toString(36)}`;
+  queueOf(step, map, key).imported = { map: map.name, key, writer, value, ttlMs, stamp };
+  migration.importing.add(key);
+  return undefined;
+}
+
+/** The database's stamp for the stamp of a plain row. */
+function stampOfOrder(order: number): number {
+  return stampMs(order) * MICROSECONDS + Math.min(stampCount(order), MICROSECONDS - 1);
+}
+
+function areEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+}

@@ -1,0 +1,149 @@
+/**
+ * Finds the rows that gossip has missed, with one query a second for the whole cluster.
+ *
+ *     poller ── changes ──▶ database
+ *        └───── polled: cursor, keys and stamps ──▶ follower      has all these rows: takes the cursor
+ *                                                                 lacks one, or has missed a message: polls once itself
+ *
+ * The poller is the member with the lowest name among those that have a durable map open. A follower that does not hear from it
+ * polls by itself, so correctness never depends on who the poller is.
+ * @module
+ */
+import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { PeerId, RowChanges } from "../../../core/kernel/index.ts";
+import { callDatabase } from "./calls.ts";
+import { mergeAnswer, postToAll } from "./gossip.ts";
+import { continueLoad, reloadAll } from "./loading.ts";
+import { notify } from "./state.ts";
+import type { OpenCall, Step } from "./state.ts";
+import { MAX_STATEMENT_ROWS } from "./wire.ts";
+import type { Polled } from "./wire.ts";
+
+export const POLL_MS: number = RESPONSE_MS;
+/** A follower polls by itself after this silence. It checks every `POLL_MS`, so its rows are at most 3 s old. */
+const SILENCE_MS = 2 * POLL_MS;
+export const CLEAN_UP_MS: number = 10 * POLL_MS;
+
+// Names in the directory that no map can have.
+/** Declared by each node with a database. Ticks need cleaning up even if no map is durable. */
+export const HAS_DATABASE = "~database";
+/** Declared by each node that has a durable map open. */
+export const HAS_MAPS = "~maps";
+
+/** Runs every `POLL_MS` while a map is open. */
+export function pollIfDue(step: Step): void {
+  const { cursor, isBehind, syncedAt } = step.state.polling;
+  const isSilent = step.now - syncedAt >= SILENCE_MS;
+  if (cursor === undefined || isBehind || isSilent || firstWith(step, HAS_MAPS) === undefined) {
+    poll(step);
+  }
+}
+
+export function cleanUp(step: Step): void {
+  step.state.cleanUpAt = later(step.now, CLEAN_UP_MS);
+  if (firstWith(step, HAS_DATABASE) !== undefined) return;
+  callDatabase(step, { method: "cleanUp", keepMs: step.parts.keepMs }, { type: "background" });
+}
+
+export function poll(step: Step): void {
+  const { polling } = step.state;
+  if (polling.isBusy) return;
+  polling.isBusy = true;
+  polling.isBehind = false;
+  const { cursor } = polling;
+  const request = { method: "changes", cursor, limit: MAX_STATEMENT_ROWS } as const;
+  callDatabase(step, request, { type: "poll", cursor });
+}
+
+/** `answer` is `undefined` if the call has failed. */
+export function onChanges(
+  step: Step,
+  call: OpenCall,
+  from: string | undefined,
+  answer: RowChanges | undefined,
+): void {
+  const { state, parts } = step;
+  const { polling } = state;
+  polling.isBusy = false;
+  if (state.maps.size === 0) return;
+  if (answer === undefined) return void (polling.isBehind = true);
+  // The node has dropped its cursor meanwhile.
+  if (from !== polling.cursor) return poll(step);
+  const { cursor, nowMs, items, hasMore, isRestored } = answer;
+  if (isRestored) {
+    announce(step, from, answer);
+    return onRestore(step, nowMs);
+  }
+  // Deletions behind the cursor may have been cleaned up.
+  if (from !== undefined && nowMs - polling.syncedMs > parts.keepMs / 2) return startOver(step);
+  polling.cursor = cursor;
+  if (!hasMore) {
+    polling.syncedMs = nowMs;
+    polling.syncedAt = step.now;
+  }
+  mergeAnswer(step, call, items, nowMs);
+  announce(step, from, answer);
+  if (hasMore || polling.isBehind) poll(step);
+  if (from === undefined) for (const map of state.maps.values()) continueLoad(step, map);
+}
+
+export function onPolled(step: Step, peer: PeerId, message: Polled): void {
+  const { state, now } = step;
+  const { polling } = state;
+  if (polling.cursor === undefined || peer !== firstWith(step, HAS_MAPS)) return;
+  const { run, number, nowMs, heads } = message;
+  if (message.isRestored && state.restoredMs < message.syncedMs) return onRestore(step, nowMs);
+  const isNext = polling.followed?.run === run && polling.followed.number + 1 === number;
+  polling.followed = { run, number };
+  polling.isBehind ||=
+    !isNext ||
+    message.isRestored ||
+    heads.some(({ map, key, stamp }) => {
+      const table = state.maps.get(map)?.table;
+      return table !== undefined && (table.row(key)?.stamp ?? 0) < stamp;
+    });
+  if (polling.isBehind) return poll(step);
+  if (polling.isBusy) return;
+  polling.cursor = message.cursor;
+  polling.syncedMs = message.syncedMs;
+  polling.syncedAt = now;
+  // The message only shows a time that has passed. The estimate sinks by 1 ms each time, in case this node's clock runs fast.
+  state.origin = Math.max(nowMs - now, (state.origin ?? -Infinity) - 1);
+}
+
+function onRestore(step: Step, nowMs: number): void {
+  step.state.restoredMs = nowMs;
+  notify(step, { type: "databaseRestored" });
+  startOver(step);
+}
+
+function startOver(step: Step): void {
+  step.state.polling.cursor = undefined;
+  reloadAll(step);
+  poll(step);
+}
+
+function announce(step: Step, from: string | undefined, answer: RowChanges): void {
+  if (firstWith(step, HAS_MAPS) !== undefined) return;
+  const { run, polling } = step.state;
+  const { cursor, nowMs, items, isRestored } = answer;
+  const number = polling.announced.number + (from === polling.announced.cursor ? 1 : 2);
+  polling.announced = { cursor, number };
+  const heads = items.map(({ map, key, stamp }) => ({ map, key, stamp }));
+  const { syncedMs } = polling;
+  const message = { run, number, cursor, nowMs, syncedMs, heads, isRestored };
+  postToAll(step, HAS_MAPS, { type: "polled", ...message });
+}
+
+/** The member with the lowest name that has declared this name; `undefined` if that is this node. */
+function firstWith(
+  { parts: { name, directory, peers } }: Step,
+  declared: string,
+): PeerId | undefined {
+  let first: PeerId | undefined;
+  let lowest = name;
+  for (const peer of directory.membersWith("durable", declared)) {
+    if (peers.nameOf(peer) < lowest) [first, lowest] = [peer, peers.nameOf(peer)];
+  }
+  return first;
+}

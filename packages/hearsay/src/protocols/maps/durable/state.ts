@@ -1,0 +1,238 @@
+/**
+ * What a node keeps for its durable maps, as plain data, and the step in which one input changes it.
+ * @module
+ */
+import { Deadlines, NEVER } from "../../../core/kernel/index.ts";
+import type { DirectoryEffects, DirectoryView, Instant } from "../../../core/kernel/index.ts";
+import type { PeerId, Peers, RowKey, RowWrite, UpperEffects } from "../../../core/kernel/index.ts";
+import type { AntiEntropy } from "../anti-entropy/index.ts";
+import type { DurableEvent, Operation, Version } from "./events.ts";
+import { DurableTable } from "./table.ts";
+import type { DurableMessage, Polled } from "./wire.ts";
+
+/** An operation of the application that is not settled yet. */
+export interface Pending extends RowKey {
+  readonly id: number;
+  readonly operation: Operation;
+  readonly timeoutMs: number;
+  /** Whether a statement with its write may have committed. */
+  mayHaveRun: boolean;
+}
+
+/** One write of a key. It is repeated unchanged until its outcome is known. */
+export interface Attempt {
+  readonly write: RowWrite;
+  /** The operations that the write performs together; none for an import. */
+  readonly operations: readonly Pending[];
+  /** The result of each addition. */
+  readonly sums: readonly number[];
+  /** Whether an earlier statement with this write has lost its reply. */
+  isUncertain: boolean;
+}
+
+/** The operations of one key, in order. One statement at a time has the key. */
+export interface KeyQueue extends RowKey {
+  operations: Pending[];
+  /** A write of a plain replica. It goes before the operations. */
+  imported: RowWrite | undefined;
+  attempt: Attempt | undefined;
+  /** The reads in flight. */
+  reads: readonly Pending[];
+  isBusy: boolean;
+  needsRead: boolean;
+  /** What the database has just shown. The next write uses it instead of the table. */
+  known: Version | undefined;
+  /** Compare-and-swaps that were lost in a row. */
+  losses: number;
+}
+
+export interface DurableMap {
+  readonly name: string;
+  /** Distinguishes it from an earlier opening of the name. */
+  readonly opening: number;
+  readonly table: DurableTable;
+  readonly queues: Map<string, KeyQueue>;
+  /** The load in progress. */
+  load: { after: string | undefined; isBusy: boolean } | undefined;
+  isReady: boolean;
+  /** Updates that wait for the end of the migration. */
+  readonly blocked: Set<Pending>;
+  /** The deadlines of `drain` commands, by id. */
+  readonly drains: Map<number, Instant>;
+  /** Whether the host has sent `joined`, and whether the directory has listed the replicas since. */
+  membership: "unknown" | "joined" | "listed";
+  hasSnapshot: boolean;
+  /** The replicas without the option, with those that have failed recently and may only be partitioned. */
+  plain: Map<PeerId, string>;
+  migration: Migration | undefined;
+}
+
+/** Lasts while the plain store of a map is open. */
+export interface Migration {
+  phase: "searching" | "found" | "readingMark" | "comparing";
+  /** The stamp of the end of the latest import by any node; 0 if there was none. */
+  importedStamp: number;
+  /** Keys that may differ between the plain store and the table. */
+  readonly changed: Set<string>;
+  /** Keys that other durable replicas have written. Their writers export them first. */
+  readonly delayed: Set<string>;
+  /** Keys of the first copy that the database may lack; `undefined` once it has all. */
+  first: Set<string> | undefined;
+  /** Keys with an import in progress. */
+  readonly importing: Set<string>;
+}
+
+/** What a call of the database is for. */
+export type CallPurpose =
+  | { readonly type: "write" | "read"; readonly queues: readonly KeyQueue[] }
+  | { readonly type: "load" | "readMark"; readonly map: string; readonly opening: number }
+  | { readonly type: "poll"; readonly cursor: string | undefined }
+  | { readonly type: "background" };
+
+export interface OpenCall {
+  readonly purpose: CallPurpose;
+  readonly sentAt: Instant;
+  readonly generation: number;
+}
+
+export interface Polling {
+  /** This node has all rows that were committed before the cursor, apart from maps that are loading. */
+  cursor: string | undefined;
+  /** The database's clock at the last complete poll, by this node or by the poller. */
+  syncedMs: number;
+  /** The same moment by this node's clock. */
+  syncedAt: Instant;
+  isBusy: boolean;
+  /** Whether the poller has found rows that this node may lack. */
+  isBehind: boolean;
+  followed: Pick<Polled, "run" | "number"> | undefined;
+  /** The last message of this node as the poller. */
+  announced: Pick<Polled, "cursor" | "number">;
+}
+
+/** A write with `copies: "all"` that waits for the other replicas. */
+export interface Confirmation {
+  readonly awaited: Map<PeerId, string>;
+  readonly unconfirmed: string[];
+  copies: number;
+}
+
+export interface DurableState {
+  /** Unique for this process; the prefix of its writers. */
+  run: string;
+  /** Numbers writes, calls and openings. */
+  count: number;
+  readonly maps: Map<string, DurableMap>;
+  readonly pending: Map<number, Pending>;
+  /** The timeouts of operations and confirmations, by id. */
+  readonly timeouts: Deadlines<number>;
+  /** Keys that can go into the next statement. */
+  readonly due: Set<KeyQueue>;
+  /** Keys that this node leaves to a starving replica, by map and key. */
+  readonly yielded: Map<string, RowKey & { readonly peer: PeerId; readonly until: Instant }>;
+  readonly confirmations: Map<number, Confirmation>;
+  readonly calls: Map<number, OpenCall>;
+  readonly callTimeouts: Deadlines<number>;
+  /** Calls in flight for operations. */
+  statements: number;
+  /** The latest failure, until a call succeeds. */
+  outage: { readonly since: Instant; message: string; pauseMs: number } | undefined;
+  /** After a failure, no statement or load starts until then. */
+  retryAt: Instant;
+  /** The database's clock when this node's clock was 0. */
+  origin: number | undefined;
+  /** Counts the reloads of all maps. */
+  generation: number;
+  /** Rows that were read before this time of the database may be from a lost history. */
+  restoredMs: number;
+  readonly polling: Polling;
+  tickAt: Instant;
+  cleanUpAt: Instant;
+  /** When the next expiry, comparison, yield or drain is due. */
+  workAt: Instant;
+  /** Peers whose sessions have no room for more gossip. */
+  readonly full: Set<PeerId>;
+  /** When members were declared dead. */
+  readonly failed: Map<PeerId, Instant>;
+  /** Members whose processes have certainly exited. */
+  readonly exited: Set<PeerId>;
+}
+
+/** The options of the machine, and the protocols beside it. Their state is only read. */
+export interface DurableParts {
+  readonly name: string;
+  readonly peers: Peers;
+  readonly directory: DirectoryView;
+  readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs">;
+  /** How long deletions are kept. */
+  readonly keepMs: number;
+}
+
+export interface Step {
+  readonly parts: DurableParts;
+  readonly state: DurableState;
+  readonly now: Instant;
+  readonly effects: DirectoryEffects<DurableMessage> & UpperEffects;
+}
+
+export function newState(): DurableState {
+  return {
+    run: "",
+    count: 0,
+    maps: new Map(),
+    pending: new Map(),
+    timeouts: new Deadlines(),
+    due: new Set(),
+    yielded: new Map(),
+    confirmations: new Map(),
+    calls: new Map(),
+    callTimeouts: new Deadlines(),
+    statements: 0,
+    outage: undefined,
+    retryAt: NEVER,
+    origin: undefined,
+    generation: 0,
+    restoredMs: 0,
+    polling: {
+      cursor: undefined,
+      syncedMs: 0,
+      syncedAt: 0 as Instant,
+      isBusy: false,
+      isBehind: false,
+      followed: undefined,
+      announced: { cursor: "", number: 0 },
+    },
+    tickAt: NEVER,
+    cleanUpAt: NEVER,
+    workAt: NEVER,
+    full: new Set(),
+    failed: new Map(),
+    exited: new Set(),
+  };
+}
+
+export function newMap(name: string, opening: number): DurableMap {
+  return {
+    name,
+    opening,
+    table: new DurableTable(),
+    queues: new Map(),
+    load: { after: undefined, isBusy: false },
+    isReady: false,
+    blocked: new Set(),
+    drains: new Map(),
+    membership: "unknown",
+    hasSnapshot: false,
+    plain: new Map(),
+    migration: undefined,
+  };
+}
+
+export function notify({ effects }: Step, event: DurableEvent): void {
+  effects.notify(event);
+}
+
+/** Asks for a pass over all maps, at the latest at this time. */
+export function workAt({ state }: Step, at: number): void {
+  if (at < state.workAt) state.workAt = at as Instant;
+}
