@@ -19,6 +19,7 @@ import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { splitKey } from "../stores/namespaces.ts";
 import type { StoreChange } from "../stores/store-rows.ts";
+import { mapNameOf } from "../stores/store-options.ts";
 import { watchStore } from "../stores/store-watchers.ts";
 
 export type { ChannelsOptions } from "../channels/channels.ts";
@@ -62,9 +63,14 @@ export class HearsayProvider {
     this.#channels = new Channels(program, name, {
       receive: (topic, message) => this.#receive(topic, message as QifiedMessage),
       dropping,
-      closed: () => unwatch(),
+      closed: () => {
+        for (const unwatch of unwatchers) unwatch();
+      },
     });
-    const unwatch = watchStore(program.node, `keyv ${name}`, (change) => this.#follow(change));
+    const unwatchers = [false, true].map((isDurable) => {
+      const store = mapNameOf("keyv", name, isDurable);
+      return watchStore(program.node, store, (change) => this.#follow(change));
+    });
   }
 
   /** Sends a message to the subscribers of all instances, this one included. */

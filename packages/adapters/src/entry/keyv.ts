@@ -17,11 +17,11 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { prefixOf } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
-import { STORE_OPTIONS } from "../stores/store-options.ts";
-import type { SharedStoreOptions } from "../stores/store-options.ts";
+import { DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
+import type { DurableStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
-export type { SharedStoreOptions } from "../stores/store-options.ts";
+export type { DurableStoreOptions, SharedStoreOptions } from "../stores/store-options.ts";
 
 /* oxlint-disable typescript/no-explicit-any -- Keyv 5 and 6 declare different results */
 
@@ -37,8 +37,8 @@ export class HearsayKeyvStore {
   #isKeyv5 = false;
 
   /** @internal */
-  constructor(node: NodeOrOptions, options: SharedStoreOptions) {
-    const resolved = STORE_OPTIONS.resolve(options);
+  constructor(node: NodeOrOptions, options: DurableStoreOptions) {
+    const resolved = DURABLE_STORE_OPTIONS.resolve(options);
     this.#open = new OpenStore(programNode(node), "keyv", resolved);
   }
 
@@ -76,7 +76,7 @@ export class HearsayKeyvStore {
   /**
    * Resolves when the other instances have the value.
    * @param time from Keyv 5, ms to live; from Keyv 6, ms since 1970
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE`
    */
   async set(key: string, value: unknown, time?: number): Promise<boolean> {
     const isExpiry = !this.#isKeyv5 && typeof time === "number";
@@ -145,7 +145,7 @@ export class HearsayKeyvStore {
  */
 export function createKeyvStore(
   node?: NodeOrOptions,
-  options: SharedStoreOptions = {},
+  options: DurableStoreOptions = {},
 ): HearsayKeyvStore {
   return new HearsayKeyvStore(node, options);
 }

@@ -18,13 +18,13 @@ import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { OpenStore } from "../stores/open-store.ts";
-import { STORE_OPTIONS } from "../stores/store-options.ts";
-import type { ResolvedStoreOptions, SharedStoreOptions } from "../stores/store-options.ts";
+import { checkDurable, DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
+import type { DurableStoreOptions, ResolvedStoreOptions } from "../stores/store-options.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 
 /** Options of the driver. */
-export interface DriverOptions extends SharedStoreOptions, ItemOptions {}
+export interface DriverOptions extends DurableStoreOptions, ItemOptions {}
 
 /** Options of a write. */
 export interface ItemOptions {
@@ -50,7 +50,7 @@ export interface HearsayDriver {
   getMeta(key: string): Promise<{ mtime: Date; size: number; ttl?: number } | null>;
   /** The keys below a base. */
   getKeys(base?: string): Promise<string[]>;
-  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE` */
+  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE` */
   setItem(key: string, value: string, options?: ItemOptions): Promise<void>;
   /** Takes text, an `ArrayBuffer`, or a view of one. */
   setItemRaw(key: string, value: unknown, options?: ItemOptions): Promise<void>;
@@ -76,10 +76,10 @@ type Settings = ResolvedStoreOptions & { readonly ttl: ReturnType<typeof ttlMsOf
 /** It converts `ttl` to milliseconds. */
 const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
-    ...STORE_OPTIONS.rows,
+    ...DURABLE_STORE_OPTIONS.rows,
     ttl: option.parsed("0 or more seconds", (_, ttl) => ttlMsOf((ttl ?? 0) as number), ttlMsOf(0)),
   },
-  { needsObject: true },
+  { needsObject: true, check: checkDurable },
 );
 
 /**

@@ -1,7 +1,6 @@
 /**
- * Sessions in a map with a policy. Each call goes to the map's owner, which answers when a quorum of the instances has confirmed it.
- *
- * So no instance answers from a copy that may be old, and there is nothing to repair after a pause or a cut.
+ * Sessions in a durable map, or in a map with a policy. Each call is answered by the database, or by the map's leader once a quorum
+ * of the instances has confirmed it. So no instance answers from a stale copy, and there is nothing to repair after a partition.
  * @see docs/adapters/sessions.md
  * @module
  */
@@ -19,13 +18,20 @@ import type { SessionJson, StoredSession } from "./stored-session.ts";
 export interface SessionOptions {
   /** Instances with the same name share their sessions. Give each application its own if several share a cluster. @default "sessions" */
   readonly name?: string;
-  /** Which side of a partition continues. @default "listed-majority" */
+  /**
+   * Keeps the sessions in memory, and says which side of a partition continues.
+   * @default none if the node has a `database`, which then keeps the sessions; otherwise "listed-majority"
+   */
   readonly policy?: RingPolicy;
   /** Ms for which an unused session stays if its cookie has no `maxAge`. @default 86400000, a day */
   readonly ttlMs?: number;
-  /** Ms after which a call fails that no quorum has answered. @default 10000 */
+  /** Ms after which a call fails that neither the database nor a quorum has answered. @default 10000 */
   readonly timeoutMs?: number;
 }
+
+type Settings = Required<Omit<SessionOptions, "policy">> & {
+  readonly policy: RingPolicy | undefined;
+};
 
 type Change = (stored: StoredSession | undefined) => StoredSession | undefined;
 
@@ -39,12 +45,10 @@ const LOGOUT_MS: number = HOUR_MS;
 /** Sessions that `clear` ends at a time. Enough to hide the round trips. */
 const CLEARED_AT_ONCE = 256;
 
-export const SESSION_OPTIONS: OptionTable<Required<SessionOptions>> = optionTable<
-  Required<SessionOptions>
->(
+export const SESSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
   {
     name: option.rule("text", (value) => typeof value === "string" && value !== "", "sessions"),
-    policy: passedOption("the policy of a ring", "listed-majority"),
+    policy: passedOption("the policy of a ring", undefined),
     // As in connect-redis.
     ttlMs: option.integer(1, YEAR_MS, DAY_MS),
     // Long enough for a failover.
@@ -61,10 +65,12 @@ export class Sessions {
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
 
-  constructor(program: ProgramNode, { name, policy, ttlMs, timeoutMs }: Required<SessionOptions>) {
+  constructor(program: ProgramNode, { name, policy, ttlMs, timeoutMs }: Settings) {
     const store = `hearsay.sessions ${name}`;
     this.#program = program;
-    this.#map = program.node.map(store, { policy });
+    const durable = policy === undefined && program.node.hasDatabase;
+    // A durable map needs the policy only during the rolling deployment that adds the database.
+    this.#map = program.node.map(store, { durable, policy: policy ?? "listed-majority" });
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
     // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
@@ -191,7 +197,7 @@ class SessionGoneError extends Error {
 }
 
 function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
-  return mayHaveRun && code !== "ERR_TIMEOUT" && code !== "ERR_HANDLER";
+  return mayHaveRun && !["ERR_TIMEOUT", "ERR_HANDLER", "ERR_DATABASE"].includes(code);
 }
 
 function unconfirmed(cause: HearsayError): never {

@@ -10,6 +10,7 @@ import type { ProgramNode } from "../node/program-node.ts";
 import { SharedStore } from "./shared-store.ts";
 import { notifyWatchers, ofNode, watchStore } from "./store-watchers.ts";
 import type { StoreWatcher } from "./store-watchers.ts";
+import { mapNameOf, maxBytesOf } from "./store-options.ts";
 import type { ResolvedStoreOptions } from "./store-options.ts";
 
 interface Used {
@@ -29,11 +30,12 @@ export class OpenStore {
   /** @throws HearsayError `ERR_OPTION` if the store is open with another size; the errors of `node.map` */
   constructor(program: ProgramNode, kind: string, options: ResolvedStoreOptions) {
     const { node } = program;
-    const { maxBytes } = options;
-    const name = `${kind} ${options.name}`;
+    const { durable = false } = options;
+    const maxBytes = maxBytesOf(options);
+    const name = mapNameOf(kind, options.name, durable);
     const open = ofNode<Used>(node, "stores");
     const used = open.get(name) ?? {
-      store: new SharedStore(program, name, maxBytes, (change) =>
+      store: new SharedStore(program, name, { maxBytes, durable }, (change) =>
         notifyWatchers(node, name, change),
       ),
       users: 0,

@@ -81,6 +81,11 @@ export function weightOfValue(key: string, bytes: number, expires: boolean): num
   return weightOf(rowKey.length, HEADER_BYTES + all, expires) + ofPieces;
 }
 
+/** The bytes of a value that fit into its first row. */
+export function firstPartBytes(key: string): number {
+  return PART_BYTES - (rowKeyOf(key).startsWith("h") ? 2 * key.length : 0);
+}
+
 export function encodeRows(
   key: string,
   value: Uint8Array,

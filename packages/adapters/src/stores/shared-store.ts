@@ -14,10 +14,17 @@ import { optionError } from "hearsay/kernel";
 import type { Platform } from "../node/platform.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { inBatches } from "./batches.ts";
-import { encodeRows, isSameWrite, pieceKeysOf, rowKeyOf, weightOfValue } from "./rows.ts";
+import {
+  encodeRows,
+  firstPartBytes,
+  isSameWrite,
+  pieceKeysOf,
+  rowKeyOf,
+  weightOfValue,
+} from "./rows.ts";
 import type { Header, Row } from "./rows.ts";
 import { StoreRows } from "./store-rows.ts";
-import type { StoreChange } from "./store-rows.ts";
+import type { StoreChange, StoreSettings } from "./store-rows.ts";
 
 export interface StoredFacts {
   readonly bytes: number;
@@ -42,6 +49,7 @@ const PIECES_AT_ONCE = 16;
 
 export class SharedStore {
   readonly maxBytes: number;
+  readonly #isDurable: boolean;
   readonly #name: string;
   readonly #platform: Platform;
   readonly #rows: StoreRows;
@@ -53,13 +61,14 @@ export class SharedStore {
   constructor(
     program: ProgramNode,
     name: string,
-    maxBytes: number,
+    settings: StoreSettings,
     onChange: (change: StoreChange) => void,
   ) {
-    this.maxBytes = maxBytes;
+    this.maxBytes = settings.maxBytes;
+    this.#isDurable = settings.durable;
     this.#name = name;
     this.#platform = program.platform;
-    this.#rows = new StoreRows(program, name, maxBytes, onChange);
+    this.#rows = new StoreRows(program, name, settings, onChange);
   }
 
   ready(options?: ReadyOptions): Promise<void> {
@@ -114,7 +123,8 @@ export class SharedStore {
     // A copy: the caller may change its bytes while the write waits.
     const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
     const wholeMs = Math.ceil(ttlMs);
-    this.#checkSize(key, bytes, wholeMs);
+    if (this.#isDurable) this.#checkOneRow(key, bytes);
+    else this.#checkSize(key, bytes, wholeMs);
     await this.#inOrder(key, () => this.#write(key, bytes, isText, wholeMs));
   }
 
@@ -156,6 +166,17 @@ export class SharedStore {
     if (first.pieces === 0) return [first];
     const pieces = pieceKeysOf(first).flatMap((rowKey) => this.#rows.get(rowKey) ?? []);
     return pieces.length === first.pieces ? [first, ...pieces] : undefined;
+  }
+
+  /** Several rows would not commit atomically, and no eviction would remove the pieces of a failed write. */
+  #checkOneRow(key: string, { length }: Uint8Array): void {
+    const limit = firstPartBytes(key);
+    if (length <= limit) return;
+    const message = `the durable store "${this.#name}" takes a value of at most ${limit} bytes, but this value has ${length}: keep it in a table of your own`;
+    throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, {
+      expected: `at most ${limit} bytes`,
+      received: length,
+    });
   }
 
   #checkSize(key: string, value: Uint8Array, ttlMs: number): void {

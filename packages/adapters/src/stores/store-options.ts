@@ -2,7 +2,7 @@
  * Options of the stores for Keyv, unstorage and bentocache.
  * @module
  */
-import { option, optionTable } from "hearsay/kernel";
+import { option, optionError, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 
 /** Options of a store that all instances share. */
@@ -16,15 +16,31 @@ export interface SharedStoreOptions {
   readonly maxBytes?: number | undefined;
 }
 
+/** Options of a store that can keep its values in the node's database. */
+export interface DurableStoreOptions extends SharedStoreOptions {
+  /**
+   * Whether a write resolves only after its commit in the node's `database`. A durable store never evicts, so it takes no `maxBytes`.
+   * It shares no values with an in-memory store of the same name. @default false
+   */
+  readonly durable?: boolean | undefined;
+}
+
 export interface ResolvedStoreOptions {
   readonly name: string;
-  readonly maxBytes: number;
+  /** `undefined` if the program has not set it. */
+  readonly maxBytes: number | undefined;
+  readonly durable?: boolean;
 }
+
+/** Half of what the maps of a node may take in a container of 512 MiB. */
+const DEFAULT_BYTES = 32 << 20;
 
 /** With the name of its adapter, it fits into the name of a map. */
 const MAX_NAME_BYTES = 48;
 
-export const STORE_OPTIONS: OptionTable<ResolvedStoreOptions> = optionTable<ResolvedStoreOptions>(
+type CacheOptions = Omit<ResolvedStoreOptions, "durable">;
+
+export const STORE_OPTIONS: OptionTable<CacheOptions> = optionTable<CacheOptions>(
   {
     name: option.rule(
       `text of 1 to ${MAX_NAME_BYTES} bytes`,
@@ -32,8 +48,31 @@ export const STORE_OPTIONS: OptionTable<ResolvedStoreOptions> = optionTable<Reso
         typeof name === "string" && name !== "" && Buffer.byteLength(name) <= MAX_NAME_BYTES,
       "cache",
     ),
-    // Half of what the maps of a node may take in a container of 512 MiB.
-    maxBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
+    maxBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, undefined),
   },
   { needsObject: true },
 );
+
+export const DURABLE_STORE_OPTIONS: OptionTable<ResolvedStoreOptions> =
+  optionTable<ResolvedStoreOptions>(
+    { ...STORE_OPTIONS.rows, durable: option.boolean(false) },
+    { needsObject: true, check: checkDurable },
+  );
+
+/** @throws HearsayError `ERR_OPTION` for a durable store with a size */
+export function checkDurable({ durable, maxBytes }: ResolvedStoreOptions): void {
+  if (!durable || maxBytes === undefined) return;
+  const expected =
+    "no value, because a durable store never evicts; the node's maps.maxBytes limits its size";
+  throw optionError("maxBytes", expected, maxBytes);
+}
+
+/** The size above which a store evicts. */
+export function maxBytesOf({ durable, maxBytes = DEFAULT_BYTES }: ResolvedStoreOptions): number {
+  return durable ? Infinity : maxBytes;
+}
+
+/** A durable store has its own map: in a shared map, an instance without the option would evict durable values. */
+export function mapNameOf(kind: string, name: string, isDurable = false): string {
+  return `${kind}${isDurable ? "!" : ""} ${name}`;
+}

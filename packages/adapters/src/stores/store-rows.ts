@@ -20,6 +20,12 @@ export interface StoreChange {
   readonly isLocal: boolean;
 }
 
+export interface StoreSettings {
+  /** The size above which the store evicts; `Infinity` for a durable store. */
+  readonly maxBytes: number;
+  readonly durable: boolean;
+}
+
 /** Without a copy at each read: no row leaves the store. */
 const AS_THEY_ARE: TopicEncoding<Uint8Array> = { encode: (row) => row, decode: (row) => row };
 const EVERYWHERE = { copies: "all" } as const;
@@ -42,11 +48,11 @@ export class StoreRows {
   constructor(
     program: ProgramNode,
     name: string,
-    maxBytes: number,
+    { maxBytes, durable }: StoreSettings,
     onChange: (change: StoreChange) => void,
   ) {
     const { node, platform } = program;
-    const map = node.map(name, { encoding: AS_THEY_ARE });
+    const map = node.map(name, { encoding: AS_THEY_ARE, durable });
     this.#map = map;
     this.#onChange = onChange;
     this.#unsent = unsentReporter(program, name);
@@ -87,7 +93,7 @@ export class StoreRows {
     });
   }
 
-  /** Sets a row here at once. Resolves when the other instances have it. */
+  /** Resolves when the other instances have the row. */
   set([rowKey, bytes]: EncodedRow, ttlMs: number): Promise<void> {
     const options = ttlMs > YEAR_MS ? EVERYWHERE : { ...EVERYWHERE, ttlMs };
     const isEverywhere = this.#map.set(rowKey, bytes, options);
