@@ -184,6 +184,9 @@ export class DurableMaps {
       case "durableUnknown":
         ports.heardOf(event.map);
         return true;
+      case "plainSeeded":
+        ports.hosted.inStep(event.map);
+        return true;
       case "plainWanted":
         this.#setPlain(event.map, event.isOpen);
         return true;
@@ -223,7 +226,12 @@ export class DurableMaps {
     entry.hasPlain = isOpen;
     if (!isOpen) return hosted.close(map, false, noop);
     if (!hadPlain) {
-      hosted.open(map, KIND_NAMES["last-writer-wins"], (error) => this.plainSettled(map, error));
+      hosted.open(
+        map,
+        KIND_NAMES["last-writer-wins"],
+        (error) => this.plainSettled(map, error),
+        () => this.machine?.isSeeding(map) !== true,
+      );
     } else if (hosted.isReady(map)) this.plainSettled(map);
   }
 

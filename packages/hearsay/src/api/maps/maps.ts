@@ -260,6 +260,11 @@ export class Maps implements Subsystem {
         if (this.#open.has(event.store)) return true;
         this.#closing.lend(event.store, (error) => this.#settle(event.store, error));
         return true;
+      case "mapPartial":
+        // Another durable replica closes its plain store once the database has all rows.
+        if (this.#durable?.has(event.map) && this.#durable.machine?.isListed(event.map))
+          return true;
+        return this.#reports.report(event);
       case "storesListed":
         this.#listed.resolve();
         return true;

@@ -210,7 +210,7 @@ function report(
   }
 }
 
-const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood"];
+const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood", "durable"];
 
 /** The names of all kinds share one table. */
 export function directoryKey(kind: DirectoryKind, name: string): string {

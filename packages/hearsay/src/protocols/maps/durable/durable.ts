@@ -70,6 +70,11 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.maps.get(map)?.isReady === true;
   }
 
+  /** Whether the plain store of this map must wait with its search. */
+  isSeeding(map: string): boolean {
+    return this.state.maps.get(map)?.migration?.phase === "seeding";
+  }
+
   /** Whether updates of this map wait for replicas without the option, or for an import. */
   isMigrating(name: string): boolean {
     const map = this.state.maps.get(name);
@@ -117,6 +122,9 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
       onConfirmed({ parts: this.#parts, state, now, effects }, input.ticket, input.peer);
     } else if (input.type === "sessionFull") state.full.add(input.peer);
     else state.full.delete(input.peer);
+    if (input.type !== "sessionDown" || input.reason !== "refused") return;
+    state.exited.add(input.peer);
+    state.failed.delete(input.peer);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
@@ -124,9 +132,12 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     const step = { parts: this.#parts, state, now, effects };
     if (input.type !== "changed" && input.type !== "settled") return;
     if (state.maps.size > 0) workAt(step, now);
-    if (input.type !== "changed" || input.kind !== "durable" || !input.isOpen) return;
+    if (input.type !== "changed" || !input.isOpen) return;
     for (const map of input.names) {
-      if (!state.maps.has(map) && !map.startsWith("~"))
+      const known = state.maps.get(map);
+      // The plain store must be open before a new plain replica asks for it.
+      if (known !== undefined && input.kind === "store") migrate(step, known);
+      if (known === undefined && input.kind === "durable" && !map.startsWith("~"))
         notify(step, { type: "durableUnknown", map });
     }
   }
@@ -170,7 +181,7 @@ function onCommand(step: Step, command: DurableCommand): void {
       break;
     case "joined":
       map.membership = "joined";
-      map.hasSnapshot = command.hasSnapshot;
+      map.needsImport = command.hasSnapshot;
       break;
     case "plainReady":
       if (map.migration?.phase === "searching") map.migration.phase = "found";
@@ -325,7 +336,7 @@ function work(step: Step, map: DurableMap): void {
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
   continueLoad(step, map);
   migrate(step, map);
-  const left = map.queues.size + (map.migration?.changed.size ?? 0);
+  const left = map.queues.size + map.blocked.size + (map.migration?.changed.size ?? 0);
   for (const [id, at] of map.drains) {
     if (left > 0 && now < at) workAt(step, at);
     else {

@@ -118,5 +118,7 @@ export type DurableEvent =
   | { readonly type: "durableReady"; readonly map: string }
   /** Another node has opened a durable map that is not open here. */
   | { readonly type: "durableUnknown"; readonly map: string }
+  /** The plain store has the rows of the table, and can begin its search. */
+  | { readonly type: "plainSeeded"; readonly map: string }
   /** The host must open or close the plain store of this map. */
   | { readonly type: "plainWanted"; readonly map: string; readonly isOpen: boolean };

@@ -18,6 +18,7 @@ import type { CommittedRow, MapStore } from "../replication/index.ts";
 import { callDatabase, databaseMs } from "./calls.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, Migration, Step } from "./state.ts";
+import type { CachedRow } from "./table.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import { enqueue, queueOf } from "./writes.ts";
 
@@ -55,10 +56,18 @@ export function migrate(step: Step, map: DurableMap): void {
   const { name } = map;
   if (map.membership === "joined" && parts.directory.isSettled("durable", name)) {
     map.membership = "listed";
+    map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
   }
   if (map.membership !== "listed") return;
+  const before = map.plain;
   map.plain = plainReplicas(step, map);
-  if (map.migration === undefined && (map.plain.size > 0 || map.hasSnapshot)) begin(step, map);
+  // An open link shows at once that a plain replica was killed.
+  for (const peer of map.plain.keys()) if (!before.has(peer)) step.effects.expect(peer, true);
+  for (const peer of before.keys()) {
+    if (!map.plain.has(peer) && parts.peers.has(peer)) step.effects.expect(peer, false);
+  }
+  if (map.migration?.phase === "seeding") seed(step, map, map.migration);
+  if (map.migration === undefined && (map.plain.size > 0 || map.needsImport)) begin(step, map);
   if (map.migration !== undefined && map.load === undefined) advance(step, map, map.migration);
   if (map.blocked.size > 0 && !isMigrating(parts, map)) {
     for (const pending of map.blocked) enqueue(step, map, pending);
@@ -94,9 +103,10 @@ function plainReplicas({ parts, state }: Step, map: DurableMap): Map<PeerId, str
 }
 
 function begin(step: Step, map: DurableMap): void {
-  map.hasSnapshot = false;
+  map.needsImport = false;
   map.migration = {
-    phase: "searching",
+    phase: map.isReady ? "seeding" : "searching",
+    seeds: map.isReady ? [...map.table.keys()] : [],
     importedStamp: 0,
     changed: new Set(),
     delayed: new Set(),
@@ -104,6 +114,24 @@ function begin(step: Step, map: DurableMap): void {
     importing: new Set(),
   };
   notify(step, { type: "plainWanted", map: map.name, isOpen: true });
+  workAt(step, step.now);
+}
+
+/**
+ * A plain replica that starts in a durable cluster, as in a rollback, searches for a complete copy. The plain store therefore gets
+ * the table before it answers. This needs no database, which may be the reason for the rollback.
+ */
+function seed(step: Step, map: DurableMap, migration: Migration): void {
+  const store = step.parts.plain.store(map.name) as MapStore | undefined;
+  if (store === undefined) return;
+  const rows = migration.seeds.splice(-MAX_STATEMENT_ROWS).flatMap((key) => {
+    const isMissing = store.map.rowsAt(key).length === 0;
+    return isMissing ? exportOf(key, map.table.row(key), 1) : [];
+  });
+  exportRows(step, map, rows);
+  if (migration.seeds.length > 0) return workAt(step, step.now + 1);
+  migration.phase = "searching";
+  notify(step, { type: "plainSeeded", map: map.name });
 }
 
 function advance(step: Step, map: DurableMap, migration: Migration): void {
@@ -127,7 +155,7 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
 }
 
 function compareChanged(step: Step, map: DurableMap, migration: Migration): void {
-  const { parts, now, effects } = step;
+  const { parts, now } = step;
   const store = parts.plain.store(map.name) as MapStore | undefined;
   if (store === undefined) return;
   const rows: CommittedRow[] = [];
@@ -144,6 +172,10 @@ function compareChanged(step: Step, map: DurableMap, migration: Migration): void
     if (exported !== undefined) rows.push(exported);
     if (!migration.importing.has(key)) migration.first?.delete(key);
   }
+  exportRows(step, map, rows);
+}
+
+function exportRows({ parts, now, effects }: Step, map: DurableMap, rows: CommittedRow[]): void {
   if (rows.length === 0) return;
   const [mutation, wallMs] = [{ type: "committed", rows }, parts.plain.wallMs(now)];
   const command = { type: "mutate", id: UNAWAITED, store: map.name, mutation, wallMs };
@@ -171,21 +203,12 @@ function compare(
     if (stamp === known && isExpiring) return undefined;
     // Plain stamps are finer than microseconds, so a later write can get the stamp of an earlier one.
     if (stamp === known && stampCount(after - 1) >= MICROSECONDS) stamp++;
-    else {
-      const order = Math.max(
-        after,
-        stampOf(Math.floor(known / MICROSECONDS), known % MICROSECONDS),
-      );
-      const expires = row?.value && row.expiresAt && Math.ceil(row.expiresAt);
-      return { key, order, value: row?.value, expires };
-    }
+    else return exportOf(key, row, after);
   }
   if (row === undefined && stamp < (nowMs - step.parts.keepMs) * MICROSECONDS) {
     if (plain?.value === undefined) return undefined;
     // An earlier import has seen this row, so the key was deleted, and the deletion has been cleaned up.
-    if (stamp < migration.importedStamp) {
-      return { key, order: after, value: undefined, expires: undefined };
-    }
+    if (stamp < migration.importedStamp) return exportOf(key, undefined, after);
   }
   const leftMs = plain?.expires === undefined ? undefined : Math.ceil(plain.expires - nowMs);
   const value = leftMs !== undefined && leftMs <= 0 ? undefined : plain?.value;
@@ -194,6 +217,13 @@ function compare(
   queueOf(step, map, key).imported = { map: map.name, key, writer, value, ttlMs, stamp };
   migration.importing.add(key);
   return undefined;
+}
+
+/** The plain row for a durable row, with a stamp of at least `after`. */
+function exportOf(key: string, row: CachedRow | undefined, after: number): CommittedRow {
+  const { stamp = 0, value, expiresAt } = row ?? {};
+  const order = Math.max(after, stampOf(Math.floor(stamp / MICROSECONDS), stamp % MICROSECONDS));
+  return { key, order, value, expires: value && expiresAt && Math.ceil(expiresAt) };
 }
 
 /** The database's stamp for the stamp of a plain row. */

@@ -61,7 +61,8 @@ export interface DurableMap {
   readonly drains: Map<number, Instant>;
   /** Whether the host has sent `joined`, and whether the directory has listed the replicas since. */
   membership: "unknown" | "joined" | "listed";
-  hasSnapshot: boolean;
+  /** Whether a snapshot, or the plain store of another member, may have rows that the database lacks. */
+  needsImport: boolean;
   /** The replicas without the option, with those that have failed recently and may only be partitioned. */
   plain: Map<PeerId, string>;
   migration: Migration | undefined;
@@ -69,7 +70,9 @@ export interface DurableMap {
 
 /** Lasts while the plain store of a map is open. */
 export interface Migration {
-  phase: "searching" | "found" | "readingMark" | "comparing";
+  phase: "seeding" | "searching" | "found" | "readingMark" | "comparing";
+  /** While seeding: the keys of the table that the plain store does not have yet. */
+  readonly seeds: string[];
   /** The stamp of the end of the latest import by any node; 0 if there was none. */
   importedStamp: number;
   /** Keys that may differ between the plain store and the table. */
@@ -222,7 +225,7 @@ export function newMap(name: string, opening: number): DurableMap {
     blocked: new Set(),
     drains: new Map(),
     membership: "unknown",
-    hasSnapshot: false,
+    needsImport: false,
     plain: new Map(),
     migration: undefined,
   };

@@ -64,8 +64,13 @@ export class HostedMaps {
     );
   }
 
-  /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails, unless the map is closed before. */
-  open(name: string, kind: KindNames, onReady: (error?: Error) => void = () => {}): HostedMap {
+  /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails, unless the map is closed before. The search of a running node waits for `maySearch`. */
+  open(
+    name: string,
+    kind: KindNames,
+    onReady: (error?: Error) => void = () => {},
+    maySearch: () => boolean = () => true,
+  ): HostedMap {
     const map = new HostedMap(name, kind, this.#host, this.#options, (error) => {
       if (this.#maps.get(map.store) === map) onReady(error);
       this.changed(map.store);
@@ -74,7 +79,7 @@ export class HostedMaps {
     this.#maps.set(map.store, map);
     if (this.#isRunning) {
       this.#setClock();
-      map.open(() => this.knowsMembers);
+      map.open(() => this.knowsMembers && maySearch());
       this.#lag.watch();
     }
     return map;
