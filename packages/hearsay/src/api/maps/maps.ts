@@ -37,7 +37,7 @@ import type { DurablePorts } from "./durable-maps.ts";
 import { describeKind, MapReports, shownName, untransferredPart } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
-import type { UpdatingNode } from "./own-updates.ts";
+import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
@@ -71,6 +71,8 @@ interface OpenMap {
   readonly shared: AnyShared;
   ready: Latch;
   isDurable: boolean;
+  /** The updates of a durable map that also has a policy. */
+  migrating?: KeyUpdates;
   /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
   isHeld: boolean;
 }
@@ -151,7 +153,7 @@ export class Maps implements Subsystem {
       const message = `durable: map ${JSON.stringify(name)} needs a database. Create the node with the option database, such as postgres(pool) from "hearsay/postgres"`;
       throw new HearsayError("ERR_OPTION", message, { option: "durable", received: true });
     }
-    if (own !== undefined && durable !== true) this.#needUpdates();
+    if (own !== undefined) this.#needUpdates();
     if (durable === true) this.#makeHeldDurable(name);
     const known = this.#used(name);
     const isOfKind = (conflict === undefined && durable !== true) || kind === known?.kind;
@@ -161,7 +163,8 @@ export class Maps implements Subsystem {
         throw optionError("durable", `${known.isDurable}, with which the map was opened`, durable);
       }
       map.form({ encoding, merge });
-      if (own !== undefined && !known.isDurable) this.#updates?.setPolicy(known.store, own);
+      if (known.isDurable) this.#followPlain(known.store, own);
+      else if (own !== undefined) this.#updates?.setPolicy(known.store, own);
       return map;
     }
     const make = (ports: SharedPorts): ReplicatedMap<V> => {
@@ -384,6 +387,7 @@ export class Maps implements Subsystem {
     else if (!this.#closing.cancel(store)) {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
+    if (isDurable) this.#followPlain(store, policy);
     this.#closing.opened(store);
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
@@ -406,6 +410,14 @@ export class Maps implements Subsystem {
     };
     if (this.#updates === undefined) resolve();
     else this.#updates.whenCurrent(store, resolve);
+  }
+
+  /** `policy` is the policy of the replicas that do not have the option `durable` yet. */
+  #followPlain(store: string, policy: ResolvedRingOptions | undefined): void {
+    const open = this.#open.get(store);
+    if (open === undefined || policy === undefined || this.#durable?.has(store) !== true) return;
+    const durable = this.#durable.updates(store);
+    open.migrating ??= this.#needUpdates().migrating(store, policy, durable);
   }
 
   #settleDurable(name: string, error?: Error): void {
@@ -448,7 +460,7 @@ export class Maps implements Subsystem {
     return {
       kind: kind.label,
       write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
-      updates: () => durable()?.updates(store) ?? this.#needUpdates().of(store),
+      updates: () => open().migrating ?? durable()?.updates(store) ?? this.#needUpdates().of(store),
       table: () => durable()?.machine?.table(store),
       isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
       store: () => (open().isDurable ? undefined : host.store(store)),
