@@ -166,15 +166,21 @@ export function makeNode(
   if (exchange !== undefined) all.push(exchange);
   const channels = new Channels(peers);
   const { probeIntervalMs } = configs.membership;
-  const { hasExternalWork } = blueprint;
-  const agreement = new AgreementProtocol({ name, peers, probeIntervalMs, hasExternalWork });
+  const { hasExternalWork, hasDatabase } = blueprint;
+  const agreement = new AgreementProtocol({
+    name,
+    peers,
+    probeIntervalMs,
+    hasExternalWork,
+    hasDatabase,
+  });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
   if (antiEntropy && requests)
     all.push(new UpdatesProtocol({ name, agreement, maps: antiEntropy }));
   const keepMs = configs.maps?.forgetAfterMs ?? 0;
   const durable =
-    antiEntropy && blueprint.hasDatabase === true
+    antiEntropy && hasDatabase === true
       ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs })
       : undefined;
   if (durable !== undefined) all.push(durable);

@@ -1,6 +1,9 @@
 /** Durable maps: the database orders the writes, and the nodes are caches. */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
+import type { Database } from "../../core/kernel/index.ts";
+import { readRecording } from "../../core/recording/index.ts";
+import { replayNode } from "../index.ts";
 import type { ReplicatedMap } from "./map.ts";
 import { contentsOf, failureOf, simulate } from "./test/durable-cluster.ts";
 
@@ -189,9 +192,11 @@ describe("polling", () => {
         await Promise.all([`own${i}`, "m"].map((name) => one.map(name, { durable: true }).ready()));
       }
       await cluster.sleep("5s");
+      await cluster.node("n3").map("m").set("gossiped", 1);
       const before = { ...database.calls };
       await cluster.sleep("30s");
       expect(database.calls["rows.changes"] - before["rows.changes"]).toBe(30);
+      expect(database.calls["rows.read"]).toBe(0);
       expect(database.calls["rows.cleanUp"] - before["rows.cleanUp"]).toBe(3);
       // The poller does not have this map.
       const write = { map: "own5", key: "k", writer: "w", value: Uint8Array.of(0x31) };
@@ -284,4 +289,57 @@ describe("outages", () => {
       expect(reports.map(({ node }) => node).sort()).toEqual(["a", "b", "c"]);
       expect(await b.add("changed")).toBe(2);
     }));
+
+  test("a failover that loses a commit before any poll has seen it is reported too", () =>
+    simulate(async ({ cluster, database, replica, troubles }) => {
+      const withValidCursors = (name: string): Database => ({
+        name,
+        connect(id) {
+          const services = database.client(name).connect(id);
+          const changes: typeof services.rows.changes = async (...args) => {
+            return { ...(await services.rows.changes(...args)), isRestored: false };
+          };
+          return { ...services, rows: { ...services.rows, changes } };
+        },
+      });
+      const a = await replica("a", { database: withValidCursors("a") });
+      const b = await replica("b", { database: withValidCursors("b") });
+      await cluster.sleep("2s");
+      const backup = database.backup();
+      await b.set("lost", 1, { copies: "all" });
+      database.restore(backup);
+      expect(a.get("lost")).toBe(1);
+      await cluster.sleep("5s");
+      expect([a.size, b.size]).toEqual([0, 0]);
+      expect(troubles.filter(({ received }) => received === "restored")).toHaveLength(2);
+    }));
+});
+
+test("a recording replays writes, a migration and an outage, from wherever it begins", async () => {
+  const texts: string[] = [];
+  const sink = {
+    begin: (): void => void texts.push(""),
+    write: (text: string): void => void (texts[texts.length - 1] += text),
+  };
+  await simulate(async ({ cluster, database, node, replica }) => {
+    const old = await node("old");
+    await old.map("m").set("imported", 1);
+    const map = await replica("a", { recording: { sink, maxBytes: 0x1_0000, payloads: true } });
+    await map.set("exported", 1);
+    await old.close();
+    const other = await replica("b");
+    for (const i of range(40)) {
+      database.losesAnswers = i === 20;
+      const calls = [map.add("n"), other.add("n"), map.set(`k${i}`, i, { ttlMs: 100 })];
+      cluster.setTimeout(() => database.mend(), 10);
+      await Promise.all(calls.map(failureOf));
+    }
+    await cluster.node("a").close();
+  });
+  expect(texts.length).toBeGreaterThan(1);
+  for (const text of texts) {
+    const { replayer } = replayNode(readRecording(text));
+    while (replayer.step() !== undefined);
+    expect(replayer.differences).toBe(0);
+  }
 });

@@ -126,3 +126,19 @@ test("a node with holdAll follows a map that becomes durable", () =>
     await cluster.sleep("1s");
     expect([holder.map("m").get("n"), holder.map("fresh").get("k")]).toEqual([2, 1]);
   }));
+
+test("with a policy, updates continue during the rollout, and no number repeats", () =>
+  simulate(async ({ cluster, node }) => {
+    const open = async (name: string, durable: boolean): Promise<ReplicatedMap<number>> => {
+      const map = (await node(name)).map<number>("m", { policy: "majority", durable });
+      await map.ready();
+      return map;
+    };
+    const old = await open("old", false);
+    const numbers = [await old.add("n")];
+    const map = await open("new", true);
+    numbers.push(await map.add("n", 1, { timeoutMs: 1000 }), await old.add("n"));
+    await cluster.node("old").close();
+    numbers.push(await map.add("n"));
+    expect(numbers).toEqual([1, 2, 3, 4]);
+  }));

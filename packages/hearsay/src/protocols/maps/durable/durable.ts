@@ -21,7 +21,7 @@ import { reportChanges } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
 import { CLEAN_UP_MS, cleanUp, HAS_DATABASE, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
-import { poll, POLL_MS, pollIfDue } from "./polling.ts";
+import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import { newMap, newState, notify, workAt } from "./state.ts";
 import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
 import type { DurableTable } from "./table.ts";
@@ -255,6 +255,7 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   const rows = answer as RowAnswer<DatabaseRow>;
   noteAnswer(step, call, rows.nowMs);
   if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as RowChanges);
+  else if (purpose.type === "verify") onVerified(step, call, purpose.heads, rows);
   else if ("queues" in purpose) {
     if (purpose.type === "read") onRead(step, call, purpose.queues, rows);
     else onWritten(step, call, purpose.queues, answer as RowAnswer<WriteOutcome>);
@@ -281,7 +282,7 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
   if (purpose.type === "poll") onChanges(step, call, purpose.cursor, undefined);
   else if ("queues" in purpose) {
     onStatementFailed(step, purpose.queues, mayHaveRun && purpose.type === "write");
-  } else {
+  } else if (purpose.type !== "verify") {
     const map = step.state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
     if (purpose.type === "load") onPage(step, map, call, undefined);
@@ -329,6 +330,7 @@ function tick(step: Step): void {
   const { state, parts, now } = step;
   state.tickAt = later(now, POLL_MS);
   pollIfDue(step);
+  verifyUnpolled(step);
   for (const [peer, at] of state.failed)
     if (now - at >= FAILED_REPLICA_MS) state.failed.delete(peer);
   for (const { table, migration } of state.maps.values()) {

@@ -33,6 +33,8 @@ export function mergeAnswer(
     if (map === undefined) continue;
     const isOwn = ({ writer }: DatabaseRow): boolean => writer.startsWith(own);
     const others = group.filter((row) => !isOwn(row));
+    if (call.purpose.type === "write" || call.purpose.type === "read")
+      noteUnpolled(step, map, group);
     merge(step, map, others, isFresh, false);
     if (others.length < group.length) merge(step, map, group.filter(isOwn), isFresh, true);
   }
@@ -50,6 +52,7 @@ export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
   // Without a cursor, the load is still to come.
   if (map === undefined || state.polling.cursor === undefined) return;
   if (nowMs >= Math.max(state.restoredMs, databaseMs(step) - GOSSIP_AGE_MS)) {
+    noteUnpolled(step, map, rows);
     merge(step, map, rows, false, false);
   } else step.effects.drop("staleRows");
 }
@@ -112,6 +115,12 @@ export function endConfirmation(step: Step, id: number): void {
     id,
     result: { copies: confirmation.copies, unconfirmed },
   });
+}
+
+function noteUnpolled({ now }: Step, map: DurableMap, rows: readonly SentRow[]): void {
+  for (const { key, stamp } of rows) {
+    if (stamp > (map.table.row(key)?.stamp ?? 0)) map.unpolled.set(key, now);
+  }
 }
 
 function merge(

@@ -44,5 +44,8 @@ export function onPage(
 
 export function reloadAll(step: Step): void {
   step.state.generation++;
-  for (const map of step.state.maps.values()) map.load = { after: undefined, isBusy: false };
+  for (const map of step.state.maps.values()) {
+    map.load = { after: undefined, isBusy: false };
+    map.unpolled.clear();
+  }
 }

@@ -10,14 +10,14 @@
  * @module
  */
 import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";
-import type { PeerId, RowChanges } from "../../../core/kernel/index.ts";
+import type { DatabaseRow, PeerId, RowAnswer, RowChanges } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer, postToAll } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
-import { notify } from "./state.ts";
+import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
-import type { Polled } from "./wire.ts";
+import type { Polled, RowHead } from "./wire.ts";
 
 export const POLL_MS: number = RESPONSE_MS;
 /** A follower polls by itself after this silence. It checks every `POLL_MS`, so its rows are at most 3 s old. */
@@ -82,6 +82,7 @@ export function onChanges(
     polling.syncedAt = step.now;
   }
   mergeAnswer(step, call, items, nowMs);
+  notePolled(step, items);
   announce(step, from, answer);
   if (hasMore || polling.isBehind) poll(step);
   if (from === undefined) for (const map of state.maps.values()) continueLoad(step, map);
@@ -95,6 +96,7 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
   if (message.isRestored && state.restoredMs < message.syncedMs) return onRestore(step, nowMs);
   const isNext = polling.followed?.run === run && polling.followed.number + 1 === number;
   polling.followed = { run, number };
+  notePolled(step, heads);
   polling.isBehind ||=
     !isNext ||
     message.isRestored ||
@@ -109,6 +111,49 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
   polling.syncedAt = now;
   // The message only shows a time that has passed. The estimate sinks by 1 ms each time, in case this node's clock runs fast.
   state.origin = Math.max(nowMs - now, (state.origin ?? -Infinity) - 1);
+}
+
+/**
+ * A failover can lose commits that no poll has seen, and then the cursor stays valid. So a row that polls should have shown by now
+ * is read again.
+ */
+export function verifyUnpolled(step: Step): void {
+  const { maps, polling } = step.state;
+  const heads: RowHead[] = [];
+  for (const { name, table, unpolled } of maps.values()) {
+    for (const [key, at] of unpolled) {
+      if (polling.syncedAt - at < SILENCE_MS || heads.length === MAX_STATEMENT_ROWS) continue;
+      heads.push({ map: name, key, stamp: table.row(key)?.stamp ?? 0 });
+    }
+  }
+  if (heads.length === 0) return;
+  const keys = heads.map(({ map, key }) => ({ map, key }));
+  callDatabase(step, { method: "read", keys }, { type: "verify", heads });
+}
+
+export function onVerified(
+  step: Step,
+  call: OpenCall,
+  heads: readonly RowHead[],
+  { items, nowMs }: RowAnswer<DatabaseRow>,
+): void {
+  if (call.generation !== step.state.generation) return;
+  const stamps = new Map(items.map((row) => [idOf(row), row.stamp]));
+  const isLost = (head: RowHead): boolean => {
+    const stamp = stamps.get(idOf(head));
+    if (stamp !== undefined) return stamp < head.stamp;
+    // An imported deletion can be old enough to be cleaned up at once.
+    return step.state.maps.get(head.map)?.table.row(head.key)?.value !== undefined;
+  };
+  if (heads.some(isLost)) onRestore(step, nowMs);
+  else notePolled(step, heads);
+}
+
+function notePolled({ state }: Step, heads: readonly RowHead[]): void {
+  for (const { map: name, key, stamp } of heads) {
+    const map = state.maps.get(name);
+    if (map !== undefined && stamp >= (map.table.row(key)?.stamp ?? 0)) map.unpolled.delete(key);
+  }
 }
 
 function onRestore(step: Step, nowMs: number): void {

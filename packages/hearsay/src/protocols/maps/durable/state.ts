@@ -8,7 +8,7 @@ import type { PeerId, Peers, RowKey, RowWrite, UpperEffects } from "../../../cor
 import type { AntiEntropy } from "../anti-entropy/index.ts";
 import type { DurableEvent, Operation, Version } from "./events.ts";
 import { DurableTable } from "./table.ts";
-import type { DurableMessage, Polled } from "./wire.ts";
+import type { DurableMessage, Polled, RowHead } from "./wire.ts";
 
 /** An operation of the application that is not settled yet. */
 export interface Pending extends RowKey {
@@ -52,6 +52,8 @@ export interface DurableMap {
   readonly opening: number;
   readonly table: DurableTable;
   readonly queues: Map<string, KeyQueue>;
+  /** When rows arrived by gossip or by a write of this node, until a poll shows them. */
+  readonly unpolled: Map<string, Instant>;
   /** The load in progress. */
   load: { after: string | undefined; isBusy: boolean } | undefined;
   isReady: boolean;
@@ -90,6 +92,7 @@ export type CallPurpose =
   | { readonly type: "write" | "read"; readonly queues: readonly KeyQueue[] }
   | { readonly type: "load" | "readMark"; readonly map: string; readonly opening: number }
   | { readonly type: "poll"; readonly cursor: string | undefined }
+  | { readonly type: "verify"; readonly heads: readonly RowHead[] }
   | { readonly type: "background" };
 
 export interface OpenCall {
@@ -220,6 +223,7 @@ export function newMap(name: string, opening: number): DurableMap {
     opening,
     table: new DurableTable(),
     queues: new Map(),
+    unpolled: new Map(),
     load: { after: undefined, isBusy: false },
     isReady: false,
     blocked: new Set(),
@@ -238,4 +242,8 @@ export function notify({ effects }: Step, event: DurableEvent): void {
 /** Asks for a pass over all maps, at the latest at this time. */
 export function workAt({ state }: Step, at: number): void {
   if (at < state.workAt) state.workAt = at as Instant;
+}
+
+export function idOf({ map, key }: RowKey): string {
+  return `${map.length} ${map}${key}`;
 }

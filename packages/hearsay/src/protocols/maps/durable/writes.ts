@@ -17,7 +17,7 @@ import { sumOf } from "../replication/index.ts";
 import { callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
 import { mergeAnswer, postToAll, spread } from "./gossip.ts";
-import { notify, workAt } from "./state.ts";
+import { idOf, notify, workAt } from "./state.ts";
 import type { Attempt, DurableMap, KeyQueue, OpenCall, Pending, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { Claim } from "./wire.ts";
@@ -338,8 +338,4 @@ function versionOf(
 ): Version {
   const isExpired = (row?.expiresAt ?? Infinity) <= nowMs;
   return { stamp: row?.stamp ?? 0, value: isExpired ? undefined : row?.value };
-}
-
-function idOf({ map, key }: RowKey): string {
-  return `${map.length} ${map}${key}`;
 }
