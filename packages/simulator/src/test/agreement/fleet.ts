@@ -13,7 +13,7 @@ import type { Setup } from "./setup.ts";
 export interface Memory {
   isLost: boolean;
   /** Whether it ends with its process. */
-  isVolatile: boolean;
+  readonly isVolatile: boolean;
 }
 
 export interface Process {
@@ -53,7 +53,6 @@ export class Fleet {
   readonly #setup: Setup;
   readonly #ports: FleetPorts;
   readonly #memories = new Map<string, Memory>();
-  readonly #badDisks = new Set<string>();
   readonly #names: Set<string>;
   #cluster: VirtualCluster | undefined;
   #arbiter: VirtualArbiter | undefined;
@@ -101,11 +100,6 @@ export class Fleet {
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { node, platform, memory, ...states };
-    if (this.#badDisks.has(node.name)) {
-      // It may not find its file, and vote as a new member.
-      if (memory === kept) kept.isLost = true;
-      process.memory = { isLost: false, isVolatile: true };
-    }
     this.#memories.set(node.name, process.memory);
     this.running.set(node.name, process);
     return process;
@@ -159,9 +153,6 @@ export class Fleet {
       case "pause":
       case "slow":
         if (process !== undefined) this.#stall(process, verb === "slow");
-        return false;
-      case "disk":
-        if (last === "full" || last === "denied") this.#spoil(name);
         return false;
       default:
         return false;
@@ -240,13 +231,6 @@ export class Fleet {
     this.cluster.disk(name).replace();
   }
 
-  /** A voter deletes a file that it cannot write. */
-  #spoil(name: string): void {
-    this.#badDisks.add(name);
-    const process = this.running.get(name);
-    if (process !== undefined) process.memory.isVolatile = true;
-  }
-
   #stall(process: Process, isSlow: boolean): void {
     if (isSlow && process.isSlow) return;
     process.stalls++;
@@ -257,7 +241,6 @@ export class Fleet {
 
   #calm(): void {
     this.arbiter.mend();
-    this.#badDisks.clear();
     for (const process of this.running.values()) if (process.isSlow) endStall(process);
   }
 

@@ -53,10 +53,6 @@ export class Memories {
   follow(process: Process, state: () => Readonly<RingState> | undefined): void {
     // A lone node has bootstrapped the ring already, and would hide that all others were gone.
     this.review();
-    // The disks of the others do not help a new instance that starts before them.
-    const running = [...this.#fleet.running.values()];
-    const isFirst = running.every(({ memory }) => !this.#keepers.has(memory));
-    if (isFirst && this.#latest !== undefined) this.lose("allGone");
     this.#states.set(process, state);
   }
 
@@ -70,7 +66,7 @@ export class Memories {
       this.#states.delete(process);
     }
     if (this.loss !== undefined || this.#latest === undefined) return;
-    if ([...this.#keepers].every(({ isLost }) => isLost)) this.lose("allGone");
+    if (this.#areAllGone()) this.lose("allGone");
     else if (this.#setup.policy === "arbiter") this.#reviewRecord();
     else this.#reviewViews(this.#latest.views);
   }
@@ -111,6 +107,13 @@ export class Memories {
     const before = this.#latest?.position;
     if (before?.lineage === position.lineage && isAhead(before, position)) return;
     this.#latest = { position, views: viewsOf(ledger) };
+  }
+
+  /** The disks of the earlier instances do not help a new instance that runs without them. */
+  #areAllGone(): boolean {
+    const running = [...this.#fleet.running.values()];
+    if (running.length > 0) return running.every(({ memory }) => !this.#keepers.has(memory));
+    return [...this.#keepers].every(({ isLost }) => isLost);
   }
 
   #reviewViews(views: readonly View[]): void {
