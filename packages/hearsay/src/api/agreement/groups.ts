@@ -149,6 +149,12 @@ export class Groups implements Subsystem {
     return this.#left.wait();
   }
 
+  /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */
+  get hasLease(): boolean {
+    const agreement = this.host.running?.agreement;
+    return this.#inView.some(({ name }) => agreement?.ring(name)?.leaseUntil !== undefined);
+  }
+
   /** The rings with a policy that may still count on the vote of this node. */
   unconfirmed(): string[] {
     return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);

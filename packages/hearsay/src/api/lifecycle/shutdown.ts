@@ -146,9 +146,12 @@ export class Shutdown {
     this.#node.subsystems.need("rings").leave();
     await run.work(this.#handlers(), this.#limit("laterWork", CONFIRM_MS));
     const limit = this.#limit("keys", CONFIRM_MS);
-    await Promise.all([this.#leaveViews(run, limit), this.#flushAll(run, limit)]);
+    // A vote that stays behind can cost the others their quorum, so a ring that works gets all the time there is.
+    const { hasLease } = this.#node.subsystems.need("groups");
+    const left = this.#leaveViews(run, hasLease ? this.#limit("keys") : limit);
+    await Promise.all([left, this.#flushAll(run, limit)]);
     // Updates can commit until the node has left their rings.
-    await this.#flushWrites(run, limit);
+    await this.#flushWrites(run, hasLease ? this.#limit("keys", CONFIRM_MS) : limit);
     const isKnown = await this.#announceLeave(run);
     await this.#sendLastAnswers(run, this.#limit("goodbye"));
     return isKnown;

@@ -304,6 +304,7 @@ function handOver(step: RingStep, lead: CoordinatorState, ledger: Ledger): boole
   // First publish this node's releases. Otherwise its successor would count a returned tick as run.
   if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
     return false;
+  if (isLeavingPair(step, members)) return false;
   const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.leader?.seats : undefined;
   const successor = members.findLast((member) => {
     const follower = followerOf(lead, member);
@@ -317,6 +318,15 @@ function handOver(step: RingStep, lead: CoordinatorState, ledger: Ledger): boole
   sendTo(step, successor.name, { type: "takeOver" });
   becomeLeaderless(step, step.timing.beatMs);
   return true;
+}
+
+/**
+ * Whether this node closes as the one of two voters that is a quorum by itself. It then commits its
+ * own removal first, which the other voter can complete even if it is blocked until this node has exited.
+ */
+function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
+  const own = votersOf(members, ({ run }) => run === ring.run);
+  return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
 }
 
 /** Asks members that have not enrolled whether they still have the ring open. */

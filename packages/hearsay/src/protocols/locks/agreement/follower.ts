@@ -9,6 +9,7 @@ import { assertNever, later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import { isKeptOnDisks } from "./kept-ledgers.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
 import { refuseClaim, reviewClaims, reportedClaimOf } from "./own-claims.ts";
@@ -24,7 +25,8 @@ export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncem
   const { ring } = step;
   const { term, lineage } = announce;
   const own = ledgerPositionOf(ring).lineage;
-  if (announce.isOver) return own === lineage && term >= ring.term ? endRing(step) : undefined;
+  if (announce.isOver)
+    return own === lineage && term >= ring.term ? onRingEnd(step, from) : undefined;
   const isForeign = own !== 0 && own !== lineage;
   const isOutranked = isForeign
     ? lineage > own && !isLongLeaderless(step)
@@ -75,6 +77,20 @@ export function expireLease(step: RingStep): void {
   ring.leaseUntil = undefined;
   reviewClaims(step);
   step.notify({ type: "ringChanged" });
+}
+
+/**
+ * Followers learn of the end from the last commit. A node that still has a ledger has missed
+ * commits, and must not start the next ring from its outdated state.
+ */
+function onRingEnd(step: RingStep, leader: string): void {
+  const { ring } = step;
+  const isOutdated = isLeased(ring.rule) && !ring.told.isClosing;
+  // The disks of the last members have those commits, so this node waits for them.
+  if (isOutdated && isKeptOnDisks(ring)) return;
+  if (isOutdated && (ring.ledger?.records.size ?? 0) > 0)
+    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [leader] });
+  endRing(step);
 }
 
 function endRing(step: RingStep): void {
@@ -173,7 +189,12 @@ export function takeCommit(step: RingStep): void {
   if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
   if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its coordinator keeps it, to end the ring.
-  if (members.length === 0 && ring.lead === undefined) return endRing(step);
+  if (members.length === 0 && ring.lead === undefined) {
+    // This may be the first ledger that the node has received.
+    ring.isCommitted = true;
+    reportRecords(step);
+    return endRing(step);
+  }
   dropPrior(step);
   ring.isCommitted = true;
   ring.ticks = ring.ticks.filter(({ key }) => !grants.has(key));

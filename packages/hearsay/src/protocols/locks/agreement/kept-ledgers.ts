@@ -10,9 +10,14 @@
 import { viewsOf } from "./ledger.ts";
 import type { RingState } from "./ring-state.ts";
 
-/** Whether a node that closes the ring keeps its ledger. It must not wait for voters that can never return with their votes. */
-export function keepsLedger({ disk, told, ledger }: RingState): boolean {
-  if (!disk.keepsLedger || !told.isClosing || ledger === undefined) return false;
+/** Whether a node that closes the ring keeps its ledger. */
+export function keepsLedger(ring: RingState): boolean {
+  return ring.told.isClosing && isKeptOnDisks(ring);
+}
+
+/** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
+export function isKeptOnDisks({ disk, ledger }: RingState): boolean {
+  if (!disk.keepsLedger || ledger === undefined) return false;
   return viewsOf(ledger).every((view) =>
     view.every((one) => !one.isVoter || one.process?.hasDisk === true),
   );

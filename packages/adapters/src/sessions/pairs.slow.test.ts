@@ -1,0 +1,61 @@
+/** Two instances of a session store, of which the older one closes at a bad moment. */
+import type { NodeOptions } from "hearsay";
+import { VirtualCluster } from "hearsay/sim";
+import { expect, test } from "vitest";
+import { virtualProgram } from "../test/cluster.ts";
+import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
+
+const LISTED = { discovery: "auto" } as const;
+const SEEDS = { seeds: ["a"] };
+const DISKS = { ...LISTED, maps: { snapshots: "data" } };
+
+async function pair(
+  options: Partial<NodeOptions>,
+  act: (cluster: VirtualCluster, a: Sessions, b: Sessions) => Promise<void>,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 2 });
+  const start = async (name: string): Promise<Sessions> => {
+    let store!: Sessions;
+    await cluster.launch({ name, ...options }, (node, platform) => {
+      node.on("trouble", () => {});
+      store = new Sessions(virtualProgram(node, platform), SESSION_OPTIONS.resolve({}));
+    });
+    await store.ready();
+    return store;
+  };
+  await cluster.run(async () => {
+    const [a, b] = [await start("a"), await start("b")];
+    await a.set("id", { cookie: {} });
+    await cluster.sleep("1s");
+    await act(cluster, a, b);
+  });
+}
+
+test.each([LISTED, SEEDS, DISKS])("the other instance is blocked throughout, with %j", (options) =>
+  pair(options, async (cluster, _, b) => {
+    cluster.pause("b", "10s");
+    await cluster.node("a").close();
+    await cluster.sleep("5s");
+    expect(await b.get("id")).not.toBeNull();
+  }),
+);
+
+test("both disks are slow", () =>
+  pair(DISKS, async (cluster, _, b) => {
+    for (const name of ["a", "b"]) cluster.disk(name).delayMs = 150;
+    await cluster.node("a").close();
+    expect(await b.get("id")).not.toBeNull();
+  }));
+
+test.each([0, 1, 3, 50])("an outdated instance has returned %i ms before", (gapMs) =>
+  pair(DISKS, async (cluster, a, b) => {
+    cluster.pause("b");
+    await cluster.sleep("9s");
+    await a.destroy("id");
+    cluster.resume("b");
+    await cluster.sleep(gapMs);
+    await cluster.node("a").close();
+    await cluster.sleep("5s");
+    expect([null, "ERR_NO_OWNER"]).toContain(await b.get("id").catch(({ code }) => code));
+  }),
+);
