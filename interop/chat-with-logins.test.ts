@@ -1,30 +1,17 @@
 /** examples/chat on eight instances, or three in the gate, which are replaced one by one while users are logged in and online. */
-import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
-import { request } from "node:http";
-import type { IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import type { Present, PresenceDiff } from "hearsay";
 import type { Socket } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
 import { isNightly, sized } from "../scripts/gate.mjs";
-import { connectTo, DEPLOYMENT, Instance, START_MS } from "./test/chat.ts";
+import { ask, connectTo, DEPLOYMENT, Instance, START_MS } from "./test/chat.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
 
 const INSTANCES = sized(3, 8);
 const USERS = sized(["ann", "bob"], ["ann", "bob", "cyd", "dan"]);
-
-async function ask({ door }: Instance, route: string, cookie = "", body?: object) {
-  const [method, path] = route.split(" ");
-  const headers = { "content-type": "application/json", cookie };
-  const sent = request({ ...door, method, path, headers, agent: false }).end(JSON.stringify(body));
-  const [response] = (await once(sent, "response")) as [IncomingMessage];
-  const given = response.headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
-  return { status: response.statusCode, body: await text(response), cookie: given };
-}
 
 test("no user is logged out or listed twice in a rolling deployment", DEPLOYMENT, async () => {
   const folder = mkdtempSync(join(tmpdir(), "hearsay-logins-"));

@@ -1,4 +1,5 @@
-// A chat with rooms, logins, a rate limit, a cron task and a flag. The same file runs on a laptop and in production: see docs/deploy.
+// A chat with rooms, logins, pinned messages, background jobs, a rate limit, a cron task and a flag.
+// With DATABASE_URL, PostgreSQL keeps its data; without the variable, it runs in memory. See docs/deploy.
 import { createServer } from "node:http";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
 import { createCoordinator } from "@hearsay/adapters/node-cron";
@@ -6,19 +7,21 @@ import { createAdapter } from "@hearsay/adapters/socket.io";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
 import { createNode } from "hearsay";
-import { postgresDiscovery } from "hearsay/discovery";
+import { postgres } from "hearsay/postgres";
 import cron from "node-cron";
 import { Pool } from "pg";
 import { Server } from "socket.io";
+import { startJobs } from "./jobs.mjs";
 import { addLogins } from "./logins.mjs";
+import { addPins } from "./pins.mjs";
 
 const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = process.env;
 
-// Without a database, the node asks the platform.
+// Without a database, the node asks the platform for the other instances.
 const pool =
   DATABASE_URL && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
-const node = createNode({ discovery: pool ? postgresDiscovery(pool) : "auto" });
-const flags = node.map("flags");
+const node = createNode(pool ? { database: postgres(pool) } : { discovery: "auto" });
+const flags = node.map("flags", { durable: node.hasDatabase });
 await Promise.all([node.start(), node.ready(), flags.ready()]);
 
 const app = express();
@@ -43,9 +46,12 @@ io.on("connection", (socket) => {
   });
 });
 
-await addLogins(app, io);
+// Put slow work here, such as sending mail. A job can run twice after a crash.
+const jobs = await startJobs(pool, ({ pin }) => console.log(`mailed pin ${pin}`));
+await Promise.all([addLogins(app, io), addPins(app, io, jobs)]);
 
-cron.setRunCoordinator(createCoordinator(undefined, { policy: "majority" }));
+// With a database, each tick runs once by default.
+cron.setRunCoordinator(createCoordinator(undefined, pool ? {} : { policy: "majority" }));
 const task = cron.schedule(SCHEDULE, ({ date }) => console.log(`tick ${date.toISOString()}`), {
   name: "tick",
   distributed: true,
@@ -56,6 +62,7 @@ server.listen(PORT, () => console.log(`listening at ${PORT}`));
 async function end() {
   await task.stop();
   await io.close();
+  await jobs.stop();
   await node.close();
   process.exit(0);
 }

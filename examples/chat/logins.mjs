@@ -8,6 +8,7 @@ const { SESSION_SECRET: secret = "only for a laptop" } = process.env;
 
 /** Resolves when this instance knows all sessions, and who is online. */
 export async function addLogins(app, io) {
+  // If the node has a database, the sessions are durable.
   const store = createExpressSessionStore();
   const cookie = { maxAge: 86_400_000, sameSite: "lax" };
   const sessions = session({ secret, store, cookie, resave: false, saveUninitialized: false });

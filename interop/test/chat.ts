@@ -65,6 +65,21 @@ export async function mute(doors: readonly [Door, ...Door[]]): Promise<void> {
   });
 }
 
+/** Sends a request such as `GET /me`. */
+export async function ask(
+  { door }: Instance,
+  route: string,
+  cookie = "",
+  body?: object,
+): Promise<{ status: number | undefined; body: string; cookie: string }> {
+  const [method, path] = route.split(" ");
+  const headers = { "content-type": "application/json", cookie };
+  const sent = request({ ...door, method, path, headers, agent: false }).end(JSON.stringify(body));
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  const given = response.headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
+  return { status: response.statusCode, body: await text(response), cookie: given };
+}
+
 export function ticksIn(output: string): string[] {
   return output.match(/^tick \S+$/gmu) ?? [];
 }

@@ -1,0 +1,45 @@
+// Background jobs for the chat. hearsay has no queue: pg-boss keeps the jobs in the same database. See docs/guides/queues.md.
+import { setTimeout as sleep } from "node:timers/promises";
+
+const QUEUE = "mail";
+
+/** Resolves with `send(data)` and `stop()`. Without a database, `send` runs the job at once. */
+export async function startJobs(pool, run) {
+  if (!pool) return { send: async (data) => run(data), stop() {} };
+
+  const { default: PgBoss } = await import("pg-boss");
+  const db = { executeSql: (text, values) => pool.query(text, values) };
+  const boss = new PgBoss({ db, schedule: false, maintenanceIntervalSeconds: 5 });
+  await boss.on("error", console.error).start();
+  // The job of a crashed instance expires, and another instance retries it.
+  await boss.createQueue(QUEUE, { expireInSeconds: 10, retryLimit: 10 });
+
+  // Not boss.work: in pg-boss 10, it causes an unhandled rejection if the database fails while a job completes.
+  async function workOnce() {
+    const batch = await boss.fetch(QUEUE, { batchSize: 20 });
+    const work = async ({ id, data }) => {
+      try {
+        await run(data);
+      } catch (error) {
+        return boss.fail(QUEUE, id, error);
+      }
+      return boss.complete(QUEUE, id);
+    };
+    await Promise.all(batch.map((job) => work(job).catch(console.error)));
+    // Real time: the polling interval of an idle worker.
+    if (batch.length === 0) await sleep(1000);
+  }
+  const stopping = new AbortController();
+  const worker = (async () => {
+    while (!stopping.signal.aborted) await workOnce();
+  })();
+
+  return {
+    send: (data) => boss.send(QUEUE, data),
+    async stop() {
+      stopping.abort();
+      await worker;
+      await boss.stop();
+    },
+  };
+}

@@ -1,0 +1,29 @@
+// Pinned messages for the chat. With a database, they survive a restart of all instances, and no number is given twice.
+/* oxlint-disable no-async-endpoint-handlers -- Express 5 takes the rejection. */
+import express from "express";
+import { sharedNode } from "hearsay";
+
+/** Resolves when this instance has all pins. */
+export async function addPins(app, io, jobs) {
+  const node = sharedNode();
+  const pins = node.map("pins", { durable: node.hasDatabase });
+  const numbers = node.map("numbers", { durable: node.hasDatabase });
+
+  app.get("/pins", (_request, response) => response.json(Object.fromEntries(pins)));
+  app.post("/pins", express.json(), async (request, response) => {
+    const text = request.body?.text;
+    if (typeof text !== "string" || text.length > 1000) return response.sendStatus(400);
+    const pin = await numbers.add("pin");
+    await pins.set(`${pin}`, text);
+    await jobs.send({ pin });
+    response.status(201).json(pin);
+  });
+  app.delete("/pins/:pin", async (request, response) => {
+    await pins.delete(request.params.pin);
+    response.sendStatus(204);
+  });
+  // Each instance sees each change, and tells its own clients.
+  pins.watch(({ key, value }) => io.local.emit("pin", key, value ?? null));
+
+  await Promise.all([pins.ready(), numbers.ready()]);
+}
