@@ -2,6 +2,7 @@
 import type { NodeOptions } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
+import { seeds } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 import type { SessionOptions } from "./sessions.ts";
@@ -95,3 +96,52 @@ test("an explicit policy keeps the sessions in memory", async () => {
     expect(database.calls["rows.write"]).toBe(0);
   });
 });
+
+const ROLLOUTS = seeds(1, 20).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size })));
+
+test.each(ROLLOUTS)(
+  "a rolling deployment of $size instances makes the sessions durable, and no request fails (seed $seed)",
+  async ({ seed, size }) => {
+    const site = new Site(seed);
+    const { cluster, database } = site;
+    const users = new Map<string, boolean>();
+    const wrong: string[] = [];
+    const check = async (id: string): Promise<void> => {
+      const isKnown = (await site.any().get(id)) !== null;
+      if (isKnown !== users.get(id)) wrong.push(`${id} is ${isKnown ? "back" : "lost"}`);
+    };
+    let count = 0;
+    const visit = async (): Promise<void> => {
+      const id = `user ${++count}`;
+      await site.any().set(id, { id });
+      users.set(id, true);
+      await check(id);
+      const earlier = `user ${Math.ceil(cluster.random() * count)}`;
+      if (count % 2 === 1 || !users.delete(earlier)) return;
+      await site.any().destroy(earlier);
+      users.set(earlier, false);
+      await check(earlier);
+    };
+    /** Users come and go during a step, and for two seconds afterwards. */
+    const serveDuring = async (step: Promise<unknown>): Promise<void> => {
+      const done = step.then(() => cluster.sleep("2s")).then(() => true);
+      do await visit().catch((error: unknown) => wrong.push(String(error)));
+      while (!(await Promise.race([done, cluster.sleep(100)])));
+    };
+    await cluster.run(async () => {
+      const places = Array.from({ length: size }, (_, i) => i);
+      await Promise.all(places.map((i) => site.start(`old-${i}`, { discovery: "auto" })));
+      await serveDuring(Promise.resolve());
+      for (const i of places) {
+        await serveDuring(site.start(`new-${i}`, { discovery: "auto", database }));
+        site.serving.delete(`old-${i}`);
+        await serveDuring(cluster.node(`old-${i}`).close());
+      }
+      await site.killAll();
+      await site.start("last", { database });
+      for (const id of users.keys()) await check(id);
+    });
+    expect(wrong).toEqual([]);
+    expect(new Set(users.values())).toEqual(new Set([true, false]));
+  },
+);
