@@ -60,29 +60,38 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
   const sql = statementsOf(table);
   const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>
     [cluster, address, name].map(escapeText);
+  let hasAnswered = false;
   return {
     name: `the table ${table}`,
     isRegistry: true,
     listsAll: true,
     async find(query) {
       const key = keyOf(query);
+      // An outage lets the rows of running nodes expire. A node that has just started, or has just
+      // reached the database again, must find those nodes, so only a repeated lookup trusts expiry.
+      const list = hasAnswered ? sql.sweepAndList : sql.list;
+      hasAnswered = false;
       // Two statements: the list must be read after the entry is committed.
       await postgres.rows(sql.register, [...key, `${query.ttlMs}`], query);
-      const rows = await postgres.rows(sql.list, key.slice(0, 1), query);
+      const rows = await postgres.rows(list, key.slice(0, 1), query);
+      hasAnswered = true;
       return rows.map(({ address }) => unescapeText(String(address)));
     },
     withdraw: async (query) => void (await postgres.rows(sql.withdraw, keyOf(query), query)),
   };
 }
 
-function statementsOf(table: string): Record<"register" | "list" | "withdraw", string> {
+function statementsOf(
+  table: string,
+): Record<"register" | "list" | "sweepAndList" | "withdraw", string> {
   return {
     register:
       `INSERT INTO ${table} (cluster, address, name, expires) ` +
       "VALUES ($1, $2, $3, now() + $4::text::int * interval '1 millisecond') " +
       "ON CONFLICT (cluster, address) DO UPDATE SET name = excluded.name, expires = excluded.expires",
+    list: `SELECT address FROM ${table} WHERE cluster = $1`,
     // Nodes that sweep at once skip each other's rows, so they cannot deadlock.
-    list:
+    sweepAndList:
       `WITH swept AS (DELETE FROM ${table} WHERE (cluster, address) IN (SELECT cluster, address ` +
       `FROM ${table} WHERE cluster = $1 AND expires < now() FOR UPDATE SKIP LOCKED)) ` +
       `SELECT address FROM ${table} WHERE cluster = $1 AND expires >= now()`,
