@@ -26,7 +26,8 @@ const WITNESSES = "cluster = '%' AND map = 'cursor'";
 const NOW_US = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 
 /** A plan that was cached while a table was nearly empty must stay fast when the table grows. */
-const INDEX_SCANS = "SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off";
+const INDEX_SCANS =
+  "SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off";
 
 /** The row `r` as a record. The prefix tells an empty value from a deletion. */
 const RECORD = `concat(r.map, chr(9), coalesce(r.long_key, r.key), chr(9), r.stamp, chr(9), r.writer,
@@ -62,9 +63,9 @@ type Definition = [name: string, parameters: string, variables: string, body: st
 function write(schema: string): Definition {
   const variables = `
   line text; f text[]; answers text[] := ARRAY[now_ms::text];
+  durability text := ${DURABLE_COMMIT};
   new_value bytea; new_expiry bigint; if_stamp bigint; imported bigint; new_stamp bigint;`;
   const body = `
-  PERFORM ${DURABLE_COMMIT};
   FOREACH line IN ARRAY string_to_array(batch, chr(30)) LOOP
     -- map, key, long key, writer, value, time to live, expected stamp, imported stamp
     f := string_to_array(line, chr(9));
@@ -147,7 +148,7 @@ function changes(schema: string): Definition {
       min(concat_ws(chr(9), r.xid, r.map, r.key)) FILTER (WHERE n = max_rows)
     INTO total, records, page_end
     FROM (SELECT *, row_number() OVER (ORDER BY xid, map, key) n FROM (
-      ${page("xid = ANY (ARRAY(SELECT pg_snapshot_xip(seen)))")}
+      SELECT late.* FROM pg_snapshot_xip(seen) open_xid, LATERAL ${page("xid = open_xid AND open_xid >= last_xid")} late
       UNION ALL
       ${page("xid >= greatest(pg_snapshot_xmax(seen), last_xid) AND xid < pg_snapshot_xmax(target)")}
     ) candidates) r;

@@ -52,3 +52,23 @@ test("the record of a standby is not believed", async () => {
     message: expect.stringContaining("expected the primary server, got a standby"),
   });
 });
+
+const missing = Object.assign(new Error("no such table"), { code: NO_TABLE });
+
+test.each([
+  ["Drizzle", { cause: missing }],
+  ["Sequelize", { parent: missing, original: missing }],
+  ["Prisma's engine", { code: "P2010", meta: { code: NO_TABLE } }],
+  [
+    "Prisma's adapter",
+    { code: "P2010", meta: { driverAdapterError: { cause: { originalCode: NO_TABLE } } } },
+  ],
+])("the missing table is created although %s wraps the error", async (_, form) => {
+  let exists = false;
+  const arbiter = postgresArbiter(async (text) => {
+    exists ||= text.startsWith("CREATE");
+    if (!exists) throw Object.assign(new Error("the query has failed"), form);
+    return [{ version: "1", value: "v" }];
+  });
+  expect(await arbiter.read("a")).toEqual({ version: "1", value: "v" });
+});
