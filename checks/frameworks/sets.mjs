@@ -4,6 +4,7 @@
  *     oldest   the oldest version that each adapter claims
  *     common   versions in wide use
  *     newest   the newest version that each adapter claims
+ *     drivers  the drivers and ORMs of docs/postgres.md, for interop/postgres-drivers.test.ts
  *
  * Run it to install all: `node checks/frameworks/sets.mjs`.
  * @module
@@ -80,4 +81,4 @@ export function nodeFor(set) {
   throw new Error(`the set "newest" needs Node 22 or later, and ${node} is missing: run .ci/run`);
 }
 
-if (runsAs(import.meta.url)) for (const set of SETS) await install(set);
+if (runsAs(import.meta.url)) for (const set of [...SETS, "drivers"]) await install(set);

@@ -6,14 +6,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 import { kubernetesArbiter, postgresArbiter } from "hearsay/arbiters";
+import { postgres } from "hearsay/postgres";
 
 const LOCK_TURNS = 8;
 
-const { node: options, store, cluster } = JSON.parse(process.argv[2]);
+const { node: options, store, cluster, setUp } = JSON.parse(process.argv[2]);
 process.on("disconnect", () => process.exit());
 
-const policy = { arbiter: await connect() };
-const node = createNode(options);
+const pool = store.postgres && (await connect());
+const database = setUp === "database" ? postgres(pool) : undefined;
+const policy = database ? undefined : { arbiter: makeArbiter() };
+const node = createNode({ ...options, database, cluster: setUp && "shop" });
 node.on("trouble", ({ error }) => process.send({ trouble: error.message }));
 await node.start();
 await node.ready();
@@ -30,10 +33,12 @@ for (;;) {
 }
 
 async function connect() {
-  if (store.postgres === undefined) return kubernetesArbiter({ ...store.kubernetes, cluster });
   const { Pool } = await import("pg");
-  const pool = new Pool({ ...store.postgres, max: 2 });
-  pool.on("error", () => {});
+  return new Pool({ ...store.postgres, max: 2 }).on("error", () => {});
+}
+
+function makeArbiter() {
+  if (pool === undefined) return kubernetesArbiter({ ...store.kubernetes, cluster });
   return postgresArbiter(pool, { cluster });
 }
 

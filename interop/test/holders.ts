@@ -40,14 +40,23 @@ export class Holders {
   }
 
   /** Starts a node, which joins the node `seed`, or founds a cluster. */
-  async start(name: string, seed?: string): Promise<void> {
+  start(name: string, seed?: string): Promise<void> {
+    return this.#start(name, seed, { cluster: this.#cluster });
+  }
+
+  /** Starts a lone node of a named cluster, with `postgresArbiter(pool)` or with `postgres(pool)`. */
+  startInRollout(name: string, setUp: "arbiter" | "database"): Promise<void> {
+    return this.#start(name, undefined, { setUp });
+  }
+
+  async #start(name: string, seed: string | undefined, settings: object): Promise<void> {
     const node = {
       name,
       bind: "127.0.0.1:0",
       seeds: seed === undefined ? [] : [this.#addresses.get(seed)],
       membership: { probeIntervalMs: PROBE_INTERVAL_MS, probeTimeoutMs: PROBE_INTERVAL_MS / 2 },
     };
-    const argument = JSON.stringify({ node, store: this.#store, cluster: this.#cluster });
+    const argument = JSON.stringify({ node, store: this.#store, ...settings });
     const child = fork(new URL("./holder.mjs", import.meta.url), [argument], { execArgv: [] });
     this.#children.set(name, child);
     child.on("message", (report: Report) => this.#note(name, report));

@@ -1,0 +1,306 @@
+/** `postgres(pool)` on one real PostgreSQL. `postgres-failover.test.ts` has the tests with several servers. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { postgresArbiter } from "hearsay/arbiters";
+import { databaseConformance } from "hearsay/conformance";
+import { postgresDiscovery } from "hearsay/discovery";
+import { postgres, postgresSchema } from "hearsay/postgres";
+import type { Pool, PoolConfig } from "pg";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { claim, follow, keysOf, put } from "./test/database-calls.ts";
+import { Holders } from "./test/holders.ts";
+import { violations } from "./test/overlaps.ts";
+import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
+import { PostgresServer } from "./test/postgres-server.mjs";
+
+const failure = (words: string): object => ({
+  code: "ERR_DATABASE",
+  mayHaveRun: false,
+  message: expect.stringContaining(words),
+});
+
+const registration = (address: string) => {
+  const { signal } = new AbortController();
+  return { name: address, address, cluster: "shop", ttlMs: 3_600_000, signal };
+};
+
+const stored = (path: string): string =>
+  readFileSync(new URL(`../checks/promises/${path}`, import.meta.url), "utf8");
+
+describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
+  let server: PostgresServer;
+  let bouncer: PgBouncer;
+  let admin: Pool;
+  const connect = (cluster = "shop") => postgres(admin).connect(cluster);
+  const column = async (text: string): Promise<unknown[]> =>
+    (await admin.query({ text, rowMode: "array" })).rows.flat();
+
+  beforeAll(async () => {
+    server = await PostgresServer.create();
+    bouncer = await PgBouncer.create(server);
+    admin = server.pool();
+  });
+  beforeEach(() =>
+    admin.query("DROP SCHEMA IF EXISTS hearsay, public CASCADE; CREATE SCHEMA public"),
+  );
+  afterAll(() => Promise.all([bouncer?.remove(), server?.remove()]));
+
+  async function backUp(...flags: string[]): Promise<() => Promise<unknown>> {
+    const url = `postgres://postgres@127.0.0.1:${server.connection.port}/postgres`;
+    const input = execFileSync("pg_dump", ["--format=custom", url]);
+    return async () => execFileSync("pg_restore", [...flags, "--dbname", url], { input });
+  }
+
+  async function holdCommit(write: (database: ReturnType<typeof postgres>) => Promise<unknown>) {
+    const client = await admin.connect();
+    await client.query("BEGIN");
+    await write(postgres(client));
+    return () => client.query("COMMIT").finally(() => client.release());
+  }
+
+  describe.each<[string, () => PoolConfig]>([
+    ["behind PgBouncer", () => bouncer.connection],
+    ["serializable", () => ({ options: "-c default_transaction_isolation=serializable" })],
+  ])("%s", (_, options) => {
+    let pool: Pool;
+    beforeAll(() => void (pool = server.pool(options())));
+    const cases = databaseConformance({
+      make: () => {
+        let current = pool;
+        return {
+          connect: () => postgres((text, values) => current.query(text, values)),
+          fail: () => void (current = server.pool({ database: "missing" })),
+          holdCommit,
+          backup: () => backUp("--clean"),
+        };
+      },
+    });
+    test.each(cases)("$name", ({ run }) => run());
+  });
+
+  describe("the schema", () => {
+    test("ten nodes that start at once all succeed, and create tables only in their schema", async () => {
+      const claims = await Promise.all(
+        Array.from({ length: 10 }, (_, i) => claim(connect(), `${i}`)),
+      );
+      expect(claims.filter(Boolean)).toHaveLength(1);
+      const schemas = "SELECT DISTINCT schemaname FROM pg_stat_user_tables";
+      expect(await column(schemas)).toEqual(["hearsay"]);
+    });
+
+    test("a role without privileges learns what to run, and then works", async () => {
+      await admin.query('CREATE ROLE "my app" LOGIN; GRANT USAGE ON SCHEMA public TO "my app"');
+      const options = { schema: "Own-1" };
+      const services = postgres(server.pool({ user: "my app" }), options).connect("shop");
+      await expect(claim(services, "a")).rejects.toMatchObject(failure("postgresSchema({ role })"));
+      await admin.query(postgresSchema(options));
+      await expect(claim(services, "a")).rejects.toMatchObject(failure("postgresSchema({ role })"));
+      await admin.query(postgresSchema({ ...options, role: "my app" }));
+      const changes = await follow(services);
+      await services.rows.write([put("a")]);
+      await services.rows.cleanUp(0);
+      expect([await claim(services, "a"), (await changes()).keys]).toEqual([true, ["a"]]);
+      expect(await services.arbiter.swap("a", undefined, "1")).toBeDefined();
+      expect(await services.discovery.find(registration("a:1"))).toEqual(["a:1"]);
+      await admin.query('DROP SCHEMA "Own-1" CASCADE');
+    });
+
+    test("an older version is migrated with its rows, and that is no restore", async () => {
+      const changes = await follow(connect());
+      await connect().rows.write([put("a")]);
+      await admin.query("UPDATE hearsay.migrations SET version = 0; DROP TABLE hearsay.ticks");
+      expect(await changes()).toEqual({ keys: ["a"], isRestored: false });
+      expect(await column("SELECT max(version) FROM hearsay.migrations")).toEqual([1]);
+      expect(await column("SELECT count(*)::int FROM hearsay.ticks")).toEqual([0]);
+    });
+
+    test("a newer version is neither used nor changed", async () => {
+      await connect().rows.write([put("a")]);
+      await admin.query("INSERT INTO hearsay.migrations VALUES (1000)");
+      const refusal = failure("upgrade this node");
+      await expect(connect().rows.write([put("b")])).rejects.toMatchObject(refusal);
+      await expect(keysOf(connect())).rejects.toMatchObject(refusal);
+      await expect(claim(connect(), "a")).rejects.toMatchObject(refusal);
+      await expect(admin.query(postgresSchema())).rejects.toThrow("newer than version");
+      expect(await column("SELECT key FROM hearsay.rows")).toEqual(["a"]);
+    });
+
+    test("the stored sample of version 1 opens", async () => {
+      await admin.query(stored("schemas/postgres-1.sql"));
+      const services = connect("naïve 鍵");
+      const { items } = await services.rows.load("m", undefined, 10);
+      expect(items.map(({ key, value, stamp }) => [key, value && [...value], stamp])).toEqual([
+        ["long ".repeat(200), [], 3],
+        ["a\0\uD800", [0, 255], 1],
+        ["deleted", undefined, 2],
+      ]);
+      expect((await services.rows.read(items)).items).toEqual(items);
+      expect([await claim(services, "new"), await claim(services, "old")]).toEqual([false, true]);
+      expect(await services.arbiter.read("job")).toMatchObject({ value: "1" });
+    });
+
+    test("views that a migration tool has dropped return with their records", async () => {
+      const { arbiter } = connect();
+      const version = await arbiter.swap("job", undefined, "1");
+      await admin.query("DROP VIEW hearsay_arbiter, hearsay_nodes");
+      expect(await arbiter.read("job")).toEqual({ version, value: "1" });
+    });
+  });
+
+  describe("a rollout from postgresArbiter(pool)", () => {
+    test.each(["old", "new"])(
+      "shares records and nodes if the %s node comes first",
+      async (first) => {
+        const old = { arbiter: postgresArbiter(admin), discovery: postgresDiscovery(admin) };
+        const [a, b] = first === "old" ? [old, connect()] : [connect(), old];
+        await a.discovery.find(registration("a:1"));
+        expect((await b.discovery.find(registration("b:1"))).toSorted()).toEqual(["a:1", "b:1"]);
+        const created = await a.arbiter.swap("job", undefined, "1");
+        expect(await b.arbiter.swap("job", undefined, "2")).toBeUndefined();
+        const version = await b.arbiter.swap("job", created, "2");
+        expect(await a.arbiter.swap("job", created, "3")).toBeUndefined();
+        expect(await a.arbiter.read("job")).toEqual({ version, value: "2" });
+      },
+    );
+
+    test("continues from the tables of 0.3, with the arbiter's own cluster", async () => {
+      const { dump } = JSON.parse(stored("baselines/0.3/stored/postgres.json")) as {
+        dump: string[];
+      };
+      await admin.query(dump.join("\n"));
+      const cluster = "naïve 鍵";
+      const record = await postgresArbiter(admin, { cluster }).read("hearsay.locks");
+      expect(record).toBeDefined();
+      const renamed = postgres(admin, { arbiter: { cluster } }).connect("another");
+      await renamed.rows.write([put("a")]);
+      expect(await renamed.arbiter.read("hearsay.locks")).toEqual(record);
+      expect(await connect(cluster).arbiter.read("hearsay.locks")).toEqual(record);
+      expect(await column("SELECT to_regclass('hearsay.arbiter')")).toEqual([null]);
+    });
+
+    test("clusters that create a record at once each get their own", async () => {
+      const clusters = [undefined, "a", "b", "%"];
+      const arbiters = clusters.map((cluster) => postgres(admin).connect(cluster).arbiter);
+      const created = await Promise.all(arbiters.map((it) => it.swap("job", undefined, "")));
+      await Promise.all(arbiters.map((it, i) => it.swap("job", created[i], `${i}`)));
+      const records = await Promise.all(arbiters.map((it) => it.read("job")));
+      expect(records.map((record) => record?.value)).toEqual(["0", "1", "2", "3"]);
+    });
+
+    test("never has two leaders, through a rollback too, although the nodes never meet", async () => {
+      const holders = new Holders({ postgres: server.connection });
+      try {
+        await holders.startInRollout("old", "arbiter");
+        await holders.held("job", "old");
+        for (const [name, before, setUp] of [
+          ["new", "old", "database"],
+          ["rolled back", "new", "arbiter"],
+        ] as const) {
+          await holders.startInRollout(name, setUp);
+          const since = holders.runs.length;
+          await holders.until(`${before} has kept working`, () => holders.runs.length > since + 12);
+          holders.signal(before, "SIGKILL");
+          await holders.held("job", name);
+          await holders.held("lock", name);
+        }
+        expect(violations(holders.runs)).toEqual([]);
+      } finally {
+        holders.end();
+      }
+    });
+  });
+
+  test("keys that are too long for an index are written, read and paged", async () => {
+    const units = Array.from({ length: 2000 }, (_, i) => 0x4e00 + ((i * 7919) % 20_000));
+    const long = String.fromCharCode(...units);
+    const keys = ["", "a", `${long}1`, `${long}2`];
+    const services = connect();
+    const changes = await follow(services);
+    await services.rows.write(keys.map((key) => put(key)));
+    const loaded: string[] = [];
+    for (const _ of [...keys, "behind the last"]) {
+      const { items } = await services.rows.load("m", loaded.at(-1), 1);
+      loaded.push(...items.map(({ key }) => key));
+    }
+    expect(loaded.toSorted()).toEqual(keys);
+    expect((await changes(1)).keys.toSorted()).toEqual(keys);
+    expect(await services.claimTick({ ring: long, key: long, claimant: "a", keepMs: 1 })).toBe(
+      true,
+    );
+  });
+
+  test("no call reads the whole table, despite a long transaction and plans for an empty table", async () => {
+    const single = server.pool({ max: 1 });
+    const services = postgres(single).connect("shop");
+    const changes = await follow(services);
+    await admin.query("ANALYZE hearsay.rows");
+    const everyCall = async (): Promise<void> => {
+      const { items } = await services.rows.write([put("a"), put("b", { ifStamp: 0 })]);
+      await services.rows.write([put("a", { ifStamp: items[0]?.row?.stamp })]);
+      await services.rows.read([put("a"), put("b")]);
+      await services.rows.load("m", "a", 2);
+      await services.rows.cleanUp(3_600_000);
+      await changes();
+    };
+    // After five executions, PostgreSQL may keep a generic plan.
+    for (let i = 0; i < 7; i++) await everyCall();
+    const commit = await holdCommit((database) =>
+      database.connect("shop").rows.write([put("late")]),
+    );
+    for (let batch = 0; batch < 40; batch++) {
+      await services.rows.write(
+        Array.from({ length: 50 }, (_, i) => put(`key ${batch} ${i}`, { ttlMs: 1e9 })),
+      );
+    }
+    const examined = async (): Promise<number> => {
+      const { rows } = await single.query(
+        "SELECT sum(pg_stat_get_xact_tuples_returned(oid))::int FROM pg_class WHERE relname LIKE 'rows%'",
+      );
+      return rows[0].sum;
+    };
+    const costOf = async (calls: () => Promise<void>): Promise<number> => {
+      await single.query("BEGIN");
+      const before = await examined();
+      await calls();
+      const count = (await examined()) - before;
+      await single.query("COMMIT");
+      return count;
+    };
+    const ofBacklog = await costOf(async () =>
+      expect((await changes(100)).keys).toHaveLength(2000),
+    );
+    const ofCalls = await costOf(everyCall);
+    await commit();
+    expect(ofBacklog).toBeGreaterThan(2000);
+    expect(ofBacklog).toBeLessThan(6000);
+    expect(ofCalls).toBeLessThan(200);
+    expect((await changes()).keys).toContain("late");
+  });
+
+  test("an idle poll writes nothing", async () => {
+    const changes = await follow(connect());
+    for (let i = 0; i < 5; i++) {
+      await connect("another").rows.write([put("a")]);
+      await changes();
+    }
+    expect(await column("SELECT count(*)::int FROM hearsay.rows")).toEqual([2]);
+  });
+
+  test.each<[string, boolean, () => Promise<unknown>]>([
+    ["a dump with all rows is restored", true, async () => (await backUp("--clean"))()],
+    ["the schema is dropped", true, () => admin.query("DROP SCHEMA hearsay CASCADE")],
+    ["the table is dropped", true, () => admin.query("DROP TABLE hearsay.rows")],
+    ["the table is truncated", true, () => admin.query("TRUNCATE hearsay.rows")],
+    ["the table is rewritten", false, () => admin.query("VACUUM (FULL, FREEZE) hearsay.rows")],
+    ["the server crashes", false, () => server.process.kill().then(() => server.process.start())],
+  ])("when %s, isRestored is %s", async (_, isRestored, event) => {
+    const services = postgres(server.pool({ maxUses: 1 })).connect("shop");
+    const changes = await follow(services);
+    await services.rows.write([put("before")]);
+    await changes();
+    await event();
+    expect(await changes()).toEqual({ keys: [], isRestored });
+    await services.rows.write([put("after")]);
+    expect(await changes()).toEqual({ keys: ["after"], isRestored: false });
+  });
+});

@@ -1,0 +1,60 @@
+/** The lines of docs/postgres.md, each with its real driver, behind PgBouncer and without it. */
+import { execFile } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { postgresSchema } from "hearsay/postgres";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { makeProject } from "../checks/frameworks/sets.mjs";
+import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
+import { PostgresServer } from "./test/postgres-server.mjs";
+
+const DRIVERS = ["pg", "postgres.js", "Kysely", "Drizzle", "Knex", "Sequelize", "Prisma"];
+
+const page = readFileSync(new URL("../docs/postgres.md", import.meta.url), "utf8");
+
+/** The generated client needs no engine, but Prisma's command downloads each one that it is not given. */
+const OFFLINE = {
+  CHECKPOINT_DISABLE: "1",
+  PRISMA_QUERY_ENGINE_LIBRARY: "/bin/false",
+  PRISMA_SCHEMA_ENGINE_BINARY: "/bin/false",
+};
+
+test("the manual shows the grants that postgresSchema prints", () => {
+  expect(postgresSchema({ role: "my_app" })).toContain(/```sql\n(.*?)```/su.exec(page)?.[1]);
+});
+
+describe.skipIf(lacksPgBouncer())("drivers", () => {
+  let server: PostgresServer;
+  let bouncer: PgBouncer;
+  let project: string;
+  const node = (...flags: string[]) =>
+    promisify(execFile)(process.execPath, flags, {
+      cwd: project,
+      env: { ...process.env, ...OFFLINE },
+    });
+
+  beforeAll(async () => {
+    project = await makeProject("drivers", fileURLToPath(new URL("test/drivers", import.meta.url)));
+    await node(join(project, "../node_modules/prisma/build/index.js"), "generate");
+    server = await PostgresServer.create();
+    bouncer = await PgBouncer.create(server);
+  });
+  afterAll(async () => {
+    await Promise.all([bouncer?.remove(), server?.remove()]);
+    if (project !== undefined) rmSync(project, { recursive: true, force: true });
+  });
+
+  test.each(DRIVERS)("%s works with its documented line", async (driver) => {
+    const row = page.split("\n").find((each) => each.startsWith(`| ${driver} `));
+    const database = `driver_${DRIVERS.indexOf(driver)}`;
+    await server.query(`CREATE DATABASE ${database}`);
+    const [directUrl, bouncerUrl] = [server, bouncer].map(
+      ({ connection }) => `postgres://postgres@127.0.0.1:${connection.port}/${database}`,
+    );
+    const settings = { driver, line: row?.split("`")[1], directUrl, bouncerUrl };
+    const { stdout } = await node("program.mjs", JSON.stringify(settings));
+    expect(stdout).toContain("all checks have passed");
+  });
+});
