@@ -88,5 +88,7 @@ function placeholderOf({ ring }: RingStep): string | undefined {
     ceiling: Math.max(leader?.ceiling ?? 0, ring.ledger?.lastToken ?? 0),
     // Without `memoryMs`, because later ticks may have vanished with the record.
     memory: { ...leader?.memory, memoryMs: undefined },
+    // This node has only failed to read. Nothing shows that a node without the database has used the ring.
+    ...(ring.claimsRows && leader === undefined && { sharedAt: 0 }),
   });
 }
