@@ -10,7 +10,7 @@ import { bundleProgram } from "./program.mjs";
 /**
  * Modules that packages load but a command does not need, with their replacements. pino writes its
  * log through the agent, without a thread or a file of its own, and commander starts no programs.
- * This avoids a dozen of Node's own modules.
+ * pg needs neither its native binding nor Cloudflare's sockets. This avoids a dozen of Node's own modules.
  * @type {Readonly<Record<string, Readonly<Record<string, string>>>>}
  */
 const UNUSED = {
@@ -20,6 +20,7 @@ const UNUSED = {
     "sonic-boom": "module.exports = class {}",
     worker_threads: "exports.isMainThread = true",
   },
+  pg: { "pg-native": "module.exports = undefined", "pg-cloudflare": "" },
   commander: { "node:child_process": "" },
 };
 const PREFIX = "\0unused:";

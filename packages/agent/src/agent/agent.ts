@@ -31,6 +31,8 @@ import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
 import { readCredentials } from "./credentials.ts";
+import { openDatabase, openDurableMaps } from "./database.ts";
+import type { AgentDatabase } from "./database.ts";
 import { nodeOptions } from "./node-options.ts";
 import { EventLog } from "./event-log.ts";
 import { createLogger } from "./logs.ts";
@@ -106,7 +108,9 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const takeover = new Takeover(settings, logger);
   const recordingFile = openRecording(settings, logger);
   let node: HearsayNode;
+  let postgres: AgentDatabase | undefined;
   try {
+    postgres = await openDatabase(credentials, settings, logger);
     const recording =
       recordingFile === undefined ? {} : { recording: recordingOptions(settings, recordingFile) };
     const transport = await demoTransport(placed, env);
@@ -114,8 +118,10 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       ...nodeOptions(placed, credentials, file, takeover.tags),
       ...recording,
       ...transport,
+      database: postgres?.database,
     };
     node = createNode({ ...options, logger, closeOnSignals: false, externalWork: true });
+    openDurableMaps(node, settings);
   } catch (error) {
     recordingFile?.close();
     throw optionMessage(error, { flags, env, file }) ?? error;
@@ -147,6 +153,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     eventLog.follow(node);
   }
   if (keys.length > 0) confirmKeys(node, agentKeys, settings, logger);
+  const hasDiscovery =
+    settings.discovery !== undefined || (node.hasDatabase && settings.join.length === 0);
   const api = createApi(node, {
     onLeft: () => signals.end("left"),
     keys: agentKeys,
@@ -155,7 +163,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     logger,
     access: accessOf(settings, token),
     readyMembers: settings.readyMembers,
-    whyNotReady: settings.discovery === undefined ? undefined : readinessOf(node),
+    whyNotReady: hasDiscovery ? readinessOf(node) : undefined,
     routes: [
       ...pageRoutes(),
       ...mapBrowserRoutes(node),
@@ -215,6 +223,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     eventHandlers.close();
     takeover.close(hasLeft);
     await node.stop();
+    postgres?.close();
     memberLog.close();
     eventLog.close();
     recordingFile?.close();

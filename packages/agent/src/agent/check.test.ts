@@ -130,3 +130,37 @@ it.each([
   expect(stderr).toContain(message);
   expect(stdout.includes("would start")).toBe(expected === 0);
 });
+
+const DATABASE = "postgres://me:hunter2@127.0.0.1:1/shop";
+
+it("accepts a database from a flag, a variable, a file and the configuration", async () => {
+  writeFileSync(join(folder, "url"), `${DATABASE}\n`, { mode: 0o600 });
+  const line = "--bind 127.0.0.1:0 --durable-map flags";
+  for (const { status, stdout, stderr } of [
+    await check(`${line} --database ${DATABASE}`),
+    await check(line, undefined, { HEARSAY_DATABASE: DATABASE }),
+    await check(`${line} --database-file DIR/url`),
+    await check(`${line} --config DIR/a.json`, { database: DATABASE }),
+  ]) {
+    expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+    expect(stdout).toContain("Database:\n  PostgreSQL");
+    expect(stdout).not.toContain("hunter2");
+  }
+});
+
+it.each([
+  ["--database mysql://me:hunter2@db", "expected a URL such as postgres://"],
+  ["--database postgres://me:12/hunter2@db", "percent-encoded"],
+  ["--database postgres://me:hunter2@db:port/shop", "expected a URL such as postgres://"],
+  [`--database ${DATABASE}?sslrootcert=DIR/missing`, "missing: ENOENT"],
+  [`--database-file ${DATABASE}`, "got a URL"],
+  ["--database-file DIR/a.json", "expected a URL such as postgres://"],
+  [`--database ${DATABASE}`, "HEARSAY_SECRET"],
+  [`--database ${DATABASE} --database-schema a'b`, "--database-schema: expected"],
+  ["--durable-map flags", "a database beside it"],
+])("refuses %s without showing the password", async (line, words) => {
+  const { status, stdout, stderr } = await check(line, { database: DATABASE });
+  expect({ status, stdout }).toEqual({ status: 2, stdout: "" });
+  expect(stderr).toContain(words);
+  expect(stderr).not.toContain("hunter2");
+});

@@ -25,6 +25,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { previewKeys } from "../secrets/key-source.ts";
 import { parseEventHandler } from "../serf/event-handlers.ts";
 import { readCredentials } from "./credentials.ts";
+import { openDatabase, openDurableMaps } from "./database.ts";
 import { nodeOptions } from "./node-options.ts";
 import { checkPorts, plannedPorts, portRemarks } from "./planned-ports.ts";
 import type { PlannedPort } from "./planned-ports.ts";
@@ -33,6 +34,8 @@ import { Takeover } from "./takeover.ts";
 
 /** Stands for the address of a host name. It is reserved for documentation, and nothing is sent to it. */
 const ANY_ADDRESS = "192.0.2.1";
+
+const DATABASE_LINE = "PostgreSQL; the URL is well-formed, and this check does not connect to it";
 
 /**
  * @returns the exit status
@@ -52,7 +55,13 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   });
   try {
     // A node checks all its options when it is made, and opens nothing until it starts.
-    await createNode(nodeOptions(placed, credentials, file, tags)).stop();
+    const { database } = (await openDatabase(credentials, settings, { debug: note })) ?? {};
+    const node = createNode({ ...nodeOptions(placed, credentials, file, tags), database });
+    try {
+      openDurableMaps(node, settings);
+    } finally {
+      await node.stop();
+    }
   } catch (error) {
     throw optionMessage(error, sources) ?? error;
   }
@@ -63,6 +72,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   const differences = [...(file?.notices ?? []), ...serfDifferences(settings, file, credentials)];
   const lines = [
     ...section("Ports", portLines(ports)),
+    ...section("Database", credentials.databaseUrl === undefined ? [] : [DATABASE_LINE]),
     ...section("Warnings", warnings),
     ...section("Differences from serf agent", differences),
     `The agent ${settings.name} would start, if its ports are free and its host names resolve.`,

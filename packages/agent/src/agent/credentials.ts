@@ -11,6 +11,7 @@ import type { Environment } from "@hearsay/terminal";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
 import { variableWarnings } from "../configuration/variable-warnings.ts";
 import { exposure } from "../files/small-file.ts";
+import { readDatabaseUrl } from "../secrets/database-url.ts";
 import { readKeys } from "../secrets/key-source.ts";
 import type { KeySettings, KeySource } from "../secrets/key-source.ts";
 import { readSecret } from "../secrets/secret.ts";
@@ -20,6 +21,7 @@ import { bearerOf, readOwnToken } from "../secrets/token.ts";
 export interface Credentials {
   readonly keys: readonly string[];
   readonly secret: SecretSource["secret"];
+  readonly databaseUrl: string | undefined;
   /** Of the HTTP API. */
   readonly token: string | undefined;
   /** Whether traffic between members is encrypted, as the end of a sentence. */
@@ -47,6 +49,7 @@ export function readCredentials(
 ): Credentials {
   const { keys, warnings: ofKeys } = keysOf(settings);
   const { secret, warnings: ofSecret } = readSecret(settings);
+  const { url: databaseUrl, warnings: ofDatabase } = readDatabaseUrl(settings);
   const { token: own, warnings: ofToken } = readOwnToken(settings);
   const token = own ?? (settings.rpcAuth === undefined ? undefined : bearerOf(settings.rpcAuth));
   const exposed = file?.exposedSecrets ?? [];
@@ -57,10 +60,11 @@ export function readCredentials(
     ...unprotectedPortWarnings(portsOf(settings, hasKey, token !== undefined)),
     ...ofKeys,
     ...ofSecret,
+    ...ofDatabase,
     ...ofToken,
     ...ofFile,
   ];
-  return { keys, secret, token, encryption: encryptionOf(settings, hasKey), warnings };
+  return { keys, secret, databaseUrl, token, encryption: encryptionOf(settings, hasKey), warnings };
 }
 
 function encryptionOf(settings: AgentSettings, hasKey: boolean): string {

@@ -42,6 +42,7 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   handle: loadRequests,
   presence: async () => (await import("./presence.ts")).addPresence,
   keys: async () => (await import("./keys.ts")).addKeys,
+  database: async () => (await import("./database.ts")).addDatabase,
   doctor: async () => (await import("./doctor.ts")).addDoctor,
   decode: async () => (await import("./decode.ts")).addDecode,
   keygen: async () => (await import("./keygen.ts")).addKeygen,

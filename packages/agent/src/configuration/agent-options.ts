@@ -66,6 +66,26 @@ export const AGENT_OPTIONS = [
       "find the members, for as long as the agent runs: auto, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
   },
   {
+    key: "database",
+    flags: "--database <url>",
+    variable: "HEARSAY_DATABASE",
+    description:
+      "PostgreSQL, as postgres://user:password@host/name: finds the members, and decides jobs, locks and ticks. Prefer the variable or a file",
+    secret: true,
+  },
+  {
+    key: "databaseFile",
+    flags: "--database-file <file>",
+    variable: "HEARSAY_DATABASE_FILE",
+    description: "read the URL of the database from this file",
+  },
+  {
+    key: "databaseSchema",
+    flags: "--database-schema <name>",
+    variable: "HEARSAY_DATABASE_SCHEMA",
+    description: "the schema of the tables; the same on every node (default: hearsay)",
+  },
+  {
     key: "tag",
     flags: "--tag <key=value>",
     variable: "HEARSAY_TAG",
@@ -99,7 +119,7 @@ export const AGENT_OPTIONS = [
     flags: "--secret <text>",
     variable: "HEARSAY_SECRET",
     description:
-      "a long text in place of keys, as programs have it; new,old while it changes; false for none with --discovery. Prefer the variable",
+      "a long text in place of keys, as programs have it; new,old while it changes; false for none with --discovery or --database. Prefer the variable",
     secret: true,
   },
   {
@@ -344,6 +364,14 @@ export const AGENT_OPTIONS = [
     flags: "--snapshot-every <seconds>",
     variable: "HEARSAY_SNAPSHOT_EVERY",
     description: "time between two snapshots of a map that changes, 1 to 3600 (default: 5)",
+  },
+  {
+    key: "durableMap",
+    flags: "--durable-map <name>",
+    variable: "HEARSAY_DURABLE_MAP",
+    description:
+      "keep this map in the database: writes are answered after their commit; repeatable",
+    list: true,
   },
   {
     key: "mapPolicy",

@@ -10,6 +10,7 @@ import { areSerfs } from "hearsay/membership";
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { TextReader } from "../files/structured-text.ts";
+import { DATABASE_URL_RULE, isDatabaseUrl } from "../secrets/database-url.ts";
 import { isToken, TOKEN_RULE } from "../secrets/token.ts";
 import { API_ADDRESS, DEFAULT_API } from "./api-rules.ts";
 import { isLoopback } from "./host-port.ts";
@@ -98,6 +99,9 @@ const AGENT_FIELDS = {
   advertise: atMostOne(ANY_TEXT),
   join: several(SEED),
   discovery: atMostOne(ANY_TEXT),
+  database: atMostOne(textThat(DATABASE_URL_RULE, isDatabaseUrl)),
+  databaseFile: atMostOne(ANY_TEXT),
+  databaseSchema: atMostOne(ANY_TEXT),
   tag: tags,
   tagsFile: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   preset: one(choice(PRESETS), "lan"),
@@ -142,6 +146,7 @@ const AGENT_FIELDS = {
   recordPayloads: off,
   snapshots: atMostOne(textThat("the path of a directory", NOT_EMPTY)),
   snapshotEvery: atMostOne(wholeNumber(SNAPSHOT_SECONDS)),
+  durableMap: several(ANY_TEXT),
   mapPolicy: atMostOne(POLICY),
   logLevel: one(choice(LOG_LEVELS), "info"),
   readyJson: off,
@@ -172,6 +177,7 @@ export function agentSettings(
 
 const LOOPBACK_RULE =
   "a loopback address such as 127.0.0.1:7980, or a token beside it, by --http-token-file or HEARSAY_HTTP_TOKEN";
+const DATABASE_RULE = "a database beside it, by --database or --database-file";
 const KEYS_RULE = "keys beside it, by --encrypt, --encrypt-file or --keyring";
 
 /** What only members of a cluster of Serf can do. */
@@ -218,6 +224,11 @@ function unmetRequirementOf(
   }
   if (settings.snapshotEvery !== undefined && settings.snapshots === undefined) {
     return { key: "snapshotEvery", rule: "a directory beside it, by --snapshots" };
+  }
+  if ((settings.database ?? settings.databaseFile) === undefined) {
+    if (settings.databaseSchema !== undefined)
+      return { key: "databaseSchema", rule: DATABASE_RULE };
+    if (settings.durableMap.length > 0) return { key: "durableMap", rule: DATABASE_RULE };
   }
   if (encrypt.length > 0 || encryptFile !== undefined || keyring !== undefined) return undefined;
   const lonely = (["verifyIncoming", "verifyOutgoing"] as const).find((key) => {
@@ -290,6 +301,7 @@ export function agentConfig(
 const OWN_KEYS: Readonly<Record<string, string>> = {
   seeds: "join",
   tags: "tag",
+  schema: "databaseSchema",
   encryption: "encrypt",
   compression: "compress",
   packetBytes: "maxPacketBytes",

@@ -14,6 +14,7 @@ describe("settings of an agent", () => {
     expect(rest).toEqual({
       bind: { host: "0.0.0.0", port: 7946 },
       join: [],
+      durableMap: [],
       tag: {},
       preset: "lan",
       encrypt: [],
@@ -87,6 +88,8 @@ describe("settings of an agent", () => {
       recordPayloads: true,
       logLevel: "silent",
       readyJson: true,
+      database: "postgres://db/shop",
+      durableMap: ["flags"],
     };
     expect(agentSettings(flags, {})).toEqual({
       ...flags,

@@ -15,7 +15,7 @@ const KNOWN: readonly string[] = AGENT_OPTIONS.map(({ variable }) =>
 );
 
 /** Those that have a key, or name a file with one. */
-const OF_KEYS = /KEY|SECRET|TOKEN|ENCRYPT|AUTH|PASSW/u;
+const OF_KEYS = /KEY|SECRET|TOKEN|ENCRYPT|AUTH|PASSW|DATABASE/u;
 
 /** Kubernetes makes these for each service, also for one that is called hearsay. */
 const SERVICE_NAME = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/u;
@@ -58,6 +58,7 @@ function isSameOnWindows(name: string, rest: string): boolean {
 function meantBy(rest: string): string | undefined {
   if (/^(?:ENCRYPT(?:ION)?_|GOSSIP_)?KEYS?$/u.test(rest)) return "ENCRYPT";
   if (/^(?:ENCRYPT(?:ION)?_)?KEYS?_FILE$/u.test(rest)) return "ENCRYPT_FILE";
+  if (rest === "DATABASE_URL") return "DATABASE";
   return nearestName(rest, KNOWN);
 }
 

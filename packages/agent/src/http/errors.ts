@@ -10,7 +10,12 @@ export const errorSchema = z.object({
   error: z.object({
     code: z.string(),
     message: z.string(),
-    mayHaveRun: z.boolean().optional().describe("of a request: whether its handler may have run"),
+    mayHaveRun: z
+      .boolean()
+      .optional()
+      .describe(
+        "whether the handler of a request may have run, or a durable write may have committed",
+      ),
   }),
 });
 
@@ -112,6 +117,7 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_NO_OWNER: 503,
   ERR_UNANSWERED: 502,
   ERR_STATE: 503,
+  ERR_DATABASE: 503,
 };
 
 /** A request that breaks a rule of the API. */
@@ -136,7 +142,9 @@ export function errorAnswer(error: unknown): { status: Status; body: ErrorJson }
     return { status: statusOf(code), body: { error: { code, message, mayHaveRun } } };
   }
   if (error instanceof ApiError || isHearsayError(error)) {
-    return { status: statusOf(error.code), body: errorJson(error.code, error.message) };
+    const { code, message, mayHaveRun } = error as typeof error & { mayHaveRun?: boolean };
+    const body = { error: { code, message, ...(mayHaveRun !== undefined && { mayHaveRun }) } };
+    return { status: statusOf(code), body };
   }
   const message = "the agent has made a mistake; its log says which";
   return { status: 500, body: errorJson("ERR_INTERNAL", message) };

@@ -92,11 +92,15 @@ export class HeldRings {
     const asked = ringOptionsOf(query);
     const open = this.#node.openRings.find(name)?.options.policy ?? "all";
     if (open !== "all" && Object.keys(asked).length === 0) return this.hold(name, {});
-    return this.hold(name, { policy: open === "all" ? "majority" : open, ...asked }, isForLocks);
+    return this.hold(
+      name,
+      { policy: open === "all" ? this.#exclusivePolicy(name) : open, ...asked },
+      isForLocks,
+    );
   }
 
   /**
-   * Opens a ring for `once`, until `close`: its members remember the keys. An open ring keeps its options, and a new one gets `majority`.
+   * Opens a ring for `once`, until `close`: its members remember the keys. An open ring keeps its options, and a new one gets the database or `majority`.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   openForOnce(name: string, query: RingQuery): Ring {
@@ -104,7 +108,7 @@ export class HeldRings {
     const { openRings } = this.#node;
     const asked = ringOptionsOf(query);
     const isOpen = openRings.find(name) !== undefined;
-    return openRings.open(name, isOpen ? asked : { policy: "majority", ...asked });
+    return openRings.open(name, isOpen ? asked : { policy: this.#exclusivePolicy(name), ...asked });
   }
 
   /** @throws ApiError `ERR_NOT_FOUND`, `ERR_IN_USE` */
@@ -116,5 +120,10 @@ export class HeldRings {
       throw new ApiError("ERR_IN_USE", `a client holds ring ${shown}; end that client first`);
     }
     ring.close();
+  }
+
+  #exclusivePolicy(name: string): RingPolicy {
+    const policy = this.#node.openRings.defaultPolicy(name);
+    return policy === "all" ? "majority" : policy;
   }
 }

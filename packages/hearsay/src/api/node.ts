@@ -826,7 +826,10 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /** @internal The agent opens rings for as long as its clients are connected. */
-  get openRings(): Pick<Rings, "open" | "find" | "followed" | "lend" | "takeBack"> {
+  get openRings(): Pick<
+    Rings,
+    "open" | "defaultPolicy" | "find" | "followed" | "lend" | "takeBack"
+  > {
     return this.#life.subsystems.need("rings");
   }
 

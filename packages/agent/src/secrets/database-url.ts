@@ -1,0 +1,43 @@
+/**
+ * The URL of the agent's database. It may contain a password, so no message repeats it.
+ * @module
+ */
+import { UsageError } from "@hearsay/terminal";
+import { exposure, readSmallFile } from "../files/small-file.ts";
+
+export interface DatabaseUrlSettings {
+  readonly database?: string | undefined;
+  readonly databaseFile?: string | undefined;
+}
+
+export interface DatabaseUrlSource {
+  readonly url: string | undefined;
+  /** For the operator; never with the URL in them. */
+  readonly warnings: readonly string[];
+}
+
+export const DATABASE_URL_RULE =
+  "a URL such as postgres://user:password@host:5432/name, with special characters of the password percent-encoded";
+
+/** An `@` behind the host shows a password with an unencoded `/`, `?` or `#`. Errors of the driver would name its parts. */
+export function isDatabaseUrl(text: string): boolean {
+  return /^postgres(?:ql)?:\/\/[^/?#]*(?:\/[^@?#]*)?(?:\?\w+=[^#]*)?$/u.test(text);
+}
+
+/** `--database` takes precedence over the file. @throws UsageError */
+export function readDatabaseUrl({
+  database,
+  databaseFile,
+}: DatabaseUrlSettings): DatabaseUrlSource {
+  if (database !== undefined || databaseFile === undefined) return { url: database, warnings: [] };
+  if (databaseFile.includes("://")) {
+    throw new UsageError("--database-file: expected the path of a file, got a URL; use --database");
+  }
+  const content = readSmallFile("--database-file", databaseFile);
+  if (content === undefined) throw new UsageError(`--database-file: there is no ${databaseFile}`);
+  const url = content.text.trim();
+  if (!isDatabaseUrl(url)) {
+    throw new UsageError(`--database-file: expected ${DATABASE_URL_RULE} in ${databaseFile}`);
+  }
+  return { url, warnings: exposure(databaseFile, "the URL of the database", content) };
+}
