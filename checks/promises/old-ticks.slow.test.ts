@@ -43,6 +43,25 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
     }
   });
 
+  test.each(["all", "databaseArbiter"] as const)(
+    "no tick repeats in a rolling upgrade from %s to a database",
+    async (before) => {
+      for (const seed of seeds(1, 20)) {
+        const fleet = fleetOf(seed);
+        await fleet.start(OLD, before);
+        await fleet.untilTickRuns();
+        for (const name of OLD) {
+          await fleet.start([name.replace("old", "new")], "database");
+          await fleet.sleep(5000);
+          await fleet.end([name], how);
+        }
+        await fleet.untilTickRuns();
+        await fleet.sleep(3000);
+        expect(fleet.repeated, `seed ${seed}`).toEqual([]);
+      }
+    },
+  );
+
   test("green skips the calls that waited for the record of an old blue", async () => {
     for (const seed of seeds(2, 20)) {
       const fleet = fleetOf(seed);

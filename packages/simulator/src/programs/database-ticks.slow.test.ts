@@ -183,6 +183,26 @@ describe("a rollout from the arbiter alone", () => {
     },
   );
 
+  test("respects an old member that opens the ring only when its tick is due", async () => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const database = new VirtualDatabase(cluster);
+    const services = database.client("new").connect(undefined);
+    const claimTick: typeof services.claimTick = async (claim) => {
+      const isMine = await services.claimTick(claim);
+      await new Promise<void>((resolve) => cluster.setTimeout(resolve, 1500));
+      return isMine;
+    };
+    const slow = { name: "slow replies", connect: () => ({ ...services, claimTick }) };
+    const [old, fresh] = await cluster.form(["old", "new"], (name) => {
+      return { seeds: ["old"], ...(name === "new" && { database: slow }) };
+    });
+    const first = fresh.ring("cron").once("x");
+    await cluster.until(() => database.calls.claimTick === 1);
+    const policy = { arbiter: database.client("old").connect(undefined).arbiter };
+    const second = old.ring("cron", { policy }).once("x");
+    expect(await cluster.run(() => Promise.all([first, second]))).toEqual([true, false]);
+  });
+
   test("respects a member that has the database but still names its own policy", async () => {
     const fleet = new TickFleet({ seed: 1 });
     const { database } = fleet;
