@@ -123,7 +123,7 @@ export class HeldRings {
   }
 
   #exclusivePolicy(name: string): RingPolicy {
-    const policy = this.#node.openRings.defaultPolicy(name);
-    return policy === "all" ? "majority" : policy;
+    const ofNode = this.#node.openRings.defaultPolicy(name);
+    return ofNode === "all" ? "majority" : ofNode;
   }
 }
