@@ -25,6 +25,7 @@ import { BroadcastTenants } from "../topics/broadcast-tenants.ts";
 import { mapMachine } from "../../protocols/maps/replication/index.ts";
 import { DurableProtocol } from "../../protocols/maps/durable/index.ts";
 import { UpdatesProtocol } from "../../protocols/maps/updates/index.ts";
+import { LONGEST_FORGET_MS } from "../maps/map-options.ts";
 import { serfMembersOf } from "../serf/serf-members.ts";
 import type { TenantContext } from "./tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";
@@ -42,7 +43,7 @@ export interface MadeNode {
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
-  /** `undefined` without a database, or without maps. */
+  /** `undefined` without a database. */
   readonly durable: DurableProtocol | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
@@ -178,9 +179,9 @@ export function makeNode(
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));
   if (antiEntropy && requests)
     all.push(new UpdatesProtocol({ name, agreement, maps: antiEntropy }));
-  const keepMs = configs.maps?.forgetAfterMs ?? 0;
+  const keepMs = configs.maps?.forgetAfterMs ?? LONGEST_FORGET_MS;
   const durable =
-    antiEntropy && hasDatabase === true
+    hasDatabase === true
       ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs })
       : undefined;
   if (durable !== undefined) all.push(durable);

@@ -205,6 +205,20 @@ describe("polling", () => {
       expect(cluster.node("n5").map("own5").get("k")).toBe(1);
     }));
 
+  test("nodes without maps clean up their ticks, unless a node with maps does", () =>
+    simulate(async ({ cluster, database, node }) => {
+      const cleanUps = async (): Promise<number> => {
+        await cluster.sleep("3s");
+        const before = database.calls["rows.cleanUp"];
+        await cluster.sleep("20s");
+        return database.calls["rows.cleanUp"] - before;
+      };
+      for (const name of ["a", "b"]) await node(name, { maps: false });
+      expect(await cleanUps()).toBe(2);
+      await node("c");
+      expect(await cleanUps()).toBe(2);
+    }));
+
   test.for(["partition", "poller without a database"])("continues with a %s", (fault) =>
     simulate(async ({ cluster, database, three }) => {
       const [, b, c] = await three();

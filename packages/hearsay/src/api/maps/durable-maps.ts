@@ -3,8 +3,8 @@
  * @module
  */
 import { CONVERGENCE_MS, HearsayError, optionError } from "../../core/kernel/index.ts";
-import { REPORT_INTERVAL_MS, Throttle, within } from "../../core/kernel/index.ts";
-import type { NodeEvent, RowStore, Waiter } from "../../core/kernel/index.ts";
+import { within } from "../../core/kernel/index.ts";
+import type { NodeEvent, Waiter } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { DurableCommand, DurableEvent } from "../../protocols/maps/durable/index.ts";
 import type { DurableProtocol, DurableResult } from "../../protocols/maps/durable/index.ts";
@@ -21,13 +21,11 @@ import { deadlineAfter } from "./closing-maps.ts";
 import { DurableLimits } from "./durable-limits.ts";
 import { DurableUpdates } from "./durable-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
-import { RowCalls } from "./row-calls.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 
 export interface DurablePorts {
-  readonly rows: RowStore;
-  readonly node: Pick<SubsystemHost, "running" | "need" | "trouble">;
+  readonly node: Pick<SubsystemHost, "running" | "need">;
   readonly host: NodeMapHost<Snapshots>;
   readonly hosted: HostedMaps;
   readonly config: MapsConfig;
@@ -54,18 +52,15 @@ const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;
 
 export class DurableMaps {
   readonly #ports: DurablePorts;
-  readonly #calls: RowCalls;
   readonly #limits: DurableLimits;
   readonly #entries = new Map<string, Entry>();
   readonly #waiting = new Map<number, Waiter<DurableResult> & { readonly map: string }>();
-  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
   #count = 0;
   #isStarted = false;
   #isFlushDue = false;
 
   constructor(ports: DurablePorts) {
     this.#ports = ports;
-    this.#calls = new RowCalls(ports.rows, (command) => this.#command(command));
     this.#limits = new DurableLimits(ports.config);
   }
 
@@ -152,7 +147,6 @@ export class DurableMaps {
 
   /** The node has stopped. */
   stop(error: Error): void {
-    this.#calls.close();
     for (const map of this.#entries.keys()) this.#abandon(map, error);
   }
 
@@ -166,12 +160,6 @@ export class DurableMaps {
     const event = given as DurableEvent;
     const ports = this.#ports;
     switch (event.type) {
-      case "databaseCall":
-        void this.#calls.perform(event.call, event.request);
-        return true;
-      case "databaseCallEnded":
-        this.#calls.abort(event.call);
-        return true;
       case "durableSettled":
         this.#settle(event);
         return true;
@@ -190,18 +178,6 @@ export class DurableMaps {
       case "plainWanted":
         this.#setPlain(event.map, event.isOpen);
         return true;
-      case "databaseFailing": {
-        if (!this.#reports.passes("", ports.host.now())) return true;
-        const message = `calls of the database fail: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
-        ports.node.trouble(new HearsayError("ERR_DATABASE", message));
-        return true;
-      }
-      case "databaseRestored": {
-        const message =
-          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already";
-        ports.node.trouble(new HearsayError("ERR_DATABASE", message, { received: "restored" }));
-        return true;
-      }
       default:
         return false;
     }
@@ -212,7 +188,8 @@ export class DurableMaps {
     this.#command({ type: "open", map });
     Promise.all([host.snapshots?.maps(), this.#ports.joined()]).then(([saved]) => {
       if (this.#entries.get(map) !== entry) return;
-      const hasSnapshot = entry.hasPlain || saved?.includes(map) === true;
+      // A snapshot store that cannot be listed may have the map.
+      const hasSnapshot = entry.hasPlain || (saved?.includes(map) ?? host.snapshots !== undefined);
       this.#command({ type: "joined", map, hasSnapshot });
     }, noop);
   }

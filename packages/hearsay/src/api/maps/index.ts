@@ -20,3 +20,4 @@ export type { MapOptions } from "./open-options.ts";
 export type { ReadyOptions } from "./shared-value.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";
+export { RowCalls } from "./row-calls.ts";

@@ -67,6 +67,9 @@ const MIN_BYTES = 1024;
 /** The heap of a platform that does not report its own. 2 GiB is common for Node. */
 const DEFAULT_HEAP_BYTES = 0x8000_0000;
 
+/** @internal */
+export const LONGEST_FORGET_MS: number = 365 * DAY_MS;
+
 type CheckedMaps = Resolved<
   MapsOptions,
   Exclude<keyof MapsOptions, "snapshots" | "maxBytes" | "maxMapBytes">
@@ -88,7 +91,7 @@ export const MAPS_OPTIONS: OptionTable<CheckedMaps> = optionTable<CheckedMaps>(
     // Clocks with NTP differ by far less than a minute.
     maxDriftMs: option.integer(1, DAY_MS, MINUTE_MS),
     // Most outages end within a day.
-    forgetAfterMs: option.integer(SECOND_MS, 365 * DAY_MS, DAY_MS),
+    forgetAfterMs: option.integer(SECOND_MS, LONGEST_FORGET_MS, DAY_MS),
     antiEntropy: checkedBy(resolveAntiEntropyConfig),
   },
   { group: "maps", isQualified: true },

@@ -85,7 +85,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /**
-   * The value that the map's owner has. With a policy, it is never older than an update that has resolved on any node.
+   * The value that the map's owner, or the database of a durable map, has. With a policy or a database, it is never older than an update that has resolved on any node.
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy forbids it here
    */
   async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
@@ -108,10 +108,10 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   ): Promise<WriteResult & void>;
   /**
    * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
-   * have confirmed it.
+   * have confirmed it. In a durable map, it resolves after the commit.
    * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value;
    *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
-   *   not enough copies in time; `ERR_STATE` if the node does not run
+   *   not enough copies in time; `ERR_STATE` if the node does not run; `ERR_DATABASE`, with `mayHaveRun`, if a durable write has not committed in time
    */
   set(key: string, value: V, asked?: SetOptions): Promise<void>;
   async set(key: string, value: V, asked?: SetOptions): Promise<WriteResult | void> {
@@ -139,7 +139,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   /**
    * Changes a value by compare-and-swap: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
-   * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key.
+   * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key. In a durable map, the database is the owner.
    * @returns the new value; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
    *   with `mayHaveRun` says that the value may have changed; `ERR_NO_OWNER` that the policy forbids updates here
@@ -166,7 +166,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   /**
    * Adds a whole number to the one that a key has, or to 0. The map's owner adds, so additions of all nodes count, and each gets a
-   * result of its own.
+   * result of its own. In a durable map, the database is the owner.
    * @returns the new number; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError `ERR_OPTION`, also for a map with an encoding of its own; `ERR_STATE`. A `RequestError` with the code
    *   `ERR_HANDLER` if the key has another value than a whole number; with `mayHaveRun`, the addition may have counted

@@ -50,7 +50,8 @@ import type { Snapshots } from "./snapshots.ts";
 export interface MapsPorts extends ClosingPorts {
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
-  readonly database: Pick<DurablePorts, "rows" | "node"> | undefined;
+  /** The node, if it has a database. */
+  readonly durableNode: DurablePorts["node"] | undefined;
   readonly rng: Rng;
   readonly readiness: Pick<Readiness, "by" | "ready" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
@@ -119,9 +120,9 @@ export class Maps implements Subsystem {
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
     this.#reports = new MapReports(trouble, host.now, ports.snapshots);
     this.#durable =
-      ports.database &&
+      ports.durableNode &&
       new DurableMaps({
-        ...ports.database,
+        node: ports.durableNode,
         host,
         hosted: this.#hosted,
         config: options.config,

@@ -1,22 +1,63 @@
 /**
- * Performs the calls that the machine of durable maps asks of the database.
+ * Performs the calls that the machine of durable maps asks of the database, and reports its failures.
  * @module
  */
-import { assertNever, describeThrown } from "../../core/kernel/index.ts";
-import type { AbortOptions, RowStore } from "../../core/kernel/index.ts";
+import { assertNever, describeThrown, HearsayError } from "../../core/kernel/index.ts";
+import { REPORT_INTERVAL_MS, Throttle } from "../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent, RowStore } from "../../core/kernel/index.ts";
+import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { DatabaseCall, DurableCommand } from "../../protocols/maps/durable/index.ts";
+import type { DurableEvent } from "../../protocols/maps/durable/index.ts";
+import type { Clock } from "../host/clock.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Subsystem } from "../subsystems/subsystem.ts";
 
-export class RowCalls {
+export class RowCalls implements Subsystem {
   readonly #rows: RowStore;
-  readonly #command: (command: DurableCommand) => void;
+  readonly #node: SubsystemHost;
+  readonly #clock: Clock;
   readonly #open = new Map<number, AbortController>();
+  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
 
-  constructor(rows: RowStore, command: (command: DurableCommand) => void) {
+  constructor(rows: RowStore, node: SubsystemHost, clock: Clock) {
     this.#rows = rows;
-    this.#command = command;
+    this.#node = node;
+    this.#clock = clock;
   }
 
-  async perform(call: number, request: DatabaseCall): Promise<void> {
+  start(): void {}
+
+  deliver(given: NodeEvent): boolean {
+    const event = given as DurableEvent;
+    switch (event.type) {
+      case "databaseCall":
+        void this.#perform(event.call, event.request);
+        return true;
+      case "databaseCallEnded":
+        this.#abort(event.call);
+        return true;
+      case "databaseFailing": {
+        if (!this.#reports.passes("", this.#clock.now())) return true;
+        const message = `calls of the database fail: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
+        this.#node.trouble(new HearsayError("ERR_DATABASE", message));
+        return true;
+      }
+      case "databaseRestored": {
+        const message =
+          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already";
+        this.#node.trouble(new HearsayError("ERR_DATABASE", message, { received: "restored" }));
+        return true;
+      }
+      default:
+        return false;
+    }
+  }
+
+  close(): void {
+    for (const call of this.#open.keys()) this.#abort(call);
+  }
+
+  async #perform(call: number, request: DatabaseCall): Promise<void> {
     const controller = new AbortController();
     this.#open.set(call, controller);
     let outcome: DurableCommand;
@@ -27,17 +68,13 @@ export class RowCalls {
       const mayHaveRun = (error as { mayHaveRun?: unknown } | undefined)?.mayHaveRun !== false;
       outcome = { type: "failed", call, message: describeThrown(error).message, mayHaveRun };
     }
-    if (this.#open.delete(call)) this.#command(outcome);
+    if (this.#open.delete(call)) this.#node.running?.driver.command(DURABLE, outcome);
   }
 
-  abort(call: number): void {
+  #abort(call: number): void {
     const controller = this.#open.get(call);
     this.#open.delete(call);
     controller?.abort();
-  }
-
-  close(): void {
-    for (const call of this.#open.keys()) this.abort(call);
   }
 
   #send(request: DatabaseCall, options: AbortOptions): Promise<unknown> {

@@ -21,7 +21,7 @@ export interface WriteOptions extends AbortOptions {
    */
   readonly strict?: boolean;
   /**
-   * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays.
+   * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays. In a durable map: ms to wait for the commit, before `ERR_DATABASE`.
    * @default 10000
    */
   readonly timeoutMs?: number;

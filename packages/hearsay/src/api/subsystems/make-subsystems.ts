@@ -11,7 +11,7 @@ import { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
 import type { SubsystemHost } from "./subsystem-host.ts";
-import { Maps, withinHeap } from "../maps/index.ts";
+import { Maps, RowCalls, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
@@ -38,6 +38,7 @@ export interface MadeSubsystems {
   readonly aggregates: Aggregates | undefined;
   readonly state: NodeState | undefined;
   readonly maps: Maps | undefined;
+  readonly rowCalls: RowCalls | undefined;
   readonly requests: NodeRequests | undefined;
   readonly channels: NodeChannels;
   readonly presence: NodePresence;
@@ -75,6 +76,7 @@ export function makeSubsystems(
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,
+    rowCalls: options.database && new RowCalls(options.database.rows, host, ports.clock),
     requests: nodeRequests,
     channels,
     presence: new NodePresence(options.name, host, channels, readiness),
@@ -157,7 +159,7 @@ function makeMaps(
   return new Maps({
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
-    database: database && { rows: database.rows, node: host },
+    durableNode: database && host,
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,

@@ -20,7 +20,7 @@ import { confirm, endConfirmation, MIN_KEEP_MS, onConfirmed, onRows } from "./go
 import { reportChanges } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
-import { CLEAN_UP_MS, cleanUp, HAS_DATABASE, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
+import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import { newMap, newState, notify, workAt } from "./state.ts";
 import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
@@ -116,7 +116,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     if (input.type === "start") {
       state.run = [0, 0, 0].map(() => rng.below(TWO_32).toString(36)).join("");
       state.cleanUpAt = later(now, CLEAN_UP_MS);
-      declare(step, HAS_DATABASE, true);
+      declare(step, cleanerName(step), true);
     } else if (input.type === "command") onCommand(step, input.command);
     else if (input.type === "timeout") onTimeout(step);
     else if (input.type === "signal") onSignal(step, input.signal);

@@ -81,7 +81,7 @@ export function migrate(step: Step, map: DurableMap): void {
 /** `stamp` is 0 if the map has no mark, and `undefined` if the call has failed. */
 export function onMark(step: Step, map: DurableMap, stamp: number | undefined): void {
   const { migration, table } = map;
-  const store = step.parts.plain.store(map.name) as MapStore | undefined;
+  const store = step.parts.plain?.store(map.name) as MapStore | undefined;
   if (migration?.phase !== "readingMark" || store === undefined) return;
   migration.phase = stamp === undefined ? "found" : "comparing";
   if (stamp === undefined) return;
@@ -122,7 +122,7 @@ function begin(step: Step, map: DurableMap): void {
  * the table before it answers. This needs no database, which may be the reason for the rollback.
  */
 function seed(step: Step, map: DurableMap, migration: Migration): void {
-  const store = step.parts.plain.store(map.name) as MapStore | undefined;
+  const store = step.parts.plain?.store(map.name) as MapStore | undefined;
   if (store === undefined) return;
   const rows = migration.seeds.splice(-MAX_STATEMENT_ROWS).flatMap((key) => {
     const isMissing = store.map.rowsAt(key).length === 0;
@@ -156,7 +156,7 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
 
 function compareChanged(step: Step, map: DurableMap, migration: Migration): void {
   const { parts, now } = step;
-  const store = parts.plain.store(map.name) as MapStore | undefined;
+  const store = parts.plain?.store(map.name) as MapStore | undefined;
   if (store === undefined) return;
   const rows: CommittedRow[] = [];
   let left = MAX_STATEMENT_ROWS;
@@ -176,7 +176,7 @@ function compareChanged(step: Step, map: DurableMap, migration: Migration): void
 }
 
 function exportRows({ parts, now, effects }: Step, map: DurableMap, rows: CommittedRow[]): void {
-  if (rows.length === 0) return;
+  if (rows.length === 0 || parts.plain === undefined) return;
   const [mutation, wallMs] = [{ type: "committed", rows }, parts.plain.wallMs(now)];
   const command = { type: "mutate", id: UNAWAITED, store: map.name, mutation, wallMs };
   effects.command(parts.plain.name, command);

@@ -25,8 +25,10 @@ const SILENCE_MS = 2 * POLL_MS;
 export const CLEAN_UP_MS: number = 10 * POLL_MS;
 
 // Names in the directory that no map can have.
-/** Declared by each node with a database. Ticks need cleaning up even if no map is durable. */
-export const HAS_DATABASE = "~database";
+/** Declared by the nodes that can clean up. Ticks need that even if no map is durable. */
+const CLEANS = "~database";
+/** The same with `maps: false`. Such a node does not know how long to keep deletions, so it cleans up only if no other node does. */
+const CLEANS_TICKS = "~ticks";
 /** Declared by each node that has a durable map open. */
 export const HAS_MAPS = "~maps";
 
@@ -39,9 +41,15 @@ export function pollIfDue(step: Step): void {
   }
 }
 
+export function cleanerName({ parts }: Step): string {
+  return parts.plain === undefined ? CLEANS_TICKS : CLEANS;
+}
+
 export function cleanUp(step: Step): void {
   step.state.cleanUpAt = later(step.now, CLEAN_UP_MS);
-  if (firstWith(step, HAS_DATABASE) !== undefined) return;
+  const { directory, plain } = step.parts;
+  if (plain === undefined && directory.membersWith("durable", CLEANS).length > 0) return;
+  if (firstWith(step, cleanerName(step)) !== undefined) return;
   callDatabase(step, { method: "cleanUp", keepMs: step.parts.keepMs }, { type: "background" });
 }
 

@@ -169,7 +169,8 @@ export interface DurableParts {
   readonly name: string;
   readonly peers: Peers;
   readonly directory: DirectoryView;
-  readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs">;
+  /** `undefined` on a node without maps, which only cleans up. */
+  readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs"> | undefined;
   /** How long deletions are kept. */
   readonly keepMs: number;
 }
