@@ -28,6 +28,8 @@ export interface DatabaseStage {
 export const MAP = "map";
 /** The limit of loops that end much sooner on a correct database. */
 const MAX_CALLS = 10_000;
+/** More than a database in memory answers. */
+const CALLS_PER_MS = 10_000;
 
 export class Probe {
   readonly services: DatabaseServices;
@@ -120,7 +122,8 @@ export class Probe {
   /** The suite has no timers, so it reads the database's clock until the time has passed. */
   async wait(ms: number): Promise<void> {
     const end = (await this.nowMs()) + ms;
-    await repeat(`the clock to advance by ${ms} ms`, async () => (await this.nowMs()) > end);
+    const isOver = async (): Promise<boolean> => (await this.nowMs()) > end;
+    await repeat(`the clock to advance by ${ms} ms`, isOver, MAX_CALLS + CALLS_PER_MS * ms);
   }
 }
 
@@ -130,9 +133,13 @@ export function put(key: string, value: number | undefined, more?: Partial<RowWr
   return { map: MAP, key, writer: `writer ${value}`, value: bytes, ttlMs: undefined, ...more };
 }
 
-export async function repeat(goal: string, isDone: () => Promise<boolean>): Promise<void> {
-  for (let calls = 0; calls < MAX_CALLS; calls++) if (await isDone()) return;
-  throw new Error(`expected ${goal} within ${MAX_CALLS} calls`);
+export async function repeat(
+  goal: string,
+  isDone: () => Promise<boolean>,
+  limit: number = MAX_CALLS,
+): Promise<void> {
+  for (let calls = 0; calls < limit; calls++) if (await isDone()) return;
+  throw new Error(`expected ${goal} within ${limit} calls`);
 }
 
 export function expectEqual(what: string, found: unknown, expected: unknown): void {

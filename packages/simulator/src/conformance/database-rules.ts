@@ -50,6 +50,10 @@ export const DATABASE_RULES: readonly (readonly [
   ["a tick is kept for its time, and is free after its clean-up", checkTickExpiry],
   ["clusters share no rows, ticks or nodes", checkClusters],
   ["the discovery is a registry that lists all instances", checkRegistry],
+  [
+    "the first lookup of each process lists expired entries, as it must after an outage",
+    checkExpiredEntries,
+  ],
   ["a call with an aborted signal rejects with its reason, and writes nothing", checkAborted],
   ["a failed call rejects with ERR_DATABASE, and says whether it may have run", checkFailure],
 ];
@@ -347,6 +351,19 @@ async function checkClusters(stage: DatabaseStage): Promise<void> {
 async function checkRegistry(stage: DatabaseStage): Promise<void> {
   const { isRegistry, listsAll } = new Probe(stage).services.discovery;
   expectEqual("isRegistry and listsAll", [isRegistry, listsAll], [true, true]);
+}
+
+/** Running nodes cannot renew their entries during an outage. A node that starts then must not conclude that it is alone. */
+async function checkExpiredEntries(stage: DatabaseStage): Promise<void> {
+  const [old, fresh] = [new Probe(stage), new Probe(stage)];
+  // Long enough to outlast the call that registers it.
+  const entry = { ...queryOf(undefined, "192.0.2.1:7946"), ttlMs: 1000 };
+  await old.services.discovery.find(entry);
+  await fresh.wait(entry.ttlMs);
+  for (const [i, { services }] of [fresh, new Probe(stage)].entries()) {
+    const listed = await services.discovery.find(queryOf(undefined, `192.0.2.${i + 2}:7946`));
+    expectEqual("whether the expired entry is listed", listed.includes(entry.address), true);
+  }
 }
 
 async function checkAborted(stage: DatabaseStage): Promise<void> {

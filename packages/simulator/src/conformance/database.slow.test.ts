@@ -197,6 +197,16 @@ const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
     "lists all",
     ({ discovery }) => ({ discovery: { ...discovery, listsAll: false } }),
   ],
+  [
+    "omits expired entries",
+    "after an outage",
+    ({ discovery }) => ({
+      discovery: {
+        ...discovery,
+        find: async (query) => (await discovery.find(query)) && discovery.find(query),
+      },
+    }),
+  ],
   ["ignores signals", "aborted signal rejects with its reason, and writes", claiming({})],
   [
     "fails with a plain error",

@@ -112,3 +112,24 @@ test(
     expect((await rows.changes(changes.cursor, 9)).isRestored).toBe(false);
   }),
 );
+
+test("a node that starts during a long outage finds the nodes whose entries have expired", async () => {
+  const cluster = new VirtualCluster();
+  const database = new VirtualDatabase(cluster);
+  await cluster.run(async () => {
+    await (await cluster.launch({ name: "a", database })).ready();
+    database.isDown = true;
+    await cluster.sleep("1m");
+    const late = await cluster.launch({ name: "b", database });
+    // The new node reaches the database first.
+    database.refused.add("a");
+    database.isDown = false;
+    await late.ready();
+    expect(
+      late
+        .members()
+        .map(({ name }) => name)
+        .toSorted(),
+    ).toEqual(["a", "b"]);
+  });
+});

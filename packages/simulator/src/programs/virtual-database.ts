@@ -151,12 +151,22 @@ export class VirtualDatabase implements Database {
     const call = this.#connection(cluster, machine);
     const nowMs = (): number => this.#cluster.wallMs();
     const answer = <Item>(items: Item[]): RowAnswer<Item> => ({ items, nowMs: nowMs() });
+    let hasAnswered = false;
     return {
       discovery: {
         name: this.name,
         isRegistry: true,
         listsAll: true,
-        find: (query) => call("discovery.find", query, (tables) => tables.register(query, nowMs())),
+        find: async (query) => {
+          // As in PostgreSQL: an outage lets the entries of running nodes expire, so only a repeated lookup trusts expiry.
+          const sweeps = hasAnswered;
+          hasAnswered = false;
+          const found = await call("discovery.find", query, (tables) =>
+            tables.register(query, nowMs(), sweeps),
+          );
+          hasAnswered = true;
+          return found;
+        },
         withdraw: (query) => call("discovery.withdraw", query, (tables) => tables.withdraw(query)),
       },
       arbiter: {

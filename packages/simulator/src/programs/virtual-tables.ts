@@ -101,12 +101,10 @@ export class VirtualTables {
     return next.version;
   }
 
-  /** Registers a node, and returns the addresses of all registered nodes. */
-  register({ name, address, ttlMs }: DiscoveryQuery, nowMs: number): string[] {
+  /** Registers a node, and returns the addresses of all entries. Only `sweeps` removes those that have expired. */
+  register({ name, address, ttlMs }: DiscoveryQuery, nowMs: number, sweeps: boolean): string[] {
     this.#nodes.set(address, { name, expiresAt: nowMs + ttlMs });
-    for (const [other, { expiresAt }] of this.#nodes) {
-      if (expiresAt < nowMs) this.#nodes.delete(other);
-    }
+    if (sweeps) removeSome(this.#nodes, ({ expiresAt }) => expiresAt < nowMs);
     return [...this.#nodes.keys()];
   }
 
