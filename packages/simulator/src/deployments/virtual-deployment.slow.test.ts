@@ -52,6 +52,13 @@ describe("deployments", () => {
     expect(names(app)).toEqual(["app-3", "app-4"]);
   });
 
+  test("killAll() kills every instance, although others would close", async () => {
+    const { app } = await deployed(2);
+    await app.killAll();
+    expect(app.instances.map(({ wasKilled }) => wasKilled)).toEqual([true, true, false, false]);
+    expect(names(app)).toEqual(["app-3", "app-4"]);
+  });
+
   test("without surge, the old instance exits first", async () => {
     const { app } = await deployed(2);
     await app.roll({ surge: false });

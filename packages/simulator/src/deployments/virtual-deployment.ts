@@ -92,6 +92,14 @@ export class VirtualDeployment {
     });
   }
 
+  /** A power cut: kills all instances at once, whatever the option `end` says, and starts new instances. */
+  killAll(): Promise<void> {
+    return this.#operate(async (old) => {
+      await this.#stop(old, { ...this.#settings, end: "sigkill" });
+      await this.#add(old.length);
+    });
+  }
+
   /** Starts a second set of instances, and ends the first set at once when all new instances are ready. */
   blueGreen(): Promise<void> {
     return this.#operate(async (old) => {
@@ -196,8 +204,8 @@ export class VirtualDeployment {
     return instance;
   }
 
-  async #stop(instances: readonly Instance[]): Promise<void> {
-    await Promise.all(instances.map((instance) => instance.stop(this.#settings)));
+  async #stop(instances: readonly Instance[], settings = this.#settings): Promise<void> {
+    await Promise.all(instances.map((instance) => instance.stop(settings)));
   }
 
   async #restart(instance: Instance): Promise<Instance> {

@@ -1,25 +1,35 @@
 /**
  * One instance of the campaign's application, with default options (except for the plan's policy) and the global timers, as a user would write it.
- * It records what it does and sees in the history.
+ * With a database, its map is durable and it draws numbers. It records what it does and sees in the history.
  *
  * Virtual timers: the application runs on a simulated machine.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promisify } from "node:util";
 import type { SessionData } from "express-session";
-import type { HearsayNode, Presence, ReplicatedMap, SingleRun, Topic } from "hearsay";
+import type { HearsayNode, Presence, ReplicatedMap, RingPolicy, SingleRun, Topic } from "hearsay";
 import cron from "node-cron";
 import { createExpressSessionStore } from "../../entry/express-session.ts";
 import type { ExpressSessionStore } from "../../entry/express-session.ts";
 import { createCoordinator } from "../../entry/node-cron.ts";
 import { DELETED } from "./history.ts";
-import type { FinalState, History, Life, SessionCall, Tick, Write } from "./history.ts";
+import type {
+  Addition,
+  Call,
+  FinalState,
+  History,
+  Life,
+  SessionCall,
+  Tick,
+  Write,
+} from "./history.ts";
 
 /** The first instance loads so many keys, so that a copy is more than the latest writes. */
 const LOADED_KEYS = 30;
 const REQUEST_EVERY_MS = 1500;
 /** After this time, an instance serves without its session store, so that the other checkers still get a history. */
 const STORE_WAIT_MS = 15_000;
+const CATCH_UP_MS = 120_000;
 const COPIES = [0, 0, 1, "all"] as const;
 
 const ignore = (): void => {};
@@ -33,6 +43,7 @@ export class Application {
   readonly #history: History;
   readonly #now: () => number;
   readonly #map: ReplicatedMap<number>;
+  readonly #numbers: ReplicatedMap<number> | undefined;
   readonly #topic: Topic<number>;
   readonly #room: Presence;
   readonly #store: ExpressSessionStore;
@@ -51,7 +62,9 @@ export class Application {
     node.on("trouble", ({ error: { code, message } }) => {
       life.troubles.push({ code, message, at: now() });
     });
-    this.#map = node.map("data");
+    const durable = history.hasDatabase;
+    this.#map = node.map("data", { durable });
+    this.#numbers = durable ? node.map("numbers", { durable }) : undefined;
     this.#topic = node.topic("news");
     this.#room = node.presence("lobby");
     this.#store = createExpressSessionStore(node);
@@ -67,7 +80,7 @@ export class Application {
       if (this.#traffic !== undefined) this.#serve();
       this.stop();
     });
-    await Promise.all([this.#openMap(), this.#enterRoom()]);
+    await Promise.all([this.#openMap(), this.#enterRoom(), this.#numbers?.ready()]);
     await Promise.race([this.#store.ready(), sleep(STORE_WAIT_MS)]);
     if (!this.life.survives) return;
     if (this.#history.lives[0] === this.life) {
@@ -101,12 +114,20 @@ export class Application {
   async finalState(ids: readonly string[]): Promise<FinalState> {
     const reads = this.#onMachine(() => ids.map((id) => this.#callStore("read", id)));
     const calls = await Promise.all(reads);
+    const addition = await this.#onMachine(() => this.#drawNumber());
     return {
       life: this.life,
+      at: this.#now(),
+      additionError: addition?.error,
       map: new Map(this.#map),
       present: this.#present,
       sessionError: calls.find(({ error }) => error !== undefined)?.error,
     };
+  }
+
+  get #policy(): { policy?: RingPolicy } {
+    const { policy } = this.#history.plan;
+    return policy === undefined ? {} : { policy };
   }
 
   get #present(): string[] {
@@ -160,11 +181,11 @@ export class Application {
       await sleep(50);
       run.to = this.#now();
     };
-    this.#node.single("worker", work, { policy: this.#history.plan.policy });
+    this.#node.single("worker", work, this.#policy);
   }
 
   #scheduleTask(): void {
-    const coordinator = createCoordinator(this.#node, { policy: this.#history.plan.policy });
+    const coordinator = createCoordinator(this.#node, this.#policy);
     const ticks = new Map<string, Tick>();
     const shouldRun = async (slot: string, ttlMs: number): Promise<boolean> => {
       const tick: Tick = { by: this.life, slot, askedAt: this.#now() };
@@ -181,6 +202,13 @@ export class Application {
     };
     const options = { name: "report", distributed: true, logger: SILENT };
     this.#task = cron.schedule("*/3 * * * * *", run, { ...options, runCoordinator: { shouldRun } });
+    if (!this.#history.hasDatabase) return;
+    // Each instance asks for the current period's tick when it starts, so old and new instances ask for the same tick.
+    const slot = `catch-up ${Math.floor(Date.now() / CATCH_UP_MS)}`;
+    const catchUp = (isChosen: boolean): void => {
+      if (isChosen) ticks.get(slot)!.ranAt = this.#now();
+    };
+    this.#watch(shouldRun(slot, CATCH_UP_MS).then(catchUp));
   }
 
   /** One request, which uses every feature. */
@@ -189,11 +217,12 @@ export class Application {
     this.#watch(this.#topic.publish(this.life.published.push(this.#now()) - 1));
     this.#changeGuest();
     this.#useSession();
+    void this.#drawNumber();
   }
 
   #changeMap(): void {
     const { writes, latest } = this.#history;
-    const copies = pick(COPIES)!;
+    const copies = this.#history.hasDatabase ? 0 : pick(COPIES)!;
     const key = pick(writes)?.key;
     const version = key === undefined ? undefined : this.#map.get(key);
     // Only a replica with the latest version changes a key, so that no two writes conflict.
@@ -206,15 +235,34 @@ export class Application {
     const write: Write = { by: this.life, key, version, copies, calledAt: this.#now() };
     this.#history.writes.push(write);
     this.#history.latest.set(key, write);
+    const options = this.#history.hasDatabase ? {} : { copies };
     const written =
-      version === DELETED
-        ? this.#map.delete(key, { copies })
-        : this.#map.set(key, version, { copies });
+      version === DELETED ? this.#map.delete(key, options) : this.#map.set(key, version, options);
     const confirm = (): void => {
       if (this.#isAlive) write.confirmedAt = this.#now();
     };
+    if (this.#history.hasDatabase) void this.#record(write, written.then(confirm));
     // An instance that is alone cannot get a copy, and says so.
-    this.#watch(written.then(confirm), copies === 1 ? "ERR_TIMEOUT" : undefined);
+    else this.#watch(written.then(confirm), copies === 1 ? "ERR_TIMEOUT" : undefined);
+  }
+
+  async #drawNumber(): Promise<Addition | undefined> {
+    if (this.#numbers === undefined) return undefined;
+    const addition: Addition = { by: this.life, calledAt: this.#now() };
+    this.#history.additions.push(addition);
+    await this.#record(
+      addition,
+      this.#numbers.add("invoice").then((number) => (addition.number = number)),
+    );
+    return addition;
+  }
+
+  async #record(call: Call, result: Promise<unknown>): Promise<void> {
+    await result.catch((error: { mayHaveRun?: boolean }) => {
+      call.error = String(error);
+      if (this.#isAlive) call.mayHaveRun = error.mayHaveRun;
+    });
+    if (this.#isAlive) call.returnedAt = this.#now();
   }
 
   #changeGuest(): void {

@@ -1,14 +1,21 @@
-/** The guarantees of the manual, as functions of a history. Each checker yields its violations, and applies to every run. */
-import { DELETED } from "./history.ts";
+/** The guarantees of the manual, as functions of a history. Each checker yields its violations. */
+import {
+  acknowledgedWrites,
+  failuresHaveCauses,
+  honestFailures,
+  noCallCountsTwice,
+  noKeyReturns,
+  noNumberTwice,
+  nothingStuck,
+} from "./database-checkers.ts";
+import { DELETED, ms, named } from "./history.ts";
 import type { FinalState, History, Life, SessionCall } from "./history.ts";
 
 type Checker = (history: History, ends: readonly FinalState[]) => Iterable<string>;
 
-export const CHECKERS = {
+const OF_EVERY_RUN = {
   "complete copy": completeCopy,
-  "confirmed copies": confirmedCopies,
   "kept writes": keptWrites,
-  "graceful hand-over": gracefulHandOver,
   "messages once": messagesOnce,
   "messages or a report": messagesOrReport,
   "complete presence": completePresence,
@@ -20,18 +27,38 @@ export const CHECKERS = {
   "logins hold": loginsHold,
   "logouts hold": logoutsHold,
   "sessions resume": sessionsResume,
-  "losses are reported": lossesAreReported,
   "no failed call": noFailedCall,
 } satisfies Record<string, Checker>;
 
-export type CheckerName = keyof typeof CHECKERS;
+const IN_MEMORY = {
+  ...OF_EVERY_RUN,
+  "confirmed copies": confirmedCopies,
+  "graceful hand-over": gracefulHandOver,
+  "losses are reported": lossesAreReported,
+} satisfies Record<string, Checker>;
+
+const WITH_DATABASE = {
+  ...OF_EVERY_RUN,
+  "acknowledged writes": acknowledgedWrites,
+  "no key returns": noKeyReturns,
+  "honest failures": honestFailures,
+  "no number twice": noNumberTwice,
+  "no call counts twice": noCallCountsTwice,
+  "no loss reported": noLossReported,
+  "nothing stuck": nothingStuck,
+  "failures have causes": failuresHaveCauses,
+} satisfies Record<string, Checker>;
+
+export type MemoryCheckerName = keyof typeof IN_MEMORY;
+/** The checkers that only judge runs with a database. */
+export type DatabaseCheckerName = Exclude<keyof typeof WITH_DATABASE, MemoryCheckerName>;
+export type CheckerName = MemoryCheckerName | DatabaseCheckerName;
+
+export function checkersOf({ hasDatabase }: History): [CheckerName, Checker][] {
+  return Object.entries(hasDatabase ? WITH_DATABASE : IN_MEMORY) as [CheckerName, Checker][];
+}
 
 const LOSSES = new Set(["ERR_MEMORY_LOST", "ERR_SEPARATED"]);
-
-const ms = (time: number): string => `${Math.round(time)} ms`;
-const named = (key: string, version: number): string => {
-  return version === DELETED ? `the deletion of ${key}` : `version ${version} of ${key}`;
-};
 
 /** Whether a replica with the version `held` reflects a write. A key that is absent counts as deleted, if anyone has deleted it. */
 function reflects(history: History, key: string, held: number, version: number): boolean {
@@ -164,20 +191,21 @@ function* jobResumes({ jobRuns }: History): Iterable<string> {
   if (!jobRuns.some(({ by, to }) => by.survives && to === Infinity)) yield "the job runs nowhere";
 }
 
-/** A tick runs once as long as an instance remembers it. */
+/** A tick runs once as long as an instance or the database remembers it. */
 function* noTickTwice(history: History): Iterable<string> {
   const runs = history.ticks.filter(({ ranAt }) => ranAt !== undefined);
   for (const first of runs) {
     for (const second of runs) {
       if (second === first || second.slot !== first.slot || second.ranAt! < first.ranAt!) continue;
-      if (!history.isContinuous(first.ranAt!, second.ranAt)) continue;
+      if (history.mayForget(first.ranAt!, second.ranAt)) continue;
       yield `${first.slot} ran on ${first.by.name} at ${ms(first.ranAt!)} and on ${second.by.name} at ${ms(second.ranAt!)}`;
     }
   }
 }
 
 /** A tick for which an instance stays runs, unless its skip is reported, or an instance that may have been chosen is killed before its answer. */
-function* noTickLost({ ticks }: History): Iterable<string> {
+function* noTickLost(history: History): Iterable<string> {
+  const { ticks, hasDatabase } = history;
   for (const slot of new Set(ticks.map((tick) => tick.slot))) {
     const asked = ticks.filter((tick) => tick.slot === slot);
     if (asked.some(({ ranAt }) => ranAt !== undefined)) continue;
@@ -186,8 +214,12 @@ function* noTickLost({ ticks }: History): Iterable<string> {
     const stayed = asked.find(
       ({ by, answeredAt = Infinity }) => answeredAt <= by.process.stoppingAt,
     );
-    const isReported = stayed?.by.troubles.some(({ code, at }) => {
-      return code === "ERR_TICK_SKIPPED" && at >= stayed.askedAt;
+    // With a database, only a fault of the database may skip a tick, and the instance whose claim is in doubt reports it.
+    const isReported = (hasDatabase ? asked : [stayed]).some((tick) => {
+      return tick?.by.troubles.some(({ code, at }) => {
+        const hasCause = !hasDatabase || history.isFaulty(tick.askedAt, at);
+        return code === "ERR_TICK_SKIPPED" && at >= tick.askedAt && hasCause;
+      });
     });
     if (stayed && !isReported)
       yield `${slot} ran nowhere, though ${stayed.by.name} asked at ${ms(stayed.askedAt)}`;
@@ -219,10 +251,10 @@ function* lostLogins(history: History): Iterable<{ login: SessionCall; read: Ses
   }
 }
 
-/** A login is known everywhere until its logout, as long as an instance serves. */
+/** A login is known everywhere until its logout: with a database always, otherwise as long as an instance serves. */
 function* loginsHold(history: History): Iterable<string> {
   for (const { login, read } of lostLogins(history)) {
-    if (!history.isContinuous(login.calledAt, read.returnedAt)) continue;
+    if (history.mayForget(login.calledAt, read.returnedAt)) continue;
     yield `${read.by.name} lacks session ${read.id} at ${ms(read.calledAt)}, which was saved at ${ms(login.returnedAt!)}`;
   }
 }
@@ -235,6 +267,15 @@ function* lossesAreReported(history: History): Iterable<string> {
     if (!history.isWitnessed(from, to)) continue;
     const isReported = reports.some(({ code, at }) => LOSSES.has(code) && from <= at && at <= to);
     if (!isReported) yield `session ${read.id} was lost before ${ms(to)} without a report`;
+  }
+}
+
+/** With a database nothing is lost, so no instance says otherwise. */
+function* noLossReported({ lives }: History): Iterable<string> {
+  for (const { name, troubles } of lives) {
+    for (const { code, message, at } of troubles) {
+      if (LOSSES.has(code)) yield `${name} at ${ms(at)}: ${message}`;
+    }
   }
 }
 
@@ -254,7 +295,7 @@ function* sessionsResume(_: History, ends: readonly FinalState[]): Iterable<stri
   }
 }
 
-/** No call fails on an instance that serves. Calls of the session store may fail when other instances are killed. */
+/** No call fails on an instance that serves. Calls of the session store may fail when other instances are killed; with a database, `failuresHaveCauses` judges them. */
 function* noFailedCall(history: History): Iterable<string> {
   const failures = [...history.errors];
   for (const { by, error: message, returnedAt: at } of history.sessionCalls) {

@@ -4,40 +4,90 @@
  * @see docs/campaigns.md
  */
 import { fileURLToPath } from "node:url";
+import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import type { VirtualInstance } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { SEED, seeds } from "../../../../../scripts/gate.mjs";
 import { runSeeds } from "../../../../simulator/src/campaign/runner.ts";
 import type { CampaignSubject } from "../../../../simulator/src/campaign/runner.ts";
 import { runAsync } from "../../../../simulator/src/campaign/steps.ts";
+import { DatabaseFaults } from "./database-faults.ts";
+import { History, Life, ms } from "./history.ts";
+import { DATABASE_FAULTS, DATABASE_ROUND, databasePlanOf } from "./plan.ts";
 import { CELLS, describePlan, ENDS, KINDS, LARGE_EVERY, planOf, ROUND } from "./plan.ts";
 import type { Cell } from "./plan.ts";
 import { runDeployment } from "./trial.ts";
 import type { Report } from "./trial.ts";
 
-const subject: CampaignSubject<Report> = {
-  plan: (seed) => describePlan(planOf(seed)),
-  run: (_, seed) => runDeployment(planOf(seed), seed),
-  failureOf: ({ violations }) => [...violations.keys()][0],
+const COLUMNS = {
+  "in memory": { plans: planOf, round: ROUND, nightly: 5000 },
+  "with a database": { plans: databasePlanOf, round: DATABASE_ROUND, nightly: 2000 },
 };
 
-async function expectToPass(firstSeed: number, count: number): Promise<void> {
+type Column = keyof typeof COLUMNS;
+
+async function expectToPass(column: Column, firstSeed: number, count: number): Promise<void> {
+  const { plans } = COLUMNS[column];
+  const subject: CampaignSubject<Report> = {
+    plan: (seed) => describePlan(plans(seed)),
+    run: (_, seed) => runDeployment(plans(seed), seed),
+    failureOf: ({ violations }) => [...violations.keys()][0],
+  };
   const { seed, report } = await runAsync(
     runSeeds(subject, { firstSeed, seeds: count, maxTries: 0 }),
   );
   const violations = [...report.violations].map((violation) => violation.join(": "));
-  const again = `HEARSAY_NIGHTLY=${seed} HEARSAY_SEEDS=1 npm test -- deployment-campaign -t guarantees`;
-  const lines = [`seed ${seed}: ${subject.plan(seed)}`, ...violations, again, report.story];
+  const faults = report.history.faults.map(
+    ({ kind, from, to }) => `${kind} from ${ms(from)} to ${ms(to)}`,
+  );
+  const again = `HEARSAY_NIGHTLY=${seed} HEARSAY_SEEDS=1 npm test -- deployment-campaign -t "hold ${column}"`;
+  const lines = [
+    `seed ${seed}: ${subject.plan(seed)}`,
+    ...violations,
+    again,
+    ...faults,
+    report.story,
+  ];
   expect(subject.failureOf(report), lines.join("\n")).toBeUndefined();
 }
 
-const { length } = seeds(ROUND, 5000);
-const rounds = Array.from({ length: Math.ceil(length / ROUND) }, (_, i) => {
-  return [SEED + i * ROUND, Math.min(ROUND, length - i * ROUND)] as const;
+const rounds = Object.entries(COLUMNS).flatMap(([column, { round, nightly }]) => {
+  const { length } = seeds(round, nightly);
+  return Array.from({ length: Math.ceil(length / round) }, (_, i) => {
+    return [column as Column, SEED + i * round, Math.min(round, length - i * round)] as const;
+  });
 });
 
-test.each(rounds)("the guarantees hold from seed %i for %i seeds", expectToPass);
+test.each(rounds)("the guarantees hold %s from seed %i for %i seeds", expectToPass);
 
-test("presence waits for a member whose session was replaced", () => expectToPass(3894, 1));
+test("presence waits for a member whose session was replaced", () =>
+  expectToPass("in memory", 3894, 1));
+
+test.each(DATABASE_FAULTS)(
+  "episodes of %s fail or delay writes, and nothing else does",
+  async (kind) => {
+    const cluster = new VirtualCluster();
+    const database = new VirtualDatabase(cluster);
+    const history = new History({ ...databasePlanOf(1), database: [kind] });
+    history.lives.push(new Life({ name: "a" } as VirtualInstance));
+    await cluster.form(["a"]);
+    const { rows } = database.client("a").connect(undefined);
+    const writes: { from: number; isPrompt: boolean }[] = [];
+    new DatabaseFaults(cluster, database, history).start();
+    while (history.faults.length < 10) {
+      const write = { from: cluster.now(), isPrompt: false };
+      writes.push(write);
+      rows.write([]).then(
+        () => (write.isPrompt = cluster.now() < write.from + 10),
+        () => {},
+      );
+      await cluster.sleep(500);
+    }
+    const hit = writes.filter(({ isPrompt }) => !isPrompt);
+    expect(hit.length).toBeGreaterThan(0);
+    expect(hit.filter(({ from }) => !history.isFaulty(from, from + 10))).toEqual([]);
+  },
+);
 
 test("30 instances keep them too", async () => {
   const cell = { kind: "node drain", end: "sigterm", size: 30 } as const;
@@ -61,12 +111,15 @@ test("the seeds reach every cell", () => {
   const name = ({ kind, end, size }: Cell) => `${kind} ${end} ${size}`;
   const reached = Array.from({ length: 40 * LARGE_EVERY }, (_, i) => name(planOf(SEED + i)));
   expect(new Set(reached)).toEqual(new Set(CELLS.map(name)));
+  const row = ({ kind, size }: Cell) => `${kind} ${size}`;
+  const withDatabase = reached.map((_, i) => row(databasePlanOf(SEED + i)));
+  expect(new Set(withDatabase)).toEqual(new Set(CELLS.map(row)));
 });
 
 test("the table in the manual is up to date", async () => {
   const rows = KINDS.map((kind) => {
     const sizes = new Set(CELLS.filter((cell) => cell.kind === kind).map(({ size }) => size));
-    return `| ${[kind, [...sizes].join(", "), ...ENDS.map(() => "ok")].join(" | ")} |`;
+    return `| ${[kind, [...sizes].join(", "), ...ENDS.map(() => "ok"), "ok"].join(" | ")} |`;
   });
   const page = `<!-- Generated by \`npm test -- deployment-campaign -t table -u\`. -->
 
@@ -74,11 +127,13 @@ test("the table in the manual is up to date", async () => {
 
 The [deployment campaign](../campaigns.md#deployments) runs an application without disks. "ok" means that no checker has failed and no operator was needed, with any way of starting and any kind of discovery. The gate runs each cell with up to 5 instances once. The nightly run has 5,000 fresh seeds, of which ten have 20 or 30 instances.
 
-| deployment | instances | \`close()\` | SIGTERM, 1.6 s of grace | SIGKILL |
-| --- | --- | --- | --- | --- |
+| deployment | instances | \`close()\` | SIGTERM, 1.6 s of grace | SIGKILL | with a database |
+| --- | --- | --- | --- | --- | --- |
 ${rows.join("\n")}
 
-Data in memory lives while one instance serves. After Recreate, scaling to zero, and any other moment without a serving instance, maps and sessions can start from empty and a tick can run again.
+Each run with a database also kills all instances at once, and has any of the three ways to end. Meanwhile the database has random faults: ${DATABASE_FAULTS.join(", ")}. No acknowledged write or login is lost, no deleted key returns, and no number or tick repeats. In this column, the gate runs each deployment once, and the nightly run has 2,000 fresh seeds.
+
+Without a database, data lives while one instance serves. After Recreate, scaling to zero, and any other moment without a serving instance, maps and sessions can start from empty and a tick can run again.
 `;
   const file = new URL("../../../../../docs/results/deployments.md", import.meta.url);
   await expect(page).toMatchFileSnapshot(fileURLToPath(file));

@@ -3,15 +3,15 @@
  *
  * Virtual timers: bugs are planted on simulated machines.
  */
-import type { HearsayNode, ReplicatedMap, Topic } from "hearsay";
-import type { VirtualCluster } from "hearsay/sim";
+import type { ReplicatedMap, Topic } from "hearsay";
+import type { DatabaseBackup } from "hearsay/sim";
 import { expect, test, vi } from "vitest";
 import type { StoredSession } from "../../sessions/stored-session.ts";
-import type { CheckerName } from "./checkers.ts";
+import type { CheckerName, DatabaseCheckerName, MemoryCheckerName } from "./checkers.ts";
 import type { Plan } from "./plan.ts";
 import { runDeployment } from "./trial.ts";
+import type { Plant } from "./trial.ts";
 
-type Plant = (node: HearsayNode, cluster: VirtualCluster) => void;
 type Method = (...args: never[]) => unknown;
 
 const PLAN: Plan = {
@@ -62,7 +62,7 @@ const everyTickIs = (answer: boolean) => {
 };
 const aBug = () => Promise.reject(new Error("a bug"));
 
-const BUGS: Record<CheckerName, [bug: string, plant: Plant]> = {
+const BUGS: Record<MemoryCheckerName, [bug: string, plant: Plant]> = {
   "complete copy": ["ready() does not wait", inMap(readyAtOnce)],
   "confirmed copies": [
     "set() ignores `copies`",
@@ -145,3 +145,93 @@ test.each(Object.entries(BUGS).map(([checker, [bug, plant]]) => ({ checker, bug,
     expect([...(await runDeployment(PLAN, 1, plant)).violations.keys()]).toContain(checker);
   },
 );
+
+const DATABASE_PLAN: Plan = {
+  kind: "rolling",
+  end: "close",
+  size: 2,
+  start: "slowly",
+  reportsExits: false,
+  database: [],
+  killsAll: "after",
+};
+
+/** The database returns to its first backup whenever an instance starts alone. */
+function forgetting(): Plant {
+  let backup: DatabaseBackup | undefined;
+  return (_, cluster, database) => {
+    backup ??= database.backup();
+    if (cluster.nodes.length === 1) database.restore(backup);
+  };
+}
+
+const inNumbers = (change: (map: { add(key: string): Promise<number> }) => void) =>
+  opened("map", "numbers", change);
+const failure = (mayHaveRun: boolean) =>
+  Promise.reject(Object.assign(new Error("a bug"), { mayHaveRun }));
+
+const DATABASE_BUGS: Record<DatabaseCheckerName, [bug: string, plant: Plant]> &
+  Partial<Record<CheckerName, [bug: string, plant: Plant]>> = {
+  "acknowledged writes": [
+    "set() resolves before its write is sent",
+    inMap((map) =>
+      replace(
+        map,
+        "set",
+        async (real, key, value) =>
+          void setTimeout(() => void real(key, value).catch(() => {}), 3000),
+      ),
+    ),
+  ],
+  "no key returns": [
+    "a write commits again after its deletion",
+    inMap((map) =>
+      replace(map, "delete", (real, key) =>
+        real(key).then(() => void map.set(key, 1).catch(() => {})),
+      ),
+    ),
+  ],
+  "honest failures": [
+    "a committed write is reported as not run",
+    inMap((map) =>
+      replace(map, "set", (real, key, value) => real(key, value).then(() => failure(false))),
+    ),
+  ],
+  "no number twice": ["the database forgets its rows", forgetting()],
+  "no call counts twice": [
+    "add() is repeated",
+    inNumbers((map) => replace(map, "add", (real, key) => real(key).then(() => real(key)))),
+  ],
+  "nothing stuck": [
+    "add() outlasts its timeout",
+    inNumbers((map) =>
+      replace(map, "add", (real, key) =>
+        new Promise((end) => setTimeout(end, 25_000)).then(() => real(key)),
+      ),
+    ),
+  ],
+  "failures have causes": [
+    "add() fails on a healthy database",
+    inNumbers((map) => replace(map, "add", () => failure(true))),
+  ],
+  "no loss reported": [
+    "the job's ring does not know that its arbiter is the database",
+    (node, _, database) => {
+      const { arbiter } = database.client(node.name).connect(undefined);
+      replace(node, "single", (real, name, run) => real(name, run, { policy: { arbiter } }));
+    },
+  ],
+  // Without a database, a restart of all instances excuses these two.
+  "no tick twice": ["the database forgets its ticks", forgetting()],
+  "logins hold": ["the database forgets its sessions", forgetting()],
+};
+
+test("with a database and without a bug, no checker finds anything", async () => {
+  expect([...(await runDeployment(DATABASE_PLAN, 1)).violations]).toEqual([]);
+});
+
+test.each(
+  Object.entries(DATABASE_BUGS).map(([checker, [bug, plant]]) => ({ checker, bug, plant })),
+)("with a database, $checker finds that $bug", async ({ checker, plant }) => {
+  expect([...(await runDeployment(DATABASE_PLAN, 1, plant)).violations.keys()]).toContain(checker);
+});

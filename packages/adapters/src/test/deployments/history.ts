@@ -1,29 +1,42 @@
 /** What the instances of one run have done and seen. Times are those of the cluster. */
 import type { VirtualInstance } from "hearsay/sim";
-import type { Plan } from "./plan.ts";
+import type { DatabaseFault, Plan } from "./plan.ts";
 
 /** The versions of a key count from 1, and end with its deletion. 0 is a key that a replica has never had. */
 export const DELETED = Infinity;
 
-export interface Write {
+export const ms = (time: number): string => `${Math.round(time)} ms`;
+export const named = (key: string, version: number): string => {
+  return version === DELETED ? `the deletion of ${key}` : `version ${version} of ${key}`;
+};
+
+export interface Call {
   readonly by: Life;
+  readonly calledAt: number;
+  returnedAt?: number;
+  error?: string;
+  /** What the error has said. */
+  mayHaveRun?: boolean | undefined;
+}
+
+export interface Write extends Call {
   readonly key: string;
   readonly version: number;
   readonly copies: 0 | 1 | "all";
-  readonly calledAt: number;
   confirmedAt?: number;
 }
 
-export interface SessionCall {
-  readonly by: Life;
+/** A call of `add`. */
+export interface Addition extends Call {
+  number?: number;
+}
+
+export interface SessionCall extends Call {
   readonly action: "login" | "logout" | "read";
   readonly id: string;
-  readonly calledAt: number;
-  returnedAt?: number;
   /** Orders calls within one virtual instant. */
   callsBeforeReturn?: number;
   isFound?: boolean;
-  error?: string;
 }
 
 export interface Tick {
@@ -87,7 +100,11 @@ export class History {
   readonly jobRuns: { readonly by: Life; readonly from: number; to: number }[] = [];
   readonly ticks: Tick[] = [];
   readonly sessionCalls: SessionCall[] = [];
-  /** Calls other than those of sessions that were rejected. */
+  readonly additions: Addition[] = [];
+  /** The episodes of faults of the database, until their last call has ended. */
+  readonly faults: { readonly kind: DatabaseFault; readonly from: number; readonly to: number }[] =
+    [];
+  /** Calls that were rejected, other than those of sessions and durable maps. */
   readonly errors: { readonly by: Life; readonly message: string; readonly at: number }[] = [];
 
   constructor(plan: Plan) {
@@ -98,8 +115,23 @@ export class History {
     return this.lives.filter(({ survives }) => survives);
   }
 
+  /** Whether no instance is killed at once. Every run with a database kills them all. */
   get isGraceful(): boolean {
-    return this.plan.end !== "sigkill";
+    return this.plan.end !== "sigkill" && !this.hasDatabase;
+  }
+
+  get hasDatabase(): boolean {
+    return this.plan.database !== undefined;
+  }
+
+  /** Whether the database had a fault between two times. */
+  isFaulty(from: number, to: number): boolean {
+    return this.faults.some((fault) => fault.from <= to && from <= fault.to);
+  }
+
+  /** Whether ticks and sessions may be forgotten between two times. With a database they never may. */
+  mayForget(from: number, to?: number): boolean {
+    return !this.hasDatabase && !this.isContinuous(from, to);
   }
 
   /** Whether at least one instance was serving at every moment between two times. Data in memory lives no longer. */
@@ -122,8 +154,11 @@ export class History {
 /** What a survivor shows when it is asked at the end. */
 export interface FinalState {
   readonly life: Life;
+  readonly at: number;
   readonly map: ReadonlyMap<string, number>;
   readonly present: readonly string[];
   /** Why its session store does not answer. */
   readonly sessionError: string | undefined;
+  /** Why `add` fails, in a run with a database. */
+  readonly additionError: string | undefined;
 }

@@ -29,6 +29,18 @@ export const KINDS = Object.keys(DEPLOYMENTS) as (keyof typeof DEPLOYMENTS)[];
 export const ENDS = ["close", "sigterm", "sigkill"] as const;
 const STARTS = ["together", "slowly"] as const;
 const DISCOVERIES = ["prompt", "late", "stale", "failing"] as const;
+export const DATABASE_FAULTS = [
+  "outage",
+  "pause",
+  "refused machines",
+  "cut-off machines",
+  "slowness",
+  "lost replies",
+  "late commits",
+  "reordered commits",
+] as const;
+
+export type DatabaseFault = (typeof DATABASE_FAULTS)[number];
 
 /** A cell of the campaign's table. */
 export interface Cell {
@@ -39,10 +51,15 @@ export interface Cell {
 
 export interface Plan extends Cell {
   readonly start: (typeof STARTS)[number];
-  readonly discovery: (typeof DISCOVERIES)[number];
+  /** Without it, the database is the provider. */
+  readonly discovery?: (typeof DISCOVERIES)[number];
   readonly reportsExits: boolean;
-  /** Of the job and the scheduled task. */
-  readonly policy: "all" | "majority";
+  /** Of the job and the scheduled task. Without it, they have the default. */
+  readonly policy?: "all" | "majority";
+  /** The faults of the database, if the application has one. */
+  readonly database?: readonly DatabaseFault[];
+  /** Whether all instances are killed at once before the deployment, or after it. */
+  readonly killsAll?: "before" | "after";
 }
 
 function cellsOf(kinds: readonly Cell["kind"][], sizes: readonly number[]): Cell[] {
@@ -76,8 +93,47 @@ export function planOf(seed: number, { kind, end, size } = cellOf(seed)): Plan {
   return { kind, end, size, start, discovery, reportsExits, policy };
 }
 
+/** With a database, so many consecutive seeds run every deployment. The seed chooses how instances end. */
+export const DATABASE_ROUND = OF_ANY_SIZE.length;
+
+export function databasePlanOf(seed: number): Plan {
+  // This step goes to the next deployment and to the next size.
+  const small = SMALL_CELLS.at((seed * (DATABASE_ROUND + 1) * ENDS.length) % ROUND)!;
+  const { kind, size } = seed % LARGE_EVERY === 0 ? cellOf(seed) : small;
+  const rng = rngOfSeed(seed);
+  const end = ENDS[rng.below(ENDS.length)]!;
+  const start = STARTS[rng.below(STARTS.length)]!;
+  const killsAll = rng.below(2) === 0 ? "before" : "after";
+  const database = DATABASE_FAULTS.filter(() => rng.below(2) === 0);
+  // A platform that reports exits, such as Kubernetes, may stay the provider.
+  const reportsExits = rng.below(3) === 0;
+  return {
+    kind,
+    end,
+    size,
+    start,
+    reportsExits,
+    database,
+    killsAll,
+    ...(reportsExits && { discovery: "prompt" }),
+  };
+}
+
 export function describePlan(plan: Plan): string {
-  const { kind, size, end, start, discovery, reportsExits, policy } = plan;
+  const {
+    kind,
+    size,
+    end,
+    start,
+    discovery = "the database's",
+    reportsExits,
+    policy,
+    database,
+  } = plan;
   const platform = `${discovery} discovery that reports ${reportsExits ? "" : "no "}exits`;
-  return `${kind} of ${size} by ${end}, starting ${start}, with ${platform}, policy ${policy}`;
+  const rest =
+    database === undefined
+      ? `policy ${policy}`
+      : `all killed ${plan.killsAll}, faults: ${database.join(", ") || "none"}`;
+  return `${kind} of ${size} by ${end}, starting ${start}, with ${platform}, ${rest}`;
 }

@@ -1,9 +1,10 @@
 /** One run of the deployment campaign: start the application, deploy it under traffic, let it settle, and check the history. */
 import type { HearsayNode } from "hearsay";
-import { VirtualCluster, VirtualDeployment } from "hearsay/sim";
+import { VirtualCluster, VirtualDatabase, VirtualDeployment } from "hearsay/sim";
 import { Application } from "./application.ts";
-import { CHECKERS } from "./checkers.ts";
+import { checkersOf } from "./checkers.ts";
 import type { CheckerName } from "./checkers.ts";
+import { DatabaseFaults } from "./database-faults.ts";
 import { History, Life } from "./history.ts";
 import { DEPLOYMENTS } from "./plan.ts";
 import type { Plan } from "./plan.ts";
@@ -15,22 +16,22 @@ export interface Report {
   readonly story: string;
 }
 
+export type Plant = (node: HearsayNode, cluster: VirtualCluster, database: VirtualDatabase) => void;
+
 /** The time after the deployment in which everything must have converged and resumed. */
 const SETTLE_WITHIN_MS = 60_000;
 
 /** @param plant changes each node before the application uses it */
-export async function runDeployment(
-  plan: Plan,
-  seed: number,
-  plant?: (node: HearsayNode, cluster: VirtualCluster) => void,
-): Promise<Report> {
+export async function runDeployment(plan: Plan, seed: number, plant?: Plant): Promise<Report> {
   const cluster = new VirtualCluster({ seed, globals: true, network: { latencyMs: [0.2, 5] } });
   const history = new History(plan);
+  const database = new VirtualDatabase(cluster);
+  const faults = new DatabaseFaults(cluster, database, history);
   const applications: Application[] = [];
   const start = (node: HearsayNode): Promise<void> => {
     const life = new Life(deployment.instances.findLast(({ name }) => name === node.name)!);
     history.lives.push(life);
-    plant?.(node, cluster);
+    plant?.(node, cluster, database);
     const application = new Application(node, life, history, () => cluster.now());
     applications.push(application);
     return application.start();
@@ -39,8 +40,9 @@ export async function runDeployment(
   const deployment = new VirtualDeployment(cluster, start, {
     end,
     start: pace,
-    discovery,
+    ...(discovery && { discovery }),
     reportsExits,
+    node: history.hasDatabase ? { database } : {},
   });
 
   const check = async (): Promise<Report["violations"]> => {
@@ -54,18 +56,23 @@ export async function runDeployment(
       }),
     );
     const violations = new Map<CheckerName, string>();
-    for (const [name, checker] of Object.entries(CHECKERS)) {
+    for (const [name, checker] of checkersOf(history)) {
       const [first] = checker(history, ends);
-      if (first !== undefined) violations.set(name as CheckerName, first);
+      if (first !== undefined) violations.set(name, first);
     }
     return violations;
   };
 
+  const serve = () => cluster.sleep(1000 + 3000 * cluster.random());
   const deploy = async (): Promise<Report["violations"]> => {
     try {
+      faults.start();
       await deployment.scale(plan.size);
-      await cluster.sleep(1000 + 3000 * cluster.random());
+      await serve();
+      if (plan.killsAll === "before") await deployment.killAll().then(serve);
       await DEPLOYMENTS[plan.kind](deployment, plan);
+      if (plan.killsAll === "after") await serve().then(() => deployment.killAll());
+      if (history.hasDatabase) await faults.end();
       await cluster.sleep("3s");
     } finally {
       for (const application of applications) application.stop();
