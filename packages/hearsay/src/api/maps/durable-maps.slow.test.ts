@@ -142,6 +142,26 @@ describe("updates", () => {
       expect(await b.latest("n")).toBe(1_000_000 + busy.adds);
     }));
 
+  test("take one statement, and trust no outcome that rests on a stale row", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b] = await three();
+      await b.update("own", () => 1);
+      expect([database.calls["rows.write"], database.calls["rows.read"]]).toEqual([1, 0]);
+      cluster.partition(["a", "c"], ["b"]);
+      await Promise.all(["thrown", "skipped", "swapped"].map((key) => a.set(key, 1)));
+      expect(b.size).toBe(1);
+      const needsValue = (n: number | undefined): number => {
+        if (n === undefined) throw new Error("no value");
+        return n + 1;
+      };
+      expect(await b.update("thrown", needsValue)).toBe(2);
+      expect(await b.update("skipped", (n) => n && n + 1)).toBe(2);
+      expect(await b.update("swapped", (n = 0) => n + 1)).toBe(2);
+      expect(await failureOf(b.update("absent", needsValue))).toMatchObject({
+        message: "no value",
+      });
+    }));
+
   test("recognize their own write after a lost reply", () =>
     simulate(async ({ cluster, database, replica }) => {
       const map = await replica("a");

@@ -8,7 +8,7 @@ import type { NodeEvent, Waiter } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { DurableCommand, DurableEvent } from "../../protocols/maps/durable/index.ts";
 import type { DurableProtocol, DurableResult } from "../../protocols/maps/durable/index.ts";
-import type { Operation } from "../../protocols/maps/durable/index.ts";
+import type { Operation, Version } from "../../protocols/maps/durable/index.ts";
 import { KIND_NAMES } from "../../protocols/maps/replication/index.ts";
 import type {
   HostedMaps,
@@ -55,6 +55,7 @@ export class DurableMaps {
   readonly #limits: DurableLimits;
   readonly #entries = new Map<string, Entry>();
   readonly #waiting = new Map<number, Waiter<DurableResult> & { readonly map: string }>();
+  readonly #confirmations = new Map<string, Promise<DurableResult>>();
   #count = 0;
   #isStarted = false;
   #isFlushDue = false;
@@ -82,8 +83,10 @@ export class DurableMaps {
       if (this.machine?.isReady(map) === true) this.#ports.ready(map);
       return;
     }
-    const updates = new DurableUpdates(this.#ports.host, (key, operation, timeoutMs) =>
-      this.#operate(map, key, operation, timeoutMs),
+    const updates = new DurableUpdates(
+      this.#ports.host,
+      (key, operation, timeoutMs) => this.#operate(map, key, operation, timeoutMs),
+      (key) => this.#cached(map, key),
     );
     const entry = { updates, hasPlain, closing: undefined };
     this.#entries.set(map, entry);
@@ -242,19 +245,36 @@ export class DurableMaps {
     return this.#ask(map, (id) => ({ type: "operate", id, map, key, operation, timeoutMs }));
   }
 
+  #cached(map: string, key: string): Version | undefined {
+    const { machine } = this;
+    if (machine?.isReady(map) !== true) return undefined;
+    const { stamp = 0, value } = machine.table(map)?.row(key) ?? {};
+    return { stamp, value };
+  }
+
   readonly #flush = (): void => {
     this.#isFlushDue = false;
     this.#command({ type: "flush" });
   };
 
   async #confirm(map: string, isStrict: boolean): Promise<WriteResult> {
-    const isOpen = this.machine?.table(map) !== undefined;
-    const { copies = 0, unconfirmed = [] } = isOpen
-      ? await this.#ask(map, (id) => ({ type: "confirm", id, map }))
-      : {};
+    const { copies = 0, unconfirmed = [] } = await this.#confirmation(map);
     if (!isStrict || unconfirmed.length === 0) return { copies, unconfirmed };
     const message = `copies: the write is committed, but was not confirmed by ${unconfirmed.join(", ")}, which may still read the old value`;
     throw new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: unconfirmed });
+  }
+
+  /** The writes of one statement resolve together, and share one confirmation. */
+  #confirmation(map: string): Promise<DurableResult> {
+    const shared =
+      this.#confirmations.get(map) ??
+      Promise.resolve().then(() => {
+        this.#confirmations.delete(map);
+        if (this.machine?.table(map) === undefined) return {};
+        return this.#ask(map, (id) => ({ type: "confirm", id, map }));
+      });
+    this.#confirmations.set(map, shared);
+    return shared;
   }
 
   #ask(map: string, command: (id: number) => DurableCommand): Promise<DurableResult> {

@@ -1,5 +1,6 @@
 /**
- * `add`, `update` and `latest` of one durable map. The function of an update runs here, between a read and a compare-and-swap.
+ * `add`, `update` and `latest` of one durable map. The function of an update runs here, on the cached row, before a
+ * compare-and-swap. So an update without contention takes one statement.
  * @module
  */
 import { abortable, HearsayError, later, within } from "../../core/kernel/index.ts";
@@ -13,13 +14,18 @@ import type { CheckedUpdateOptions } from "./write-options.ts";
 
 type Operate = (key: string, operation: Operation, timeoutMs: number) => Promise<DurableResult>;
 
+/** `undefined` until the map is ready. */
+type Cached = (key: string) => Version | undefined;
+
 export class DurableUpdates implements KeyUpdates {
   readonly #host: NodeMapHost;
   readonly #operate: Operate;
+  readonly #cached: Cached;
   /** The end of the last update of each key. The next one waits for it instead of racing against it. */
   readonly #last = new Map<string, Promise<void>>();
 
-  constructor(host: NodeMapHost, operate: Operate) {
+  constructor(host: NodeMapHost, operate: Operate, cached: Cached) {
+    this.#cached = cached;
     this.#host = host;
     this.#operate = operate;
   }
@@ -73,15 +79,33 @@ export class DurableUpdates implements KeyUpdates {
         tooLate("ERR_DATABASE", "earlier updates of the key have not committed"),
       );
     }
-    let { version } = await operate({ type: "read" });
-    for (let losses = 0; version !== undefined; losses++) {
+    const read = async (): Promise<Version> => (await operate({ type: "read" })).version as Version;
+    if (signal?.aborted === true) throw signal.reason;
+    const cached = this.#cached(key);
+    let version = cached ?? (await read());
+    for (let losses = 0; ; losses++) {
       if (host.now() >= endsAt) tooLate("ERR_TIMEOUT", "other nodes kept changing the key");
-      const changed = change(valuesOf(version));
-      const value = await inTime(changed, () =>
+      const changed = change(valuesOf(version)).then(
+        (value) => ({ value }),
+        (error: unknown) => ({ error }),
+      );
+      const outcome = await inTime(changed, () =>
         tooLate("ERR_TIMEOUT", "the function has not returned"),
       );
-      if (value === undefined && version.value === undefined) return;
-      ({ version } = await operate({ type: "swap", ifStamp: version.stamp, value, ttlMs, losses }));
+      let current: Version | undefined;
+      if ("value" in outcome && (outcome.value ?? version.value) !== undefined) {
+        const swap = { ifStamp: version.stamp, value: outcome.value, ttlMs, losses };
+        current = (await operate({ type: "swap", ...swap })).version;
+        if (current === undefined) return;
+      } else {
+        // No swap checks an outcome without a write, and the cached row may be stale.
+        current = version === cached ? await read() : version;
+        if (current.stamp === version.stamp) {
+          if ("error" in outcome) throw outcome.error;
+          return;
+        }
+      }
+      version = current;
     }
   }
 }

@@ -17,6 +17,8 @@ export class RowCalls implements Subsystem {
   readonly #node: SubsystemHost;
   readonly #clock: Clock;
   readonly #open = new Map<number, AbortController>();
+  /** The controller of a call that has ended without an abort. Reusing it saves time for each write. */
+  #spare: AbortController | undefined;
   readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
 
   constructor(rows: RowStore, node: SubsystemHost, clock: Clock) {
@@ -58,7 +60,8 @@ export class RowCalls implements Subsystem {
   }
 
   async #perform(call: number, request: DatabaseCall): Promise<void> {
-    const controller = new AbortController();
+    const controller = this.#spare ?? new AbortController();
+    this.#spare = undefined;
     this.#open.set(call, controller);
     let outcome: DurableCommand;
     try {
@@ -68,7 +71,9 @@ export class RowCalls implements Subsystem {
       const mayHaveRun = (error as { mayHaveRun?: unknown } | undefined)?.mayHaveRun !== false;
       outcome = { type: "failed", call, message: describeThrown(error).message, mayHaveRun };
     }
-    if (this.#open.delete(call)) this.#node.running?.driver.command(DURABLE, outcome);
+    if (!this.#open.delete(call)) return;
+    this.#spare = controller;
+    this.#node.running?.driver.command(DURABLE, outcome);
   }
 
   #abort(call: number): void {
