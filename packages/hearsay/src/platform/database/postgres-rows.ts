@@ -77,7 +77,7 @@ export function rowsIn(
       async load(map, after, limit, options) {
         // The space is the lowest character of an escaped key.
         const first = after === undefined ? "" : `${indexed(after)} `;
-        return decodeRows(await call("load_rows", [escapeText(map), first, whole(limit)], options));
+        return decodePage(await call("load_rows", [escapeText(map), first, whole(limit)], options));
       },
       async changes(cursor, limit, options) {
         const result = await call("changed_rows", [cursor ?? "", whole(limit)], options);
@@ -128,24 +128,43 @@ function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrit
 function decodeOutcome({ map, key, writer, value }: RowWrite, record: string): WriteOutcome {
   if (record === "") return { isWritten: false, row: undefined };
   const [stamp, expiry, more] = record.split(FIELD, 3);
-  if (more !== undefined) return { isWritten: false, row: decodeRow(record) };
+  if (more !== undefined) return { isWritten: false, row: decodeRow(record, ownBytes) };
   const expiresAt = value === undefined || expiry === "" ? undefined : Number(expiry);
   return { isWritten: true, row: { map, key, stamp: Number(stamp), writer, value, expiresAt } };
 }
 
 function decodeRows({ nowMs, records }: Result): RowAnswer<DatabaseRow> {
-  return { items: records.map(decodeRow), nowMs };
+  return { items: records.map((record) => decodeRow(record, ownBytes)), nowMs };
 }
 
-function decodeRow(record: string): DatabaseRow {
+/** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses during a load. */
+function decodePage({ nowMs, records }: Result): RowAnswer<DatabaseRow> {
+  let digits = 0;
+  for (const record of records) digits += record.length - record.lastIndexOf(FIELD);
+  const page = Buffer.alloc(Math.ceil((digits * 3) / 4));
+  const { buffer, byteOffset } = page;
+  let used = 0;
+  const sharedBytes = (base64: string): Uint8Array => {
+    const length = page.write(base64, used, "base64");
+    used += length;
+    return new Uint8Array(buffer, byteOffset + used - length, length);
+  };
+  return { items: records.map((record) => decodeRow(record, sharedBytes)), nowMs };
+}
+
+/** The copy keeps a small value from retaining a slab of Buffer's pool. */
+function ownBytes(base64: string): Uint8Array {
+  return new Uint8Array(Buffer.from(base64, "base64"));
+}
+
+function decodeRow(record: string, bytesOf: (base64: string) => Uint8Array): DatabaseRow {
   const [map = "", key = "", stamp, writer = "", expiry, value = ""] = record.split(FIELD);
   return {
     map: unescapeText(map),
     key: unescapeText(key),
     stamp: Number(stamp),
     writer: unescapeText(writer),
-    // The copy keeps a small value from retaining a slab of Buffer's pool.
-    value: value === "" ? undefined : new Uint8Array(Buffer.from(value.slice(1), "base64")),
+    value: value === "" ? undefined : bytesOf(value.slice(1)),
     expiresAt: value === "" || expiry === "" ? undefined : Number(expiry),
   };
 }
