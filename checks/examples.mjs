@@ -17,6 +17,7 @@ const pages = [
   "README.md",
   "docs/arbiters.md",
   "docs/channels.md",
+  "docs/postgres.md",
   "docs/presence.md",
   "docs/run-it-once.md",
   "docs/testing.md",
