@@ -183,7 +183,10 @@ describe("a rollout from the arbiter alone", () => {
     },
   );
 
-  test("respects an old member that opens the ring only when its tick is due", async () => {
+  test.each([
+    ["has no database, and opens the ring only when its tick is due", false],
+    ["has the database, but still names its own policy", true],
+  ])("respects an old member that %s", async (_, hasDatabase) => {
     const cluster = new VirtualCluster({ seed: 1 });
     const database = new VirtualDatabase(cluster);
     const services = database.client("new").connect(undefined);
@@ -194,24 +197,15 @@ describe("a rollout from the arbiter alone", () => {
     };
     const slow = { name: "slow replies", connect: () => ({ ...services, claimTick }) };
     const [old, fresh] = await cluster.form(["old", "new"], (name) => {
-      return { seeds: ["old"], ...(name === "new" && { database: slow }) };
+      if (name === "new") return { seeds: ["old"], database: slow };
+      return { seeds: ["old"], ...(hasDatabase && { database }) };
     });
+    const policy = { arbiter: database.client("old").connect(undefined).arbiter };
+    await cluster.run(() => fresh.ring("cron").ready());
+    if (hasDatabase) await cluster.run(() => old.ring("cron", { policy }).ready());
     const first = fresh.ring("cron").once("x");
     await cluster.until(() => database.calls.claimTick === 1);
-    const policy = { arbiter: database.client("old").connect(undefined).arbiter };
     const second = old.ring("cron", { policy }).once("x");
     expect(await cluster.run(() => Promise.all([first, second]))).toEqual([true, false]);
-  });
-
-  test("respects a member that has the database but still names its own policy", async () => {
-    const fleet = new TickFleet({ seed: 1 });
-    const { database } = fleet;
-    await fleet.start(["new"], "database");
-    await fleet.sleep(4000);
-    await fleet.start(["explicit"], "databaseArbiter", { database });
-    await fleet.cluster.until(() => fleet.cluster.node("explicit").ring("cron").leaseMs > 0);
-    await fleet.sleep(30_000);
-    expect([...fleet.runs.values()].flat()).toContain("explicit");
-    expectEachOnce(fleet);
   });
 });
