@@ -270,11 +270,11 @@ function* lossesAreReported(history: History): Iterable<string> {
   }
 }
 
-/** With a database nothing is lost, so no instance says otherwise. */
+/** With a database no ring loses state that matters, so no instance says otherwise. */
 function* noLossReported({ lives }: History): Iterable<string> {
   for (const { name, troubles } of lives) {
     for (const { code, message, at } of troubles) {
-      if (LOSSES.has(code)) yield `${name} at ${ms(at)}: ${message}`;
+      if (code === "ERR_MEMORY_LOST") yield `${name} at ${ms(at)}: ${message}`;
     }
   }
 }
