@@ -3,7 +3,18 @@
  * channels, and whether it has sessions.
  * @module
  */
-import { bool, bytes, fixedBytes, Reader, record, text, uint16, Writer } from "../codec/index.ts";
+import {
+  bool,
+  bytes,
+  fixedBytes,
+  optional,
+  Reader,
+  record,
+  text,
+  uint16,
+  uint32,
+  Writer,
+} from "../codec/index.ts";
 import type { Field } from "../codec/index.ts";
 import {
   addressBytes,
@@ -12,9 +23,10 @@ import {
   formatAddress,
   formatChannels,
   MAX_NAME_BYTES,
+  MAX_PROCESS_ID_BYTES,
   parseChannels,
 } from "../kernel/index.ts";
-import type { Address, ChannelSet } from "../kernel/index.ts";
+import type { Address, ChannelSet, ProcessIdentity } from "../kernel/index.ts";
 
 export interface Hello {
   readonly name: string;
@@ -27,8 +39,8 @@ export interface Hello {
    * a frame of its own, and close the link.
    */
   readonly opening?: Uint8Array | undefined;
-  /** Whether the node reads messages about processes. False before 0.4. */
-  readonly watchesProcesses?: boolean;
+  /** Missing if the node reads no messages about processes, as before 0.4. */
+  readonly identity?: ProcessIdentity | undefined;
 }
 
 interface HelloRecord {
@@ -38,7 +50,7 @@ interface HelloRecord {
   readonly channels: string;
   readonly hasSessions: boolean;
   readonly opening: Uint8Array | undefined;
-  readonly watchesProcesses: boolean;
+  readonly identity: ProcessIdentity | undefined;
 }
 
 /** Channels in a hello: the letters from a to z and from A to E. */
@@ -57,7 +69,9 @@ const HELLO: Field<HelloRecord> = record<HelloRecord>({
   channels: text(MAX_CHANNELS),
   hasSessions: bool(),
   opening: bytes(MAX_OPENING_BYTES),
-  watchesProcesses: bool(),
+  identity: optional(
+    record<ProcessIdentity>({ process: text(MAX_PROCESS_ID_BYTES), incarnation: uint32() }),
+  ),
 });
 
 export function writeHello(hello: Hello): Uint8Array {
@@ -68,7 +82,7 @@ export function writeHello(hello: Hello): Uint8Array {
     channels: formatChannels(hello.channels),
     hasSessions: hello.hasSessions ?? false,
     opening: hello.opening,
-    watchesProcesses: hello.watchesProcesses ?? false,
+    identity: hello.identity,
   };
   const written = new Uint8Array(HELLO.sizeOf(value));
   HELLO.write(new Writer(written, 0), value);

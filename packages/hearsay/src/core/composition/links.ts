@@ -21,6 +21,7 @@
  * @module
  */
 import { DecodeError, later, NEVER, NO_CHANNELS, RESPONSE_MS } from "../kernel/index.ts";
+import type { ProcessIdentity } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
 import type { StreamFailure, StreamId, TenantInput } from "../kernel/index.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -37,7 +38,7 @@ export interface LinksSelf {
   readonly name: string;
   readonly address: Address;
   readonly channels: ChannelSet;
-  readonly watchesProcesses: boolean;
+  readonly identity: () => ProcessIdentity | undefined;
 }
 
 /** Events of a link. */
@@ -92,7 +93,8 @@ interface Link {
   peer: PeerId | undefined;
   channels: ChannelSet;
   hasSessions: boolean;
-  watchesProcesses: boolean;
+  sentIdentity: ProcessIdentity | undefined;
+  identity: ProcessIdentity | undefined;
   up: boolean;
   upAt: Instant;
   backlogBytes: number;
@@ -162,9 +164,10 @@ export class Links implements StreamOwner {
     return this.isUp(peer) && !this.hasSessions(peer);
   }
 
-  /** Whether the other end of the link reads messages about processes. */
-  watchesProcesses(peer: PeerId): boolean {
-    return this.byPeer.get(peer)?.watchesProcesses === true;
+  /** What the hellos of the link carried, if both ends read messages about processes. */
+  identities(peer: PeerId): { sent: ProcessIdentity; received: ProcessIdentity } | undefined {
+    const { sentIdentity: sent, identity: received } = this.byPeer.get(peer) ?? {};
+    return sent && received && { sent, received };
   }
 
   isDialed(peer: PeerId): boolean {
@@ -318,14 +321,17 @@ export class Links implements StreamOwner {
   }
 
   #sendHello(stream: StreamId, opening?: Uint8Array): void {
-    const hello = writeHello({ ...this.#self, hasSessions: true, opening });
+    const identity = this.#self.identity();
+    const link = this.byStream.get(stream);
+    if (link !== undefined) link.sentIdentity = identity;
+    const hello = writeHello({ ...this.#self, hasSessions: true, opening, identity });
     this.#streams.write(stream, frame(hello));
   }
 
   #onHello(link: Link, hello: Hello): void {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
-    link.watchesProcesses = hello.watchesProcesses === true;
+    link.identity = hello.identity;
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
@@ -431,7 +437,8 @@ export class Links implements StreamOwner {
       peer: undefined,
       channels: NO_CHANNELS,
       hasSessions: false,
-      watchesProcesses: false,
+      sentIdentity: undefined,
+      identity: undefined,
       up: false,
       upAt: NEVER,
       backlogBytes: 0,

@@ -99,7 +99,7 @@ export class NodeMachine {
     const streams = new Streams(config, registry, call, expectedLinks);
     const exchanges = new Exchanges(tenants, streams, call);
     this.#watcher = tenants.findIndex(({ wire }) => wire.watchesProcesses === true);
-    const self = { name, address, channels, watchesProcesses: this.#watcher >= 0 };
+    const self = { name, address, channels, identity: () => tenants[this.#watcher]?.identity };
     const links = new Links(config, self, peers, streams, call, {
       up: (peer) => this.#onLink({ type: "linkUp", peer }),
       down: (peer, reason) => this.#onLink({ type: "linkDown", peer, reason }),
@@ -328,8 +328,8 @@ export class NodeMachine {
   #notifyWatcher(input: LinkInput): void {
     if (this.#watcher < 0) return;
     if (input.type !== "linkUp") return this.#call.deliver(this.#watcher, input);
-    const watchesProcesses = this.links.watchesProcesses(input.peer);
-    this.#call.deliver(this.#watcher, { ...input, watchesProcesses });
+    const identities = this.links.identities(input.peer);
+    this.#call.deliver(this.#watcher, { ...input, ...(identities && { identities }) });
   }
 
   #notifyHolder(holder: number, input: LinkInput): void {

@@ -40,6 +40,8 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   readonly wire: TenantWire<M>;
   /** When the tenant needs the next `timeout`; `NEVER` for none. */
   readonly deadline: Instant;
+  /** With `wire.watchesProcesses`: what the hello of each link says of this node. @internal */
+  readonly identity?: ProcessIdentity;
   /** Which peers may receive the gossip of all tenants. */
   readonly audience?: Audience;
   /**
@@ -128,6 +130,15 @@ export interface TenantWire<M extends Message = Message> {
   readonly queue?: QueueLimits | undefined;
 }
 
+/** Bytes of the id of a process. Longer ids are invalid (`tooLarge`). @internal */
+export const MAX_PROCESS_ID_BYTES = 256;
+
+/** A process, and the incarnation up to which membership's claims are its own. The id is empty until it is known. @internal */
+export interface ProcessIdentity {
+  readonly process: string;
+  readonly incarnation: number;
+}
+
 /** Limits of a gossip queue. */
 export interface QueueLimits {
   /**
@@ -190,8 +201,8 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
   | {
       readonly type: "linkUp";
       readonly peer: PeerId;
-      /** The peer has a tenant with `watchesProcesses`. Only such a tenant gets this field. @internal */
-      readonly watchesProcesses?: boolean;
+      /** What the two hellos carried, if the peer watches processes too. Only for a tenant with `watchesProcesses`. @internal */
+      readonly identities?: { readonly sent: ProcessIdentity; readonly received: ProcessIdentity };
     }
   | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
   /** Once after `awaitLink`: the link to `peer` has drained. */

@@ -30,6 +30,7 @@ import type {
   NodeSignal,
   PeerId,
   Peers,
+  ProcessIdentity,
   Rng,
   Saved,
   Tenant,
@@ -80,6 +81,7 @@ interface Contact {
 }
 
 type Received = Extract<TenantInput<ExitsMessage>, { readonly type: "message" }>;
+type LinkUp = Extract<TenantInput, { readonly type: "linkUp" }>;
 type Effects = TenantEffects<ExitsMessage>;
 
 /**
@@ -133,6 +135,10 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     this.#members = members;
   }
 
+  get identity(): ProcessIdentity {
+    return { process: this.own, incarnation: this.#members.local.incarnation };
+  }
+
   get deadline(): Instant {
     const { inquiries, draining, suspectsAt, meetAt } = this;
     return earlier(earlier(inquiries.deadline, draining.next), earlier(suspectsAt, meetAt));
@@ -153,7 +159,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
       case "signal":
         return this.#onSignal(input.signal, call);
       case "linkUp":
-        return this.#onLinkUp(input.peer, input.watchesProcesses === true, call);
+        return this.#onLinkUp(input, call);
       case "linkDown":
         return this.#onLinkDown(input.peer, call);
       case "timeout":
@@ -271,8 +277,8 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (this.meetings.delete(peer)) effects.unlink(peer);
   }
 
-  #onLinkUp(peer: PeerId, watchesProcesses: boolean, call: Call): void {
-    if (!watchesProcesses) {
+  #onLinkUp({ peer, identities }: LinkUp, call: Call): void {
+    if (identities === undefined) {
       this.#endMeeting(peer, call);
       return this.#forget(peer);
     }
@@ -282,7 +288,11 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     contact.isLinked = true;
     contact.isCurrent = false;
     this.contacts.set(peer, contact);
-    if (this.own !== "") call.effects.sendLinked(peer, this.#introduction());
+    const { sent, received } = identities;
+    const { process, incarnation } = this.identity;
+    const isOutdated = sent.process !== process || sent.incarnation !== incarnation;
+    if (process !== "" && isOutdated) call.effects.sendLinked(peer, this.#introduction());
+    if (received.process !== "") this.#onIntroduction(received, peer, true, call);
   }
 
   /** Also called when a dial has failed. */
@@ -298,7 +308,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   }
 
   #onIntroduction(
-    { process, incarnation }: Introduction,
+    { process, incarnation }: ProcessIdentity,
     peer: PeerId,
     isOnLink: boolean,
     call: Call,
@@ -333,8 +343,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   }
 
   #introduction(): Introduction {
-    const { incarnation } = this.#members.local;
-    return { type: "introduction", process: this.own, incarnation };
+    return { type: "introduction", ...this.identity };
   }
 
   #forgetUnlinked(peer: PeerId): void {

@@ -20,9 +20,6 @@ export interface ProcessId {
   readonly platform: string;
 }
 
-/** Bytes of the id of a process. Longer ids are invalid (`tooLarge`). */
-export const MAX_PROCESS_ID_BYTES = 256;
-
 /**
  * Bytes of a discovery provider's description of a process. A longer description is reported as
  * `trouble` and not used. The other parts of an id need up to 96 bytes.

@@ -4,9 +4,8 @@
  * @module
  */
 import { bool, channelMessage, text, uint32 } from "../../../core/codec/index.ts";
-import { registeredChannel } from "../../../core/kernel/index.ts";
+import { MAX_PROCESS_ID_BYTES, registeredChannel } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
-import { MAX_PROCESS_ID_BYTES } from "./process-id.ts";
 
 /** The sender is this process, and has made the membership claims up to `incarnation`. */
 export interface Introduction {
