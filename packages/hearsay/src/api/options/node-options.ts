@@ -80,8 +80,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly seeds?: readonly string[];
   /**
    * Name of the cluster, 1 to 64 bytes. Nodes with different names never join each other. Nodes
-   * without a name join any cluster, so you can name a running cluster node by node. It is not a
-   * secret. @default none
+   * without a name join any cluster, so you can name a running cluster node by node, unless it has a
+   * `database`, whose rows belong to the name. It is not a secret. @default none
    */
   readonly cluster?: string;
   /**
