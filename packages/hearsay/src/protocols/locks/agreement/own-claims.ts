@@ -118,7 +118,8 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
 /** A leader of 0.3 queues every claim, so the follower must judge by its own ledger. */
 function isLedBy03({ ledger, coordinator, isCommitted, told }: RingState): boolean {
   const leader = ledger?.members.find(({ name }) => name === coordinator);
-  return isCommitted && told.process !== undefined && leader?.process === undefined;
+  if (leader === undefined || told.process === undefined) return false;
+  return isCommitted && leader.process === undefined;
 }
 
 /** A tick needs no lease: its grant never moves unless this node returns it. */
