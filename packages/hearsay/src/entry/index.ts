@@ -49,7 +49,7 @@ export type {
   DatabaseRow,
   DatabaseServices,
   RowAnswer,
-  RowChanges,
+  DatabaseChanges,
   RowKey,
   RowStore,
   RowWrite,

@@ -15,7 +15,7 @@ import type {
   DatabaseRow,
   DatabaseServices,
   RowAnswer,
-  RowChanges,
+  DatabaseChanges,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
@@ -244,7 +244,7 @@ export class VirtualDatabase implements Database {
     else this.#whenRunning(this.commitDelayMs, commit);
   }
 
-  #changes(tables: VirtualTables, cursor: string | undefined, limit: number): RowChanges {
+  #changes(tables: VirtualTables, cursor: string | undefined, limit: number): DatabaseChanges {
     const [restores, after] = cursor?.split(":").map(Number) ?? [];
     const isRestored = cursor !== undefined && restores !== this.#restores;
     const waiting = after === undefined || isRestored ? [] : tables.since(after);

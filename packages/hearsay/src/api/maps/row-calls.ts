@@ -6,7 +6,7 @@ import { assertNever, describeThrown, HearsayError } from "../../core/kernel/ind
 import { REPORT_INTERVAL_MS, Throttle } from "../../core/kernel/index.ts";
 import type { AbortOptions, NodeEvent, RowStore } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
-import type { DatabaseCall, DurableCommand } from "../../protocols/maps/durable/index.ts";
+import type { RowStoreCall, DurableCommand } from "../../protocols/maps/durable/index.ts";
 import type { DurableEvent } from "../../protocols/maps/durable/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
@@ -59,7 +59,7 @@ export class RowCalls implements Subsystem {
     for (const call of this.#open.keys()) this.#abort(call);
   }
 
-  async #perform(call: number, request: DatabaseCall): Promise<void> {
+  async #perform(call: number, request: RowStoreCall): Promise<void> {
     const controller = this.#spare ?? new AbortController();
     this.#spare = undefined;
     this.#open.set(call, controller);
@@ -82,7 +82,7 @@ export class RowCalls implements Subsystem {
     controller?.abort();
   }
 
-  #send(request: DatabaseCall, options: AbortOptions): Promise<unknown> {
+  #send(request: RowStoreCall, options: AbortOptions): Promise<unknown> {
     const rows = this.#rows;
     switch (request.method) {
       case "write":

@@ -60,7 +60,11 @@ export interface RowStore {
    * Rows of all maps that were committed since the call that returned `cursor`, in whatever order
    * their transactions began. A row may come twice. Without a cursor, it returns only a cursor.
    */
-  changes(cursor: string | undefined, limit: number, options?: AbortOptions): Promise<RowChanges>;
+  changes(
+    cursor: string | undefined,
+    limit: number,
+    options?: AbortOptions,
+  ): Promise<DatabaseChanges>;
   /** Removes a bounded number of expired ticks, and of rows that were deleted or expired more than `keepMs` ago. */
   cleanUp(keepMs: number, options?: AbortOptions): Promise<void>;
 }
@@ -110,7 +114,7 @@ export interface RowAnswer<Item> {
 }
 
 /** The result of `RowStore.changes`. @advanced */
-export interface RowChanges extends RowAnswer<DatabaseRow> {
+export interface DatabaseChanges extends RowAnswer<DatabaseRow> {
   readonly cursor: string;
   /** Whether more rows are waiting behind the new cursor. */
   readonly hasMore: boolean;

@@ -248,7 +248,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "forceLeave is forgotten if the member still counts as alive",
     file: "agreement/cluster-state.ts",
-    right: "remember(this.dismissedAlive, name, now);",
+    right: "keepRecent(this.dismissedAlive, name, now);",
     wrong: ";",
     scope: { ...THREE, faults: [["kill a"], ["kill b"], ["forceLeave"]] },
     breaks: "a whole network settles",

@@ -16,7 +16,7 @@ import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { InstanceList } from "./instance-list.ts";
 import type { ViewMember } from "./ledger.ts";
-import { remember } from "./remember.ts";
+import { keepRecent } from "./recent-entries.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
@@ -143,9 +143,9 @@ export class ClusterState {
 
   /** Returns false if the exit was known. @param name of the member, if that was this process */
   onExit(process: string, name: string | undefined, now: Instant): boolean {
-    if (name !== undefined) remember(this.exitedMembers, name, now);
+    if (name !== undefined) keepRecent(this.exitedMembers, name, now);
     if (process === "" || this.exits.has(process)) return false;
-    remember(this.exits, process, now);
+    keepRecent(this.exits, process, now);
     return true;
   }
 
@@ -201,10 +201,10 @@ export class ClusterState {
   onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
     const { ring, lineage, term, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
-    else remember(this.hints, ring, hintOf(coordinator, announcement));
+    else keepRecent(this.hints, ring, hintOf(coordinator, announcement));
     const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
     const isKnown = this.orders.get(ring)?.term === term && this.#isLate(ring, order);
-    if (this.isLarge && !isKnown) remember(this.orders, ring, order);
+    if (this.isLarge && !isKnown) keepRecent(this.orders, ring, order);
   }
 
   /** Returns false if a later one has overtaken it. */
@@ -212,8 +212,8 @@ export class ClusterState {
     const { ring, lineage, term, coordinator, serial } = notice;
     const order = { lineage, term, coordinator, serial };
     if (this.#isLate(ring, order)) return false;
-    remember(this.hints, ring, hintOf(coordinator, notice));
-    remember(this.orders, ring, order);
+    keepRecent(this.hints, ring, hintOf(coordinator, notice));
+    keepRecent(this.orders, ring, order);
     return true;
   }
 
@@ -241,13 +241,13 @@ export class ClusterState {
       this.living.set(name, signal.peer);
       this.departed.delete(name);
       this.exitedMembers.delete(name);
-      remember(this.addresses, name, this.#peers.addressOf(signal.peer));
+      keepRecent(this.addresses, name, this.#peers.addressOf(signal.peer));
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
       const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
       const how = signal.reason === "left" ? "left" : "failed";
       this.living.delete(name);
-      remember(this.departed, name, { how: isDismissed ? "dismissed" : how, at: now });
+      keepRecent(this.departed, name, { how: isDismissed ? "dismissed" : how, at: now });
     } else return false;
     this.dismissedAlive.delete(name);
     this.refusing.delete(name);
@@ -257,7 +257,7 @@ export class ClusterState {
 
   /** A message of agreement has come. */
   onMessageFrom(name: string, peer: PeerId): void {
-    if (!this.living.has(name)) remember(this.senders, name, peer);
+    if (!this.living.has(name)) keepRecent(this.senders, name, peer);
     this.refusing.delete(name);
     if (this.living.has(name)) this.exitedMembers.delete(name);
   }
@@ -271,8 +271,8 @@ export class ClusterState {
    * takes effect at its death.
    */
   dismiss(name: string, now: Instant): void {
-    if (this.living.has(name)) remember(this.dismissedAlive, name, now);
-    else remember(this.departed, name, { how: "dismissed", at: now });
+    if (this.living.has(name)) keepRecent(this.dismissedAlive, name, now);
+    else keepRecent(this.departed, name, { how: "dismissed", at: now });
   }
 
   /**

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
-import { remember } from "./remember.ts";
+import { keepRecent } from "./recent-entries.ts";
 
 export class InstanceList {
   /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */
@@ -25,7 +25,7 @@ export class InstanceList {
     if (listing.hasSelf) {
       const listed = new Set(listing.addresses);
       for (const address of this.trusted)
-        if (!listed.has(address)) remember(this.droppedAt, address, listing.askedAt);
+        if (!listed.has(address)) keepRecent(this.droppedAt, address, listing.askedAt);
       for (const address of listed) this.droppedAt.delete(address);
       this.trusted = listed;
     }

@@ -3,7 +3,7 @@
  * @module
  */
 import { CONVERGENCE_MS, earlier, later, RESPONSE_MS } from "../../../core/kernel/index.ts";
-import type { DatabaseCall } from "./events.ts";
+import type { RowStoreCall } from "./events.ts";
 import { notify } from "./state.ts";
 import type { CallPurpose, OpenCall, Step } from "./state.ts";
 
@@ -12,7 +12,7 @@ export const CALL_TIMEOUT_MS: number = CONVERGENCE_MS;
 const FIRST_PAUSE_MS = 25;
 const LONGEST_PAUSE_MS = RESPONSE_MS / 2;
 
-export function callDatabase(step: Step, request: DatabaseCall, purpose: CallPurpose): void {
+export function callDatabase(step: Step, request: RowStoreCall, purpose: CallPurpose): void {
   const { state, now } = step;
   const call = ++state.count;
   state.calls.set(call, { purpose, sentAt: now, generation: state.generation });

@@ -10,7 +10,7 @@ import type {
   Instant,
   NodeSignal,
 } from "../../../core/kernel/index.ts";
-import type { PeerId, Rng, RowAnswer, RowChanges, Saved } from "../../../core/kernel/index.ts";
+import type { PeerId, Rng, RowAnswer, DatabaseChanges, Saved } from "../../../core/kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput, TenantWire } from "../../../core/kernel/index.ts";
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { CALL_TIMEOUT_MS, databaseMs, endCall, noteAnswer, noteFailure } from "./calls.ts";
@@ -28,7 +28,7 @@ import type { DurableTable } from "./table.ts";
 import { DURABLE_MESSAGES, MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage } from "./wire.ts";
 import { endYield, enqueue, flush, onClaim, onRead, onStatementFailed } from "./writes.ts";
-import { onWritten, settle } from "./writes.ts";
+import { onWritten, settleOperation } from "./writes.ts";
 
 type Effects = Step["effects"];
 
@@ -254,7 +254,7 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   const { purpose } = call;
   const rows = answer as RowAnswer<DatabaseRow>;
   noteAnswer(step, call, rows.nowMs);
-  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as RowChanges);
+  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as DatabaseChanges);
   else if (purpose.type === "verify") onVerified(step, call, purpose.heads, rows);
   else if ("queues" in purpose) {
     if (purpose.type === "read") onRead(step, call, purpose.queues, rows);
@@ -364,12 +364,14 @@ function timeOut(step: Step, pending: Pending): void {
   const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
   if (map.blocked.delete(pending)) {
     const message = `${what}: ${describeWait(step, map)}`;
-    return settle(step, pending, { failure: { code: "ERR_TIMEOUT", message, mayHaveRun } });
+    return settleOperation(step, pending, {
+      failure: { code: "ERR_TIMEOUT", message, mayHaveRun },
+    });
   }
   const why = step.state.outage?.message ?? "the database is slow, or the key is contended";
   const advice = mayHaveRun
     ? "The write may have happened: read the key before you repeat it"
     : "Nothing was written, so it is safe to repeat";
   const message = `${what}: ${why}. ${advice}`;
-  settle(step, pending, { failure: { code: "ERR_DATABASE", message, mayHaveRun } });
+  settleOperation(step, pending, { failure: { code: "ERR_DATABASE", message, mayHaveRun } });
 }

@@ -33,7 +33,7 @@ export type Operation =
     };
 
 /** A call of a `RowStore`, which the host performs. */
-export type DatabaseCall =
+export type RowStoreCall =
   | { readonly method: "write"; readonly writes: readonly RowWrite[] }
   | { readonly method: "read"; readonly keys: readonly RowKey[] }
   | {
@@ -98,7 +98,7 @@ export interface DurableFailure {
 }
 
 export type DurableEvent =
-  | { readonly type: "databaseCall"; readonly call: number; readonly request: DatabaseCall }
+  | { readonly type: "databaseCall"; readonly call: number; readonly request: RowStoreCall }
   /** The machine no longer waits for this call. */
   | { readonly type: "databaseCallEnded"; readonly call: number }
   | { readonly type: "databaseFailing"; readonly message: string }

@@ -41,7 +41,7 @@ export function mergeAnswer(
 }
 
 /** Sends rows that this node has committed. */
-export function spread(step: Step, committed: readonly DatabaseRow[], nowMs: number): void {
+export function spreadRows(step: Step, committed: readonly DatabaseRow[], nowMs: number): void {
   for (const [map, rows] of byMap(committed))
     postToAll(step, map, { type: "rows", map, nowMs, rows });
 }

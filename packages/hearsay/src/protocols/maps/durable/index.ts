@@ -15,7 +15,7 @@
 export { DurableProtocol } from "./durable.ts";
 export { DURABLE } from "./events.ts";
 export type {
-  DatabaseCall,
+  RowStoreCall,
   DurableCommand,
   DurableEvent,
   DurableFailure,

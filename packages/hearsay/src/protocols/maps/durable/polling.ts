@@ -10,7 +10,12 @@
  * @module
  */
 import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";
-import type { DatabaseRow, PeerId, RowAnswer, RowChanges } from "../../../core/kernel/index.ts";
+import type {
+  DatabaseRow,
+  PeerId,
+  RowAnswer,
+  DatabaseChanges,
+} from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer, postToAll } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
@@ -68,7 +73,7 @@ export function onChanges(
   step: Step,
   call: OpenCall,
   from: string | undefined,
-  answer: RowChanges | undefined,
+  answer: DatabaseChanges | undefined,
 ): void {
   const { state, parts } = step;
   const { polling } = state;
@@ -176,7 +181,7 @@ function startOver(step: Step): void {
   poll(step);
 }
 
-function announce(step: Step, from: string | undefined, answer: RowChanges): void {
+function announce(step: Step, from: string | undefined, answer: DatabaseChanges): void {
   if (firstWith(step, HAS_MAPS) !== undefined) return;
   const { run, polling } = step.state;
   const { cursor, nowMs, items, isRestored } = answer;

@@ -42,13 +42,13 @@ export interface Polled {
   readonly isRestored: boolean;
 }
 
-export interface Claim extends RowKey {
+export interface KeyTurnClaim extends RowKey {
   readonly type: "claim";
   readonly losses: number;
   readonly holdMs: number;
 }
 
-export type DurableMessage = Rows | Polled | Claim;
+export type DurableMessage = Rows | Polled | KeyTurnClaim;
 
 const CHANNEL = registeredChannel("messaging");
 const map = text(MAX_STORE_NAME);
@@ -75,7 +75,7 @@ export const DURABLE_MESSAGES: readonly MessageType<DurableMessage>[] = [
     heads: list(record<RowHead>({ map, key, stamp: count }), MAX_STATEMENT_ROWS),
     isRestored: bool(),
   }),
-  channelMessage<Claim>(CHANNEL, 82, "claim", {
+  channelMessage<KeyTurnClaim>(CHANNEL, 82, "claim", {
     map,
     key,
     losses: count,

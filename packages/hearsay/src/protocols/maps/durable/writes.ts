@@ -16,11 +16,11 @@ import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { sumOf } from "../replication/index.ts";
 import { callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
-import { mergeAnswer, postToAll, spread } from "./gossip.ts";
+import { mergeAnswer, postToAll, spreadRows } from "./gossip.ts";
 import { idOf, notify, workAt } from "./state.ts";
 import type { Attempt, DurableMap, KeyQueue, OpenCall, Pending, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
-import type { Claim } from "./wire.ts";
+import type { KeyTurnClaim } from "./wire.ts";
 
 /** Statements of one node for operations on durable maps at a time. Further operations wait, and share the next statement. */
 const MAX_STATEMENTS = 4;
@@ -57,7 +57,7 @@ export function queueOf({ state }: Step, map: DurableMap, key: string): KeyQueue
   return queue;
 }
 
-export function settle(
+export function settleOperation(
   step: Step,
   { id }: Pending,
   outcome: { result: DurableResult } | { failure: DurableFailure },
@@ -126,7 +126,7 @@ export function onRead(
   for (const { queue, row } of outcomes) {
     queue.needsRead = false;
     const version = versionOf(row, nowMs);
-    for (const read of queue.reads) settle(step, read, { result: { version } });
+    for (const read of queue.reads) settleOperation(step, read, { result: { version } });
     onRow(step, call, queue, row, nowMs);
   }
   release(step, queues);
@@ -153,7 +153,7 @@ export function onStatementFailed(
 }
 
 /** Another replica keeps losing this key. The replica that has lost most often goes first. */
-export function onClaim(step: Step, peer: PeerId, claim: Claim): void {
+export function onClaim(step: Step, peer: PeerId, claim: KeyTurnClaim): void {
   const { state, parts, now } = step;
   const { map, key, losses, holdMs } = claim;
   const own = state.maps.get(map)?.queues.get(key)?.losses ?? 0;
@@ -237,7 +237,9 @@ function attemptOf(
       } catch (error) {
         if (!isCurrent) return void (queue.needsRead = true);
         const { message } = describeThrown(error);
-        settle(step, pending, { failure: { code: "ERR_HANDLER", message, mayHaveRun: false } });
+        settleOperation(step, pending, {
+          failure: { code: "ERR_HANDLER", message, mayHaveRun: false },
+        });
         continue;
       }
     } else value = operation.value;
@@ -264,7 +266,7 @@ function publish(
   const own = outcomes.flatMap(({ queue, row }) => {
     return row !== undefined && row.writer === queue.attempt?.write.writer ? row : [];
   });
-  spread(step, own, nowMs);
+  spreadRows(step, own, nowMs);
   mergeAnswer(step, call, rows, nowMs);
 }
 
@@ -291,13 +293,13 @@ function onRow(
     queue.losses = 0;
     for (const [i, pending] of operations.entries()) {
       const sum = sums[i];
-      settle(step, pending, { result: sum === undefined ? {} : { sum } });
+      settleOperation(step, pending, { result: sum === undefined ? {} : { sum } });
     }
   } else if (version.stamp === write.ifStamp) queue.attempt = attempt;
   else if (attempt.isUncertain) {
     const message = `the reply to a write of ${JSON.stringify(key)} in map ${JSON.stringify(map)} was lost, and the key does not have that write now. The write may have happened: read the key before you repeat it`;
     const failure = { code: "ERR_DATABASE", message, mayHaveRun: true } as const;
-    for (const pending of operations) settle(step, pending, { failure });
+    for (const pending of operations) settleOperation(step, pending, { failure });
   } else onLoss(step, call, queue, attempt, version);
 }
 
@@ -313,7 +315,7 @@ function onLoss(
   const losses = ++queue.losses;
   queue.known = version;
   setMayHaveRun(attempt, false);
-  if (first.operation.type === "swap") settle(step, first, { result: { version } });
+  if (first.operation.type === "swap") settleOperation(step, first, { result: { version } });
   if (first.operation.type === "put" || losses < STARVING_LOSSES) return;
   // The time grows with the losses, because the function of an update may be slow.
   const ms = Math.ceil(YIELD_STATEMENTS * (step.now - sentAt + 1) * (losses - 1));

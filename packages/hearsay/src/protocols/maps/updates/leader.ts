@@ -46,7 +46,7 @@ export function addCall(step: MapStep, call: UpdateCall): void {
   } else if (asked.rule === map.rule) map.turns.add(call);
   else {
     const reason = `${parts.name} has the policy ${map.rule} for this map, and the caller ${asked.rule}`;
-    effects.notify(refusalOf(id, reason));
+    effects.notify(refusedUpdate(id, reason));
   }
 }
 
@@ -95,7 +95,7 @@ export function endBatch(
   map.batch = undefined;
   if (isCommitted) map.proven = batch.tenure;
   for (const { outcome, isWrite } of batch.calls) {
-    effects.notify(isCommitted ? outcome : refusalOf(outcome.id, DEPOSED, isWrite));
+    effects.notify(isCommitted ? outcome : refusedUpdate(outcome.id, DEPOSED, isWrite));
   }
 }
 
@@ -132,11 +132,11 @@ export function refuseAll(
 ): void {
   map.turns.releaseAll();
   for (let call; (call = map.turns.take()) !== undefined;) {
-    effects.notify(refusalOf(call.id, reason));
+    effects.notify(refusedUpdate(call.id, reason));
   }
 }
 
-export function refusalOf(id: number, message: string, hasRun = false): UpdateSettled {
+export function refusedUpdate(id: number, message: string, hasRun = false): UpdateSettled {
   const code: UpdateRefusal["code"] = hasRun ? "ERR_UNANSWERED" : "ERR_NO_OWNER";
   return { type: "updateSettled", id, refusal: { code, message, hasRun } };
 }

@@ -16,7 +16,7 @@ import { GROUP_PREFIX, UPDATES } from "./events.ts";
 import type { UpdatesCommand, UpdatesEvent } from "./events.ts";
 import { inherit, inheritIfNew } from "./inheritance.ts";
 import { addCall, endBatch, endWrite, lead, recordWrites } from "./leader.ts";
-import { refusalOf, refuseAll, resume } from "./leader.ts";
+import { refusedUpdate, refuseAll, resume } from "./leader.ts";
 import { newMapState, STORING, WRITING } from "./map-state.ts";
 import type { MapState, MapStep, UpdatesParts } from "./map-state.ts";
 
@@ -125,7 +125,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     if (step === undefined) {
       if (command.type !== "call") return;
       const reason = `${this.#parts.name} has not joined the ring of this map yet`;
-      return effects.notify(refusalOf(command.call.id, reason));
+      return effects.notify(refusedUpdate(command.call.id, reason));
     }
     const { map } = step;
     if ("time" in command)
@@ -178,7 +178,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
   #forget(map: MapState, effects: UpperEffects): void {
     endBatch({ map, effects }, false);
     refuseAll({ map, effects }, CLOSED);
-    if (map.writing !== undefined) effects.notify(refusalOf(map.writing.id, CLOSED, true));
+    if (map.writing !== undefined) effects.notify(refusedUpdate(map.writing.id, CLOSED, true));
     this.maps.delete(map.name);
     this.#rings.delete(map.name);
     this.deadlines.delete(map.name);

@@ -9,7 +9,7 @@
  */
 const MAX_REMEMBERED = 4096;
 
-export function remember<Key, Value>(memory: Map<Key, Value>, key: Key, value: Value): void {
+export function keepRecent<Key, Value>(memory: Map<Key, Value>, key: Key, value: Value): void {
   memory.delete(key);
   memory.set(key, value);
   if (memory.size > MAX_REMEMBERED) memory.delete(memory.keys().next().value as Key);
