@@ -89,6 +89,9 @@ test.each(DATABASE_FAULTS)(
   },
 );
 
+test("a newcomer reports the loss of a ring that it had only seen", () =>
+  expectToPass("in memory", 2007, 1));
+
 test("30 instances keep them too", async () => {
   const cell = { kind: "node drain", end: "sigterm", size: 30 } as const;
   const { violations } = await runDeployment(

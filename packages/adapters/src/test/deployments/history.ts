@@ -141,11 +141,10 @@ export class History {
     return moments.every((at) => this.lives.some((life) => life.serves(at)));
   }
 
-  /** Whether every instance that exited between two times left a running one behind that had joined the cluster. */
+  /** Whether every instance that exited between two times left one behind that had joined the cluster while it still served. */
   isWitnessed(from: number, to: number): boolean {
-    const exits = this.lives.map(({ process }) => process.exitedAt);
-    return exits.every((at) => {
-      const outlives = (life: Life) => life.mapReadyAt < at && at < life.process.stoppingAt;
+    return this.lives.every(({ process: { stoppingAt, exitedAt: at } }) => {
+      const outlives = (life: Life) => life.mapReadyAt < stoppingAt && at < life.process.stoppingAt;
       return at < from || at > to || this.lives.some(outlives);
     });
   }

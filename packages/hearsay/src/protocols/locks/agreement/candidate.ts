@@ -97,6 +97,8 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   const { coordinator } = status;
   if (ring.ledger === undefined && status.position.lineage !== 0 && coordinator === "") {
     ring.awaited = [];
+    if (status.rule === String(ring.rule))
+      ring.sighted = { name: from, lineage: status.position.lineage };
   }
   // A coordinator answers with its announcement.
   const isNews = !election.asked.has(coordinator) && cluster.participates(coordinator);

@@ -33,6 +33,7 @@ export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncem
     : term === ring.term && ring.coordinator !== undefined && ring.coordinator < from;
   if (isOutranked) return ring.lead === undefined ? undefined : announceTo(step, [from]);
   if (isForeign) abandonHistory(step, from);
+  reportLostPredecessor(step, lineage);
   if (term >= ring.term) follow(step, from, announce);
   else if (ring.lead === undefined) sendStatus(step, from);
   else announceTo(step, [from]);
@@ -77,6 +78,15 @@ export function expireLease(step: RingStep): void {
   ring.leaseUntil = undefined;
   reviewClaims(step);
   step.notify({ type: "ringChanged" });
+}
+
+/** A newcomer has seen a ring without a leader, whose last member crashed before it could be admitted. */
+function reportLostPredecessor({ ring, cluster, notify }: RingStep, lineage: number): void {
+  const { sighted, rule } = ring;
+  ring.sighted = undefined;
+  if (sighted === undefined || sighted.lineage === lineage || !isLeased(rule)) return;
+  if (cluster.isGone(sighted.name) && !cluster.hasEnded(sighted.name))
+    notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
 }
 
 /**

@@ -82,6 +82,7 @@ export function winElection(step: RingStep, election: Election, result: Election
   const { loss } = result;
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
+    ring.sighted = undefined;
     limitMemory(step, now);
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such

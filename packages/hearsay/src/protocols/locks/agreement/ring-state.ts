@@ -101,6 +101,8 @@ export interface RingState {
   /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
   awaited: readonly string[] | undefined;
   obstacle: ListObstacle | undefined;
+  /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
+  sighted: { readonly name: string; readonly lineage: number } | undefined;
 
   lead: CoordinatorState | undefined;
   readonly arbitration: Arbitration;
@@ -413,6 +415,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     contacts: new Set(),
     awaited: undefined,
     obstacle: undefined,
+    sighted: undefined,
     lead: undefined,
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {
