@@ -218,18 +218,20 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
         else if (this.draining.get(signal.process) === NEVER) this.#report(signal.process, call);
         return;
       case "incarnationRaised":
-        return this.#introduceToAll(call);
+        // Without discovery, only the node's own notice reports its exit, and that has the incarnation.
+        return this.#meetsMembers ? this.#introduceToAll(call) : undefined;
       case "peerSuspected":
-        if (!this.contacts.has(peer)) return;
+        // Without discovery, other members have no source that this node lacks.
+        if (!this.#meetsMembers || !this.contacts.has(peer)) return;
         this.suspects.add(peer);
         this.suspectsAt = earlier(this.suspectsAt, later(call.now, RESPONSE_MS));
         return this.#search((this.contacts.get(peer) as Contact).process, call);
       case "peerUp":
+        if (!this.#meetsMembers) return;
         // The peer has missed the incarnations since this node declared it dead.
         if (this.own !== "" && this.contacts.get(peer)?.isLinked === false) {
           call.effects.send(peer, this.#introduction());
         }
-        if (!this.#meetsMembers) return;
         this.newcomers.add(peer);
         if (this.own !== "") this.meetAt = earlier(this.meetAt, later(call.now, RESPONSE_MS));
         return;
@@ -428,7 +430,9 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (this.exited.size >= MAX_EXITED) this.exited.delete(oldest);
     this.exited.set(process, notice);
     this.inquiries.end(process);
-    for (const peer of this.#sample(process, informant, call.rng)) call.effects.send(peer, notice);
+    // Membership spreads a graceful leave, and a node that needs more asks for it.
+    const told = notice.hasLeft ? [] : this.#sample(process, informant, call.rng);
+    for (const peer of told) call.effects.send(peer, notice);
     const contact = this.contacts.get(this.#peerOf(process));
     if (contact?.isLinked === true && contact.isCurrent) {
       this.draining.set(process, later(call.now, DRAIN_MS));
