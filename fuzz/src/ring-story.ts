@@ -75,6 +75,8 @@ export class RingStory {
         };
         this.#command(at, { type: "claim", claim });
       }
+      const attempt = { id: 4, key: "lock:d", ttlMs: 0, replaces: 0, rebalances: false };
+      this.#command(at, { type: "claim", claim: { ...attempt, isTry: true } });
       this.#command(at, {
         type: "record",
         id: 9,

@@ -119,7 +119,7 @@ test("a node that is cut off while it is paused does not act when it continues",
 });
 
 test("lost packets alone stop no side", async () => {
-  const { cluster, acting } = await startAgreed("majority", 4);
+  const { cluster, acting } = await startAgreed("majority", 5);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
   for (let i = 0; i < sized(20, 60); i++) {

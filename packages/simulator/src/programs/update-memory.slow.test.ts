@@ -69,7 +69,11 @@ test.each(seeds(6, 100))(
       for (const node of [a, b]) given.push(await numbers(node).add("invoice"));
       await numbers(next).ready();
       const drawing = [a, b].map(async (node) => {
-        for (;;) given.push(await numbers(node).add("invoice", 1, { timeoutMs: 500 }));
+        for (;;) {
+          given.push(await numbers(node).add("invoice", 1, { timeoutMs: 500 }));
+          // The updates of a last voter take no virtual time.
+          await cluster.sleep(1);
+        }
       });
       const ended = Promise.allSettled(drawing);
       await cluster.sleep(200 + 100 * cluster.random());
