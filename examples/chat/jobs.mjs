@@ -10,9 +10,16 @@ export async function startJobs(pool, run) {
   const { default: PgBoss } = await import("pg-boss");
   const db = { executeSql: (text, values) => pool.query(text, values) };
   const boss = new PgBoss({ db, schedule: false, maintenanceIntervalSeconds: 5 });
-  await boss.on("error", console.error).start();
-  // The job of a crashed instance expires, and another instance retries it.
-  await boss.createQueue(QUEUE, { expireInSeconds: 10, retryLimit: 10 });
+  // pg-boss can fail if several instances create its schema at once, so they take turns.
+  const turn = await pool.connect();
+  try {
+    await turn.query("BEGIN; SELECT pg_advisory_xact_lock(hashtext('chat jobs'))");
+    await boss.on("error", console.error).start();
+    // The job of a crashed instance expires, and another instance retries it.
+    await boss.createQueue(QUEUE, { expireInSeconds: 10, retryLimit: 10 });
+  } finally {
+    await turn.query("ROLLBACK").finally(() => turn.release());
+  }
 
   // Not boss.work: in pg-boss 10, it causes an unhandled rejection if the database fails while a job completes.
   async function workOnce() {
