@@ -119,6 +119,11 @@ export class Groups implements Subsystem {
     return group;
   }
 
+  /** The vote file of a ring that is not open here; `undefined` if this node keeps its votes in memory. */
+  storedVotes(name: string): VoterFile | undefined {
+    return this.#files.areUsed ? this.#files.open(name) : undefined;
+  }
+
   /** Calls back when another member founds or coordinates a ring that is not open here. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;

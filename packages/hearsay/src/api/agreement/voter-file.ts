@@ -37,6 +37,11 @@ export class VoterFiles {
     this.#trouble = trouble;
   }
 
+  /** Whether the node has, or may have had, its votes in its store. */
+  get areUsed(): boolean {
+    return this.#store?.isExclusive === true;
+  }
+
   /** `undefined` if the votes stay in memory. */
   open(ring: string): VoterFile | undefined {
     const store = this.#store;
@@ -87,6 +92,28 @@ export class VoterFile {
         this.#failed("read", error);
       }
       return this.#known?.state;
+    });
+  }
+
+  /** Like `read`, but retries while the file is unreadable, until `end`. */
+  async readPatiently(): Promise<Uint8Array | undefined> {
+    const state = await this.read();
+    if (this.#known !== undefined || this.#isOver) return state;
+    await new Promise<void>((resolve) => {
+      this.#cancel = this.#clock.wake(later(this.#clock.now(), RETRY_MS), resolve);
+    });
+    return this.readPatiently();
+  }
+
+  /** Deletes a file whose ring has ended. */
+  delete(): void {
+    void this.#enqueue(async () => {
+      try {
+        await this.#store.delete?.(this.#name);
+      } catch (cause) {
+        const message = `the file with this node's votes in ring ${this.#ring} is obsolete, but cannot be deleted (${describeThrown(cause).message})`;
+        this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+      }
     });
   }
 

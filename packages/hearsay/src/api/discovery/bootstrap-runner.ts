@@ -38,6 +38,7 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   /** For a provider that lists every instance: first `undefined`, and then each of its lists. */
   listed(listing: InstanceListing | undefined): void;
   tried(): void;
+  contacted(): void;
   ready(by: ReadyBy, hasUnreached: boolean): void;
   /** Reports a trouble that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
@@ -146,6 +147,7 @@ export class BootstrapRunner implements SeedSource {
       if (this.#options.provider.listsAll === true) this.#options.listed(listing);
     },
     tried: () => this.#options.tried(),
+    contacted: () => this.#options.contacted(),
     ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);

@@ -221,6 +221,7 @@ function seedSourceOf(
         driver.command(agreement.name, command);
       },
       tried: () => readiness.tried(),
+      contacted: () => readiness.markContacted(),
       ready: (by, hasUnreached) => {
         if (hasUnreached) readiness.gaveUp();
         if (by !== "alone") commandMembership({ type: "formed" });

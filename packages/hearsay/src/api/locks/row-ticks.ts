@@ -8,11 +8,11 @@
  * @module
  */
 import { MAX_CLAIMS, TICK_MEMORY_FACTOR } from "../../protocols/locks/agreement/index.ts";
-import { tickRouteOf } from "../../protocols/locks/agreement/index.ts";
+import { isRowRecorded, tickRouteOf } from "../../protocols/locks/agreement/index.ts";
 import type { TickRoute } from "../../protocols/locks/agreement/index.ts";
 import { describeThrown, HearsayError, later, waitFor } from "../../core/kernel/index.ts";
 import { RESPONSE_MS, ROUND_TRIP_MS, within } from "../../core/kernel/index.ts";
-import type { AbortOptions, DatabaseServices, Instant } from "../../core/kernel/index.ts";
+import type { AbortOptions, DatabaseServices, Instant, Rng } from "../../core/kernel/index.ts";
 import type { Group } from "../agreement/group.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { Work } from "../lifecycle/work.ts";
@@ -24,6 +24,8 @@ import type { Tick } from "./ticks.ts";
 const FIRST_TIMEOUT_MS = 2 * RESPONSE_MS;
 /** The longest pause between two attempts to claim a tick. */
 const MAX_PAUSE_MS = 2 * RESPONSE_MS;
+
+const TWO_32 = 0x1_0000_0000;
 
 /** One call of `ring.once`. */
 interface Call extends Tick {
@@ -42,9 +44,11 @@ export class RowTicks {
   readonly #groups: Groups;
   readonly #database: DatabaseServices;
   readonly #calls = new Map<Call, Promise<unknown>>();
+  readonly #rng: Rng;
   #isOver = false;
 
-  constructor(groups: Groups, database: DatabaseServices) {
+  constructor(groups: Groups, database: DatabaseServices, rng: Rng) {
+    this.#rng = rng;
     this.#groups = groups;
     this.#database = database;
   }
@@ -113,8 +117,9 @@ export class RowTicks {
     const { host } = this.#groups;
     const { signal } = controller;
     this.#review(call);
-    while (group.state === undefined) await this.#ringChange(call, Infinity as Instant);
-    const claimant = `${host.need().membership.local.name}:${group.state.run}:${this.#groups.nextId()}`;
+    await within(this.#groups.readiness.contacted(), { signal });
+    const run = group.state?.run ?? `${this.#rng.below(TWO_32)}.${this.#rng.below(TWO_32)}`;
+    const claimant = `${host.need().membership.local.name}:${run}:${this.#groups.nextId()}`;
     await this.#sleep(call, group.headStartMs(name));
     const route = await this.#route(call);
     if (route === "ringThenRow") {
@@ -145,8 +150,15 @@ export class RowTicks {
         this.#database.arbiter.read(group.name, options),
       );
       const { state } = group;
-      const route = state && tickRouteOf(state, host.need().agreement.cluster, record?.value, call);
+      const { cluster } = host.need().agreement;
+      const route = state && tickRouteOf(state, cluster, record?.value, call);
       if (route === "row" || route === "ringThenRow") return route;
+      // The ring opens only when the node is ready, which waits for the registrations of killed instances to expire.
+      if (state === undefined && group.isEligible) {
+        const wallMs =
+          (clock.wallMs?.() ?? 1000 * clock.epochSeconds()) - (clock.now() - call.askedAt);
+        if (isRowRecorded(cluster, record?.value, wallMs, call.ttlMs)) return "row";
+      }
       await this.#ringChange(call, later(clock.now(), pauseMs));
     }
   }

@@ -37,10 +37,12 @@ describe("writes", () => {
     simulate(async ({ cluster, database, replica }) => {
       const map = await replica("a");
       const other = cluster.node("a").map<number>("other", { durable: true });
+      await cluster.sleep(100);
+      const before = database.calls["rows.write"];
       const writes = range(100).flatMap((i) => [map.set(`k${i % 10}`, i), other.set("k", i)]);
       await Promise.all([...writes, map.delete("k0")]);
       expect([map.size, map.get("k9"), other.get("k")]).toEqual([9, 99, 99]);
-      expect(database.calls["rows.write"]).toBe(1);
+      expect(database.calls["rows.write"] - before).toBe(1);
     }));
 
   test("survive a restart of all nodes, in more than one page", () =>
@@ -145,8 +147,12 @@ describe("updates", () => {
   test("take one statement, and trust no outcome that rests on a stale row", () =>
     simulate(async ({ cluster, database, three }) => {
       const [a, b] = await three();
+      const before = { ...database.calls };
       await b.update("own", () => 1);
-      expect([database.calls["rows.write"], database.calls["rows.read"]]).toEqual([1, 0]);
+      expect(database.calls).toMatchObject({
+        "rows.write": before["rows.write"] + 1,
+        "rows.read": before["rows.read"],
+      });
       cluster.partition(["a", "c"], ["b"]);
       await Promise.all(["thrown", "skipped", "swapped"].map((key) => a.set(key, 1)));
       expect(b.size).toBe(1);
@@ -216,7 +222,7 @@ describe("polling", () => {
       const before = { ...database.calls };
       await cluster.sleep("30s");
       expect(database.calls["rows.changes"] - before["rows.changes"]).toBe(30);
-      expect(database.calls["rows.read"]).toBe(0);
+      expect(database.calls["rows.read"]).toBe(before["rows.read"]);
       expect(database.calls["rows.cleanUp"] - before["rows.cleanUp"]).toBe(3);
       // The poller does not have this map.
       const write = { map: "own5", key: "k", writer: "w", value: Uint8Array.of(0x31) };

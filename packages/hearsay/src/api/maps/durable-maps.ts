@@ -16,19 +16,25 @@ import type {
   NodeMapHost,
 } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
+import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { deadlineAfter } from "./closing-maps.ts";
 import { DurableLimits } from "./durable-limits.ts";
 import { DurableUpdates } from "./durable-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
+import type { OldRings } from "./old-rings.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 
 export interface DurablePorts {
-  readonly node: Pick<SubsystemHost, "running" | "need">;
+  readonly node: Pick<SubsystemHost, "running" | "need" | "trouble">;
   readonly host: NodeMapHost<Snapshots>;
   readonly hosted: HostedMaps;
   readonly config: MapsConfig;
+  /** Resolves when the node has tried each instance that discovery lists. */
+  contacted(): Promise<void>;
+  /** `undefined` on a node without requests, whose maps have no rings. */
+  oldRings(): OldRings | undefined;
   /** Resolves when the node has joined its cluster, or is alone. */
   joined(): Promise<void>;
   ready(map: string, error?: Error): void;
@@ -39,6 +45,8 @@ export interface DurablePorts {
 
 interface Entry {
   readonly updates: DurableUpdates;
+  /** Only for resuming the ring that the map had before it was durable. */
+  readonly policy: ResolvedRingOptions | undefined;
   /** Whether the plain store of the map is open, for a migration. */
   hasPlain: boolean;
   /** Set while the map waits for its last writes. Opening the map again clears it. */
@@ -76,7 +84,7 @@ export class DurableMaps {
   }
 
   /** `hasPlain`: the plain store of this name is open already. */
-  open(map: string, hasPlain = false): void {
+  open(map: string, hasPlain = false, policy?: ResolvedRingOptions): void {
     const known = this.#entries.get(map);
     if (known !== undefined) {
       known.closing = undefined;
@@ -88,7 +96,7 @@ export class DurableMaps {
       (key, operation, timeoutMs) => this.#operate(map, key, operation, timeoutMs),
       (key) => this.#cached(map, key),
     );
-    const entry = { updates, hasPlain, closing: undefined };
+    const entry = { updates, policy, hasPlain, closing: undefined };
     this.#entries.set(map, entry);
     if (this.#isStarted) this.#begin(map, entry);
   }
@@ -150,7 +158,10 @@ export class DurableMaps {
 
   /** The node has stopped. */
   stop(error: Error): void {
-    for (const map of this.#entries.keys()) this.#abandon(map, error);
+    for (const map of this.#entries.keys()) {
+      this.#ports.oldRings()?.end(map, false);
+      this.#abandon(map, error);
+    }
   }
 
   /** The plain store of a durable map has changed. */
@@ -178,6 +189,19 @@ export class DurableMaps {
       case "plainSeeded":
         ports.hosted.inStep(event.map);
         return true;
+      case "votesWanted": {
+        const confirmed = (): void => this.#command({ type: "votesConfirmed", map: event.map });
+        ports.oldRings()?.resume(event.map, event.mayConfirm ? confirmed : undefined);
+        return true;
+      }
+      case "plainLost": {
+        const message = `${event.name}, the last replica of map ${JSON.stringify(event.map)} without the option durable, has failed before it handed the map over. Its last second of writes and updates may be lost. Check the keys that must not repeat, and stop old instances gracefully`;
+        ports.node.trouble(new HearsayError("ERR_MEMORY_LOST", message, { received: "restarted" }));
+        return true;
+      }
+      case "votesImported":
+        ports.oldRings()?.end(event.map, true);
+        return true;
       case "plainWanted":
         this.#setPlain(event.map, event.isOpen);
         return true;
@@ -187,14 +211,20 @@ export class DurableMaps {
   }
 
   #begin(map: string, entry: Entry): void {
-    const { host } = this.#ports;
-    this.#command({ type: "open", map });
-    Promise.all([host.snapshots?.maps(), this.#ports.joined()]).then(([saved]) => {
-      if (this.#entries.get(map) !== entry) return;
+    const ports = this.#ports;
+    const { snapshots } = ports.host;
+    const tell = (command: DurableCommand): void => {
+      if (this.#entries.get(map) === entry) this.#command(command);
+    };
+    tell({ type: "open", map });
+    const found = Promise.all([snapshots?.maps(), ports.oldRings()?.find(map, entry.policy)]);
+    const stored = found.then(([saved, foundedMs]) => {
       // A snapshot store that cannot be listed may have the map.
-      const hasSnapshot = entry.hasPlain || (saved?.includes(map) ?? host.snapshots !== undefined);
-      this.#command({ type: "joined", map, hasSnapshot });
-    }, noop);
+      const hasSnapshot = entry.hasPlain || (saved?.includes(map) ?? snapshots !== undefined);
+      tell({ type: "stored", map, hasSnapshot, foundedMs });
+    });
+    Promise.all([stored, ports.joined()]).then(() => tell({ type: "joined", map }), noop);
+    Promise.all([stored, ports.contacted()]).then(() => tell({ type: "contacted", map }), noop);
   }
 
   /** The plain store is closed when the database has all its rows, so it needs no hand-over and no snapshot. */
@@ -294,6 +324,7 @@ export class DurableMaps {
   }
 
   #end(map: string, closed: Error): void {
+    this.#ports.oldRings()?.end(map, false);
     if (this.#entries.get(map)?.hasPlain === true) this.#ports.hosted.close(map, true, noop);
     this.#entries.delete(map);
     this.#command({ type: "close", map });

@@ -80,6 +80,12 @@ test.for([
     else cluster.partition(["old"], ["new"]);
     expect(await map.add("n", 1, { timeoutMs: max })).toBe(2);
     expect(cluster.now() - began).toBeGreaterThan(min);
+    expect(scene.troubles).toContainEqual(
+      expect.objectContaining({
+        code: "ERR_MEMORY_LOST",
+        message: expect.stringContaining("old, the last replica") as string,
+      }),
+    );
   }),
 );
 
@@ -127,7 +133,37 @@ test("a node with holdAll follows a map that becomes durable", () =>
     expect([holder.map("m").get("n"), holder.map("fresh").get("k")]).toEqual([2, 1]);
   }));
 
-test("with a policy, updates continue during the rollout, and no number repeats", () =>
+const DISK = { maps: { snapshots: "data", snapshotEveryMs: 3_600_000 } };
+const NAMES = ["a", "b", "c"];
+
+/** Opens the map with the policy "majority", or as a durable map without a policy. */
+async function voter(
+  { node }: DurableCluster,
+  name: string,
+  durable: boolean,
+): Promise<ReplicatedMap<number>> {
+  const map = (await node(name, DISK)).map<number>(
+    "m",
+    durable ? { durable } : { policy: "majority" },
+  );
+  await map.ready();
+  return map;
+}
+
+/** Leaves the numbers up to 5 in all vote files, and those up to 10 only in the files of a and b. */
+async function crashVoters(scene: DurableCluster): Promise<void> {
+  const { cluster } = scene;
+  const [a] = await Promise.all(NAMES.map((name) => voter(scene, name, false)));
+  await cluster.sleep("3s");
+  for (let i = 0; i < 5; i++) await a!.add("n");
+  await cluster.sleep("1s");
+  await cluster.kill("c");
+  await cluster.sleep("10s");
+  for (let i = 0; i < 5; i++) await a!.add("n");
+  await Promise.all([cluster.kill("a"), cluster.kill("b")]);
+}
+
+test("with a policy, updates wait too, and say that they did not run", () =>
   simulate(async ({ cluster, node }) => {
     const open = async (name: string, durable: boolean): Promise<ReplicatedMap<number>> => {
       const map = (await node(name)).map<number>("m", { policy: "majority", durable });
@@ -135,10 +171,115 @@ test("with a policy, updates continue during the rollout, and no number repeats"
       return map;
     };
     const old = await open("old", false);
-    const numbers = [await old.add("n")];
+    expect(await old.add("n")).toBe(1);
     const map = await open("new", true);
-    numbers.push(await map.add("n", 1, { timeoutMs: 1000 }), await old.add("n"));
+    expect(await failureOf(map.add("n", 1, { timeoutMs: 1000 }))).toMatchObject({
+      code: "ERR_TIMEOUT",
+      mayHaveRun: false,
+      message: expect.stringMatching(/did not run.*\(old\)/) as string,
+    });
+    const waiting = map.add("n");
+    expect(await old.add("n")).toBe(2);
     await cluster.node("old").close();
-    numbers.push(await map.add("n"));
-    expect(numbers).toEqual([1, 2, 3, 4]);
+    expect(await waiting).toBe(3);
   }));
+
+test.for(seeds(2, 20))("updates that exist only in vote files are imported: seed %d", (seed) =>
+  simulate(async (scene) => {
+    await crashVoters(scene);
+    const maps = await Promise.all(NAMES.map((name) => voter(scene, name, true)));
+    const numbers = await Promise.all(maps.map((map) => map.add("n", 1, { timeoutMs: 30_000 })));
+    expect(numbers.toSorted((x, y) => x - y)).toEqual([11, 12, 13]);
+  }, seed),
+);
+
+test("a voter that lacks a quorum refuses updates, and a voter that returns after the import needs none", () =>
+  simulate(async (scene) => {
+    const { cluster, troubles } = scene;
+    await crashVoters(scene);
+    const c = await voter(scene, "c", true);
+    expect(await failureOf(c.add("n", 1, { timeoutMs: 30_000 }))).toMatchObject({
+      mayHaveRun: false,
+      message: expect.stringContaining("vote files") as string,
+    });
+    expect(troubles).toContainEqual(expect.objectContaining({ node: "c", code: "ERR_HALTED" }));
+    await cluster.kill("c");
+
+    const [a] = await Promise.all(["a", "b"].map((name) => voter(scene, name, true)));
+    expect(await a!.add("n", 1, { timeoutMs: 30_000 })).toBe(11);
+    await Promise.all([cluster.node("a").close(), cluster.node("b").close()]);
+    expect(await (await voter(scene, "c", true)).add("n")).toBe(12);
+  }));
+
+test("the import of vote files is repeated after a rollback", () =>
+  simulate(async (scene) => {
+    const { cluster } = scene;
+    for (const key of ["first", "second"]) {
+      const old = await voter(scene, "a", false);
+      for (let i = 0; i < 5; i++) await old.add(key);
+      await cluster.kill("a");
+      expect(await (await voter(scene, "a", true)).add(key)).toBe(6);
+      await cluster.sleep("1s");
+      await cluster.node("a").close();
+    }
+  }));
+
+test.for(seeds(2, 20).flatMap((seed) => [[seed, "kill"] as const, [seed, "close"] as const]))(
+  "voters with disks restart in turn, and no number repeats: seed %d, %s",
+  ([seed, end]) =>
+    simulate(async (scene) => {
+      const { cluster } = scene;
+      const maps = await Promise.all(NAMES.map((name) => voter(scene, name, false)));
+      await cluster.sleep("3s");
+      let last = 0;
+      for (const [i, name] of NAMES.entries()) {
+        for (let k = 0; k < 3; k++) expect(await maps[i]!.add("n")).toBe(++last);
+        await (end === "kill" ? cluster.kill(name) : cluster.node(name).close());
+        maps[i] = await voter(scene, name, true);
+        await cluster.sleep("8s");
+      }
+      expect(await maps[0]!.add("n", 1, { timeoutMs: 60_000 })).toBe(last + 1);
+    }, seed),
+);
+
+test.for([
+  ["refuses", 200],
+  ["is silent", 1500],
+] as const)(
+  "a replacement does not wait for a killed instance whose address %s",
+  ([fault, maxMs]) =>
+    simulate(async ({ cluster, node, replica }) => {
+      await (await replica("first")).add("n");
+      expect(await cluster.node("first").ring("cron").once("tick 1")).toBe(true);
+      await cluster.kill("first");
+      const began = cluster.now();
+      const second = await node("second");
+      if (fault === "is silent") cluster.partition(["first"], ["second"]);
+      const map = second.map<number>("m", { durable: true });
+      const ring = second.ring("cron");
+      const results = [map.ready(), map.add("n"), ring.once("tick 1"), ring.once("tick 2")];
+      expect(await Promise.all(results)).toEqual([undefined, 2, false, true]);
+      expect(cluster.now() - began).toBeLessThan(maxMs);
+      expect(second.readyBy).toBeUndefined();
+    }),
+);
+
+test.for(["has not begun", "was rolled back"])(
+  "a new instance waits for a silent instance if the migration %s",
+  (state) =>
+    simulate(async (scene) => {
+      const { cluster, node, replica } = scene;
+      if (state === "was rolled back") await replica("durable");
+      const old = await plain(scene, "old");
+      await cluster.sleep("1s");
+      if (state === "was rolled back") await cluster.node("durable").close();
+      await old.add("n");
+      cluster.pause("old", "6s");
+      const map = (await node("new")).map<number>("m", { durable: true });
+      const waiting = map.add("n", 1, { timeoutMs: 30_000 });
+      await cluster.sleep("10s");
+      expect(await old.add("n")).toBe(2);
+      await cluster.node("old").close();
+      expect(await waiting).toBe(3);
+    }),
+);

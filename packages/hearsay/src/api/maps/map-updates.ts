@@ -19,9 +19,8 @@ import { HandlerRefusal } from "../requests/handlers.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
 import { MapGroup } from "./map-group.ts";
 import { shownName } from "./map-reports.ts";
-import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 
 /** One open map. */
 interface Entry {
@@ -122,9 +121,9 @@ export class MapUpdates {
     return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry)));
   }
 
-  /** For a durable map whose other replicas may still have only this policy. */
-  migrating(store: string, { rule }: ResolvedRingOptions, durable: KeyUpdates): KeyUpdates {
-    return new MigratingUpdates(store, String(rule), this.#node, durable);
+  isLeader(store: string): boolean {
+    const group = this.#entries.get(store)?.replicas?.group;
+    return group?.mayAct === true && group.coordinator === this.#node.rings.self;
   }
 
   /** Takes the events of updates; false for any other event. */

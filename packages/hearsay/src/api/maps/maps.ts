@@ -37,10 +37,11 @@ import type { DurablePorts } from "./durable-maps.ts";
 import { describeKind, MapReports, shownName, untransferredPart } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
-import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
+import { OldRings } from "./old-rings.ts";
 import { MAP_OPTIONS } from "./open-options.ts";
 import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
@@ -53,7 +54,7 @@ export interface MapsPorts extends ClosingPorts {
   /** The node, if it has a database. */
   readonly durableNode: DurablePorts["node"] | undefined;
   readonly rng: Rng;
-  readonly readiness: Pick<Readiness, "by" | "ready" | "maxJoinMs" | "hasUnreached">;
+  readonly readiness: Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -72,8 +73,6 @@ interface OpenMap {
   readonly shared: AnyShared;
   ready: Latch;
   isDurable: boolean;
-  /** The updates of a durable map that also has a policy. */
-  migrating?: KeyUpdates;
   /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
   isHeld: boolean;
 }
@@ -99,6 +98,7 @@ export class Maps implements Subsystem {
   /** By name in the cluster. */
   readonly #open = new Map<string, OpenMap>();
   #updates: MapUpdates | undefined;
+  #oldRings: OldRings | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
   #cancelListing: (() => void) | undefined;
@@ -126,7 +126,9 @@ export class Maps implements Subsystem {
         host,
         hosted: this.#hosted,
         config: options.config,
+        contacted: () => readiness.contacted(),
         joined: () => this.#joined(),
+        oldRings: () => this.#oldRings,
         ready: (map, error) => this.#settleDurable(map, error),
         changed: (event) => this.#open.get(event.map)?.shared.deliver(event),
         heardOf: (map) => this.#heardOfDurable(map),
@@ -140,6 +142,7 @@ export class Maps implements Subsystem {
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
     this.#updates = new MapUpdates(node, this.#ports.host, this.#hosted);
+    this.#oldRings = new OldRings(node, this.#updates);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -164,8 +167,7 @@ export class Maps implements Subsystem {
         throw optionError("durable", `${known.isDurable}, with which the map was opened`, durable);
       }
       map.form({ encoding, merge });
-      if (known.isDurable) this.#followPlain(known.store, own);
-      else if (own !== undefined) this.#updates?.setPolicy(known.store, own);
+      if (!known.isDurable && own !== undefined) this.#updates?.setPolicy(known.store, own);
       return map;
     }
     const make = (ports: SharedPorts): ReplicatedMap<V> => {
@@ -378,17 +380,16 @@ export class Maps implements Subsystem {
     const shared = make(this.#portsOf(name, kind, () => open));
     const open: OpenMap = { kind, store, shared, ready: new Latch(), isDurable, isHeld: false };
     this.#open.set(store, open);
+    this.#durable?.finishClosing(store, isDurable);
     if (shared instanceof ReplicatedMap && !isDurable) this.#updates?.opened(store, policy);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
       return shared;
     }
-    this.#durable?.finishClosing(store, isDurable);
-    if (isDurable) this.#durable?.open(store, this.#closing.cancel(store));
+    if (isDurable) this.#durable?.open(store, this.#closing.cancel(store), policy);
     else if (!this.#closing.cancel(store)) {
       this.#hosted.open(name, kind, (error) => this.#settle(store, error));
     } else if (this.#hosted.isReady(store)) this.#settle(store);
-    if (isDurable) this.#followPlain(store, policy);
     this.#closing.opened(store);
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
@@ -411,14 +412,6 @@ export class Maps implements Subsystem {
     };
     if (this.#updates === undefined) resolve();
     else this.#updates.whenCurrent(store, resolve);
-  }
-
-  /** `policy` is the policy of the replicas that do not have the option `durable` yet. */
-  #followPlain(store: string, policy: ResolvedRingOptions | undefined): void {
-    const open = this.#open.get(store);
-    if (open === undefined || policy === undefined || this.#durable?.has(store) !== true) return;
-    const durable = this.#durable.updates(store);
-    open.migrating ??= this.#needUpdates().migrating(store, policy, durable);
   }
 
   #settleDurable(name: string, error?: Error): void {
@@ -446,7 +439,7 @@ export class Maps implements Subsystem {
 
   /** Takes a map from the program. Returns the error for what still waits. */
   #remove(open: OpenMap): Error {
-    this.#updates?.closed(open.store);
+    if (!open.isDurable) this.#updates?.closed(open.store);
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     endMap(open, closed);
@@ -461,7 +454,7 @@ export class Maps implements Subsystem {
     return {
       kind: kind.label,
       write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
-      updates: () => open().migrating ?? durable()?.updates(store) ?? this.#needUpdates().of(store),
+      updates: () => durable()?.updates(store) ?? this.#needUpdates().of(store),
       table: () => durable()?.machine?.table(store),
       isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
       store: () => (open().isDurable ? undefined : host.store(store)),

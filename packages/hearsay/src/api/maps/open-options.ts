@@ -32,7 +32,7 @@ export interface MapOptions<V> {
   readonly policy?: RingPolicy;
   /**
    * Keeps the map in the node's `database`: a write resolves after its commit, and `update`, `add` and `latest` need no `policy`.
-   * If the map had a `policy` before, keep it: updates then continue during the rolling deployment that adds this option.
+   * During the rolling deployment that adds this option, those three calls wait until no replica without the option remains.
    * @default that of the open map, or else false
    */
   readonly durable?: boolean;

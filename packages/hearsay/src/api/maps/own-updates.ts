@@ -44,18 +44,14 @@ const OTHER_POLICY = new Error("the policy of the map has changed");
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
-  readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
+  readonly #replicas: () => MapGroup;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
    */
   readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
 
-  constructor(
-    store: string,
-    node: UpdatingNode,
-    replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
-  ) {
+  constructor(store: string, node: UpdatingNode, replicas: () => MapGroup) {
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;

@@ -35,6 +35,7 @@ const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 export class Readiness implements Subsystem {
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();
+  readonly #contacted = new Latch();
   #by: ReadyBy | undefined;
   #unreachedUntil = -Infinity;
   #cancel: () => void = noop;
@@ -69,6 +70,18 @@ export class Readiness implements Subsystem {
   async ready(options: AbortOptions): Promise<ReadyBy> {
     await this.#latch.wait(options);
     return this.#by as ReadyBy;
+  }
+
+  /**
+   * Resolves when the node is ready, or earlier when it has tried each instance that discovery lists. Those that have not answered
+   * may still run, so only work that the database protects may start then.
+   */
+  contacted(): Promise<void> {
+    return this.#contacted.wait();
+  }
+
+  markContacted(): void {
+    this.#contacted.resolve();
   }
 
   start(): void {
@@ -108,6 +121,7 @@ export class Readiness implements Subsystem {
     this.#cancel();
     this.tried();
     this.#latch.reject(error);
+    this.#contacted.reject(error);
   }
 
   /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
@@ -120,6 +134,7 @@ export class Readiness implements Subsystem {
     this.#ports.changed();
     if (before !== undefined) return;
     this.#latch.resolve();
+    this.markContacted();
     this.#ports.emit({ type: "ready", by });
   }
 }

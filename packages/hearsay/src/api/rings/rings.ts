@@ -9,7 +9,7 @@
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
-import type { DatabaseServices, NodeEvent } from "../../core/kernel/index.ts";
+import type { DatabaseServices, NodeEvent, Rng } from "../../core/kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -30,6 +30,7 @@ export interface RingsParts {
   readonly self: string;
   readonly groups: Groups;
   readonly database: DatabaseServices | undefined;
+  readonly rng: Rng;
   readonly membership: MembershipConfig;
   readonly buffer: EventBuffer;
   /** `undefined` with the option `requests: false`. */
@@ -86,12 +87,12 @@ export class Rings implements Subsystem {
   /** Why no further ring can name owners: the node was stopped. */
   #ended: Error | undefined;
 
-  constructor({ self, groups, database, membership, buffer, requests, halted }: RingsParts) {
+  constructor({ self, groups, database, rng, membership, buffer, requests, halted }: RingsParts) {
     this.self = self;
     this.host = groups.host;
     this.clock = groups.clock;
     this.groups = groups;
-    this.rowTicks = database && new RowTicks(groups, database);
+    this.rowTicks = database && new RowTicks(groups, database, rng);
     this.#databasePolicy = database && { arbiter: database.arbiter };
     this.buffer = buffer;
     this.requests = requests;

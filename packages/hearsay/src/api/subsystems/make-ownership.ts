@@ -33,7 +33,7 @@ export interface Ownership {
 
 export function makeOwnership(
   { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
-  { clock }: Ports,
+  { clock, rng }: Ports,
   host: SubsystemHost,
   store: SnapshotStore | undefined,
   requests: () => NodeRequests | undefined,
@@ -62,6 +62,7 @@ export function makeOwnership(
     self: name,
     groups,
     database,
+    rng,
     membership,
     buffer: eventBuffer,
     requests,

@@ -38,6 +38,21 @@ export function tickRouteOf(
   return record === undefined || record.seats.length === 0 ? "unknown" : "row";
 }
 
+/**
+ * Whether a node that has not opened the ring yet may claim a row: the last leader claimed rows, and has recorded no recent member
+ * that did not. `wallMs` is when the call began.
+ */
+export function isRowRecorded(
+  cluster: ClusterState,
+  value: string | undefined,
+  wallMs: number,
+  ttlMs: number,
+): boolean {
+  const record = value === undefined ? undefined : readLeaderRecord(value);
+  if (typeof record?.sharedAt !== "number" || cluster.hasMemberWithoutDatabase) return false;
+  return record.seats.length > 0 && wallMs - record.sharedAt >= TICK_MEMORY_FACTOR * ttlMs;
+}
+
 /** The fields that a node which claims rows adds to the record that it writes next. */
 export function recordSharing({ ring, cluster, now }: RingStep): Pick<LeaderRecord, "sharedAt"> {
   if (!ring.claimsRows) return {};

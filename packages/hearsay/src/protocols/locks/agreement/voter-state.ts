@@ -4,7 +4,7 @@
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
-import { persist } from "./ring-state.ts";
+import { DRAWS_PER_MS, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { keepTicks } from "./tick-memory.ts";
@@ -83,6 +83,16 @@ export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   ring.ledger = applyChange(emptyLedger(), state.ledger);
   // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
   ring.leasesEndAt = later(now, timing.graceMs);
+}
+
+/** The policy of the ring whose ledger a file has, and when that ring was bootstrapped; `undefined` if the file has no ledger. */
+export function storedRingOf(
+  name: string,
+  bytes: Uint8Array,
+): { readonly rule: string; readonly foundedMs: number } | undefined {
+  const state = decode(bytes);
+  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
 }
 
 function decode(bytes: Uint8Array): VoterState | undefined {

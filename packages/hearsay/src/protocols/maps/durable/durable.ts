@@ -20,6 +20,8 @@ import { confirm, endConfirmation, MIN_KEEP_MS, onConfirmed, onRows } from "./go
 import { reportChanges } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
+import { onPeerFailed } from "./migration.ts";
+import { VOTES_READY_MS } from "./old-votes.ts";
 import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import { newMap, newState, notify, workAt } from "./state.ts";
@@ -89,15 +91,6 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
       ...directory.membersWith("store", name),
     ];
     return Array.from(new Set(all), (peer) => peers.nameOf(peer));
-  }
-
-  /** The living members that have this map open without the option. */
-  plainReplicas(name: string): string[] {
-    const { directory, peers } = this.#parts;
-    const stores = directory.membersWith("store", name);
-    if (stores.length === 0) return [];
-    const durable = new Set(directory.membersWith("durable", name));
-    return stores.filter((peer) => !durable.has(peer)).map((peer) => peers.nameOf(peer));
   }
 
   /** Whether another living member has this map open with the option. */
@@ -188,9 +181,21 @@ function onCommand(step: Step, command: DurableCommand): void {
     case "drain":
       map.drains.set(command.id, later(now, command.timeoutMs));
       break;
+    case "stored": {
+      const { hasSnapshot, foundedMs } = command;
+      map.needsImport = hasSnapshot || foundedMs !== undefined;
+      const readyAt = later(now, VOTES_READY_MS);
+      if (foundedMs !== undefined)
+        map.votes = { foundedMs, readyAt, isDue: true, isConfirmed: false };
+      return;
+    }
+    case "contacted":
     case "joined":
-      map.membership = "joined";
-      map.needsImport = command.hasSnapshot;
+      if (map.membership === "unknown" || map.membership === "contacted")
+        map.membership = command.type;
+      break;
+    case "votesConfirmed":
+      if (map.votes !== undefined) map.votes.isConfirmed = true;
       break;
     case "plainReady":
       if (map.migration?.phase === "searching") map.migration.phase = "found";
@@ -263,7 +268,16 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
     const map = state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
     if (purpose.type === "load") onPage(step, map, call, rows);
-    else onMark(step, map, rows.items[0]?.stamp ?? 0);
+    else if (purpose.type === "readMark") onMark(step, map, purpose, rows.items);
+    else {
+      const outcomes = (answer as RowAnswer<WriteOutcome>).items;
+      onMark(
+        step,
+        map,
+        purpose,
+        outcomes.flatMap(({ row }) => row ?? []),
+      );
+    }
     migrate(step, map);
   }
   flush(step);
@@ -286,7 +300,7 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
     const map = step.state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
     if (purpose.type === "load") onPage(step, map, call, undefined);
-    else onMark(step, map, undefined);
+    else onMark(step, map, purpose, undefined);
   }
 }
 
@@ -299,6 +313,7 @@ function onSignal(step: Step, signal: NodeSignal): void {
   else failed.delete(peer);
   if (type === "processExited") exited.add(peer);
   else exited.delete(peer);
+  if (hasFailed) for (const map of step.state.maps.values()) onPeerFailed(step, map, peer);
   if (step.state.maps.size > 0) workAt(step, step.now);
 }
 
@@ -333,7 +348,8 @@ function tick(step: Step): void {
   verifyUnpolled(step);
   for (const [peer, at] of state.failed)
     if (now - at >= FAILED_REPLICA_MS) state.failed.delete(peer);
-  for (const { table, migration } of state.maps.values()) {
+  for (const { table, migration, votes } of state.maps.values()) {
+    if (votes !== undefined) votes.isDue = true;
     table.forget(databaseMs(step) - parts.keepMs);
     for (const key of migration?.delayed ?? []) migration?.changed.add(key);
     migration?.delayed.clear();
@@ -363,7 +379,7 @@ function timeOut(step: Step, pending: Pending): void {
   const verb = operation.type === "read" ? "read" : "write";
   const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
   if (map.blocked.delete(pending)) {
-    const message = `${what}: ${describeWait(step, map)}`;
+    const message = `${what}, and did not run: ${describeWait(step, map)}`;
     return settleOperation(step, pending, {
       failure: { code: "ERR_TIMEOUT", message, mayHaveRun },
     });

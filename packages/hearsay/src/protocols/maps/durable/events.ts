@@ -76,8 +76,17 @@ export type DurableCommand =
       readonly message: string;
       readonly mayHaveRun: boolean;
     }
-  /** The node knows its cluster, and whether it has a snapshot from before the map was durable. */
-  | { readonly type: "joined"; readonly map: string; readonly hasSnapshot: boolean }
+  /** What this node's disk has from before the map was durable. `foundedMs` is set if that includes the ledger of a ring. */
+  | {
+      readonly type: "stored";
+      readonly map: string;
+      readonly hasSnapshot: boolean;
+      readonly foundedMs: number | undefined;
+    }
+  /** Both follow `stored`. `contacted`: the node has tried each listed instance, and still waits for some. `joined`: it knows its cluster. */
+  | { readonly type: "contacted" | "joined"; readonly map: string }
+  /** The answer to `votesWanted`, only from the leader of the old ring. */
+  | { readonly type: "votesConfirmed"; readonly map: string }
   /** The plain store that `plainWanted` has asked for has ended its search. */
   | { readonly type: "plainReady"; readonly map: string }
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
@@ -120,5 +129,11 @@ export type DurableEvent =
   | { readonly type: "durableUnknown"; readonly map: string }
   /** The plain store has the rows of the table, and can begin its search. */
   | { readonly type: "plainSeeded"; readonly map: string }
+  /** The last replica without the option has failed before it could hand the map over. */
+  | { readonly type: "plainLost"; readonly map: string; readonly name: string }
+  /** The host must take part in the map's old ring. Repeated once a second. `mayConfirm`: no plain replica can add updates. */
+  | { readonly type: "votesWanted"; readonly map: string; readonly mayConfirm: boolean }
+  /** The database has the updates of the old ring. */
+  | { readonly type: "votesImported"; readonly map: string }
   /** The host must open or close the plain store of this map. */
   | { readonly type: "plainWanted"; readonly map: string; readonly isOpen: boolean };

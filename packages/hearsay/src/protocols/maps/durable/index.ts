@@ -7,7 +7,8 @@
  *     writes              the queue of each key, batches, and compare-and-swap
  *     gossip              committed rows go to the other replicas
  *     polling, loading    what gossip has missed, and whole maps
- *     migration           replicas without the option `durable`
+ *     migration, marks    replicas without the option `durable`
+ *     old-votes           updates that exist only in vote files
  *
  * @see docs/protocols/durable-maps.md
  * @module

@@ -10,22 +10,22 @@
  * @see docs/decisions/0066-maps-migrate-through-their-plain-store.md
  * @module
  */
-import { NEVER, OUTAGE_MS } from "../../../core/kernel/index.ts";
-import type { PeerId } from "../../../core/kernel/index.ts";
+import { OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import { stampCount, stampMs, stampOf } from "../crdt/index.ts";
 import type { Row } from "../crdt/index.ts";
 import type { CommittedRow, MapStore } from "../replication/index.ts";
-import { callDatabase, databaseMs } from "./calls.ts";
+import { databaseMs } from "./calls.ts";
+import { isMarkIdle, readMark, writeMark } from "./marks.ts";
+import { followVotes, onVotesMark } from "./old-votes.ts";
 import { notify, workAt } from "./state.ts";
-import type { DurableMap, Migration, Step } from "./state.ts";
+import type { DurableMap, Mark, Migration, Step } from "./state.ts";
 import type { CachedRow } from "./table.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import { enqueue, queueOf } from "./writes.ts";
 
 /** A plain replica that was declared dead, without evidence that it has exited, may be partitioned and still decide updates. */
 export const FAILED_REPLICA_MS: number = OUTAGE_MS / 2;
-/** A map that no program can open. The stamp of its key says when the map of that name was last imported. */
-const MARKS = "~imported";
 /** Imports of one map in progress. Further keys wait in the plain store. */
 const MAX_IMPORTS = 4 * MAX_STATEMENT_ROWS;
 /** The id of a command whose outcome no tenant awaits. The host's ids are positive. */
@@ -45,6 +45,9 @@ export function describeWait({ parts: { directory, peers } }: Step, map: Durable
     const names = [...map.plain.values()].join(", ");
     return `updates wait until no replica without the option durable remains (${names}). Open the map with durable: true there, or stop them`;
   }
+  if (map.votes !== undefined) {
+    return "the map's latest updates may exist only in the vote files of its earlier policy, and a quorum of those voters has not confirmed them. Start the other instances with their disks, or remove lost voters with forceLeave";
+  }
   const others = directory.membersWith("store", map.name).map((peer) => peers.nameOf(peer));
   const names = others.length > 0 ? others.join(", ") : "this node";
   return `the import of the map's earlier contents has not finished on ${names}`;
@@ -54,11 +57,12 @@ export function describeWait({ parts: { directory, peers } }: Step, map: Durable
 export function migrate(step: Step, map: DurableMap): void {
   const { parts } = step;
   const { name } = map;
+  if (map.membership === "contacted" && map.isMarkedMigrated === true) map.membership = "joined";
   if (map.membership === "joined" && parts.directory.isSettled("durable", name)) {
     map.membership = "listed";
     map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
   }
-  if (map.membership !== "listed") return;
+  if (map.membership !== "listed") return recordProgress(step, map);
   const before = map.plain;
   map.plain = plainReplicas(step, map);
   // An open link shows at once that a plain replica was killed.
@@ -69,22 +73,57 @@ export function migrate(step: Step, map: DurableMap): void {
   if (map.migration?.phase === "seeding") seed(step, map, map.migration);
   if (map.migration === undefined && (map.plain.size > 0 || map.needsImport)) begin(step, map);
   if (map.migration !== undefined && map.load === undefined) advance(step, map, map.migration);
+  recordProgress(step, map);
   if (map.blocked.size > 0 && !isMigrating(parts, map)) {
     for (const pending of map.blocked) enqueue(step, map, pending);
     map.blocked.clear();
   }
   if (map.isReady || map.load !== undefined || map.migration?.first !== undefined) return;
+  if (map.votes !== undefined && map.plain.size === 0 && step.now < map.votes.readyAt) return;
   map.isReady = true;
   notify(step, { type: "durableReady", map: name });
 }
 
-/** `stamp` is 0 if the map has no mark, and `undefined` if the call has failed. */
-export function onMark(step: Step, map: DurableMap, stamp: number | undefined): void {
+/** A plain replica acknowledges updates before it replicates them, so the latest ones can be lost with the last such replica. */
+export function onPeerFailed(step: Step, map: DurableMap, peer: PeerId): void {
+  const name = map.plain.get(peer);
+  // Voters of the old ring have its updates.
+  if (name === undefined || map.votes !== undefined) return;
+  const living = step.parts.directory.membersWith("store", map.name);
+  if (!living.some((other) => other !== peer && map.plain.has(other))) {
+    notify(step, { type: "plainLost", map: map.name, name });
+  }
+}
+
+/** Keeps the mark `~migrated` current. With that mark, a new instance need not wait for listed instances that do not answer. */
+function recordProgress(step: Step, map: DurableMap): void {
+  if (map.membership === "unknown" || !isMarkIdle(step, map, "~migrated")) return;
+  if (map.isMarkedMigrated === undefined) return readMark(step, map, "~migrated");
+  if (map.membership !== "listed") return;
+  const isMigrated = !isMigrating(step.parts, map);
+  if (isMigrated !== map.isMarkedMigrated) writeMark(step, map, "~migrated", isMigrated);
+}
+
+/** `rows` has the row of the mark, if that exists. It is `undefined` if the call has failed. */
+export function onMark(
+  step: Step,
+  map: DurableMap,
+  { mark }: { readonly mark: Mark },
+  rows: readonly DatabaseRow[] | undefined,
+): void {
+  map.markCalls.delete(mark);
+  const stamp = rows && (rows[0]?.value === undefined ? 0 : rows[0].stamp);
+  if (mark === "~migrated") map.isMarkedMigrated = stamp === undefined ? undefined : stamp > 0;
+  else if (stamp === undefined) return;
+  else if (mark === "~votes") onVotesMark(step, map, stamp / MICROSECONDS);
+  else beginComparing(step, map, stamp);
+}
+
+function beginComparing(step: Step, map: DurableMap, stamp: number): void {
   const { migration, table } = map;
   const store = step.parts.plain?.store(map.name) as MapStore | undefined;
-  if (migration?.phase !== "readingMark" || store === undefined) return;
-  migration.phase = stamp === undefined ? "found" : "comparing";
-  if (stamp === undefined) return;
+  if (migration?.phase !== "found" || store === undefined) return;
+  migration.phase = "comparing";
   migration.importedStamp = stamp;
   for (const { key } of store.map.save().rows) {
     migration.changed.add(key);
@@ -135,19 +174,17 @@ function seed(step: Step, map: DurableMap, migration: Migration): void {
 }
 
 function advance(step: Step, map: DurableMap, migration: Migration): void {
-  const { name, opening } = map;
-  if (migration.phase === "found" && step.state.retryAt === NEVER) {
-    migration.phase = "readingMark";
-    const request = { method: "read", keys: [{ map: MARKS, key: name }] } as const;
-    callDatabase(step, request, { type: "readMark", map: name, opening });
-  }
+  const { name, votes } = map;
+  if (migration.phase === "found" && isMarkIdle(step, map, "~imported"))
+    readMark(step, map, "~imported");
   if (migration.phase !== "comparing") return;
   compareChanged(step, map, migration);
-  const isOver = map.plain.size + migration.changed.size + migration.importing.size === 0;
+  const isImported = map.plain.size + migration.changed.size + migration.importing.size === 0;
+  if (votes !== undefined) followVotes(step, map, votes, isImported);
+  const isOver = isImported && votes === undefined;
   if (isOver || migration.first?.size === 0) {
     migration.first = undefined;
-    const mark = { map: MARKS, key: name, writer: "", value: Uint8Array.of(1), ttlMs: undefined };
-    callDatabase(step, { method: "write", writes: [mark] }, { type: "background" });
+    writeMark(step, map, "~imported", true);
   }
   if (!isOver) return;
   map.migration = undefined;

@@ -61,8 +61,13 @@ export interface DurableMap {
   readonly blocked: Set<Pending>;
   /** The deadlines of `drain` commands, by id. */
   readonly drains: Map<number, Instant>;
-  /** Whether the host has sent `joined`, and whether the directory has listed the replicas since. */
-  membership: "unknown" | "joined" | "listed";
+  /** How far the host has come with `joined`, and whether the directory has listed the replicas since. */
+  membership: "unknown" | "contacted" | "joined" | "listed";
+  /** Whether the database has the mark `~migrated`; `undefined` until that is read. */
+  isMarkedMigrated: boolean | undefined;
+  /** The marks with a call in flight. */
+  readonly markCalls: Set<Mark>;
+  votes: OldVotes | undefined;
   /** Whether a snapshot, or the plain store of another member, may have rows that the database lacks. */
   needsImport: boolean;
   /** The replicas without the option, with those that have failed recently and may only be partitioned. */
@@ -70,9 +75,28 @@ export interface DurableMap {
   migration: Migration | undefined;
 }
 
+/**
+ * - `~imported`: its stamp says when the map was last imported.
+ * - `~votes`: its stamp says when the updates of the map's old ring were imported.
+ * - `~migrated`: it exists while no plain replica is known, and no import is in progress.
+ */
+export type Mark = "~imported" | "~votes" | "~migrated";
+
+/** Lasts while this node's vote file may have updates that the database lacks. */
+export interface OldVotes {
+  /** When the old ring was bootstrapped, by the wall clock. */
+  readonly foundedMs: number;
+  /** From then on, `ready()` no longer waits for the ring. */
+  readonly readyAt: Instant;
+  /** Whether the mark must be read again. */
+  isDue: boolean;
+  /** Whether this node leads the ring, and its plain store has all committed updates. */
+  isConfirmed: boolean;
+}
+
 /** Lasts while the plain store of a map is open. */
 export interface Migration {
-  phase: "seeding" | "searching" | "found" | "readingMark" | "comparing";
+  phase: "seeding" | "searching" | "found" | "comparing";
   /** While seeding: the keys of the table that the plain store does not have yet. */
   readonly seeds: string[];
   /** The stamp of the end of the latest import by any node; 0 if there was none. */
@@ -90,7 +114,13 @@ export interface Migration {
 /** What a call of the database is for. */
 export type CallPurpose =
   | { readonly type: "write" | "read"; readonly queues: readonly KeyQueue[] }
-  | { readonly type: "load" | "readMark"; readonly map: string; readonly opening: number }
+  | { readonly type: "load"; readonly map: string; readonly opening: number }
+  | {
+      readonly type: "readMark" | "writeMark";
+      readonly mark: Mark;
+      readonly map: string;
+      readonly opening: number;
+    }
   | { readonly type: "poll"; readonly cursor: string | undefined }
   | { readonly type: "verify"; readonly heads: readonly RowHead[] }
   | { readonly type: "background" };
@@ -230,6 +260,9 @@ export function newMap(name: string, opening: number): DurableMap {
     blocked: new Set(),
     drains: new Map(),
     membership: "unknown",
+    isMarkedMigrated: undefined,
+    markCalls: new Set(),
+    votes: undefined,
     needsImport: false,
     plain: new Map(),
     migration: undefined,

@@ -12,7 +12,14 @@
  * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
  * @module
  */
-import { assertNever, earlier, later, NEVER, SECOND_MS } from "../../../core/kernel/index.ts";
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  RESPONSE_MS,
+  SECOND_MS,
+} from "../../../core/kernel/index.ts";
 import type { Address, InstanceListing, Instant, Rng } from "../../../core/kernel/index.ts";
 import { Candidates } from "./candidates.ts";
 import type { JoinFailureKind, KnownMember } from "./candidates.ts";
@@ -49,6 +56,8 @@ export interface BootstrapEffects {
   listed(listing: InstanceListing): void;
   /** The first answer has come, and its first joins are over. */
   tried(): void;
+  /** Each address of a whole list has answered, has failed, or has been silent for `RESPONSE_MS`. Repeated until the node has formed. */
+  contacted(): void;
   /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
   ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
   /** This node knows no member, and these listed addresses have failed. */
@@ -289,6 +298,8 @@ export class Bootstrap {
     const max = Math.min(JOINS.perAnswer * (isFormed ? 1 : this.#answers), JOINS.max);
     for (const address of candidates.draw(max, rng)) effects.join(address);
     if (isFormed) return candidates.stopTrying();
+    const silentMs = candidates.areTried ? 0 : RESPONSE_MS;
+    if (this.#listedAt >= this.#wholeAt + silentMs && !candidates.hasWaiting) effects.contacted();
     if (members.length === 0) {
       if (this.#listedAt >= this.#firstAt) this.#form("first", effects);
     } else if (this.#listedAt >= this.#wholeAt && candidates.areTried) {

@@ -41,6 +41,11 @@ export class Candidates {
     return ![...this.#outcomes.values()].includes("untried");
   }
 
+  /** Whether the first join of some address has not even begun. */
+  get hasWaiting(): boolean {
+    return this.#due.some((address) => this.#outcomes.get(address) === "untried");
+  }
+
   get hasSilent(): boolean {
     return [...this.#outcomes.values()].includes("silent");
   }

@@ -1,0 +1,82 @@
+/**
+ * The rings that durable maps had before they were durable, as far as this node's vote files name them.
+ * @see protocols/maps/durable/old-votes.ts
+ * @module
+ */
+import { CONVERGENCE_MS } from "../../core/kernel/index.ts";
+import { storedRingOf } from "../../protocols/locks/agreement/index.ts";
+import { GROUP_PREFIX } from "../../protocols/maps/updates/index.ts";
+import type { VoterFile } from "../agreement/voter-file.ts";
+import { noop } from "../noop.ts";
+import { resolveRingOptions } from "../rings/ring-options.ts";
+import type { ResolvedRingOptions, RingPolicy } from "../rings/ring-options.ts";
+import type { MapUpdates } from "./map-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
+
+interface OldRing {
+  readonly file: VoterFile;
+  /** The policy with which the program has opened the durable map. */
+  readonly given: ResolvedRingOptions | undefined;
+  /** The policy in the file. */
+  rule: string;
+  isResumed: boolean;
+  isConfirming: boolean;
+}
+
+export class OldRings {
+  readonly #node: UpdatingNode;
+  readonly #updates: MapUpdates;
+  readonly #rings = new Map<string, OldRing>();
+
+  constructor(node: UpdatingNode, updates: MapUpdates) {
+    this.#node = node;
+    this.#updates = updates;
+  }
+
+  /** Resolves with when the map's ring was bootstrapped, if this node has a ledger of it. Waits while the disk is unreadable. */
+  async find(store: string, given: ResolvedRingOptions | undefined): Promise<number | undefined> {
+    const file = this.#node.rings.groups.storedVotes(GROUP_PREFIX + store);
+    if (file === undefined) return undefined;
+    const ring = { file, given, rule: "", isResumed: false, isConfirming: false };
+    this.#rings.set(store, ring);
+    const bytes = await file.readPatiently();
+    const stored = bytes && storedRingOf(GROUP_PREFIX + store, bytes);
+    ring.rule = stored?.rule ?? "";
+    return stored?.foundedMs;
+  }
+
+  /** Takes part in the ring. If this node is its leader, calls `confirmed` once the plain store has all committed updates. */
+  resume(store: string, confirmed: (() => void) | undefined): void {
+    const ring = this.#rings.get(store);
+    if (ring === undefined) return;
+    const { given, rule } = ring;
+    if (!ring.isResumed) {
+      ring.isResumed = true;
+      const policy = (Number(rule) > 0 ? { quorum: Number(rule) } : rule) as RingPolicy;
+      const isSame = String(given?.rule) === rule;
+      this.#updates.opened(store, isSame ? given : resolveRingOptions({ policy }));
+    }
+    if (confirmed === undefined || ring.isConfirming || !this.#updates.isLeader(store)) return;
+    ring.isConfirming = true;
+    // The machine asks again after a failure.
+    void this.#updates
+      .of(store)
+      .read("", { timeoutMs: CONVERGENCE_MS, signal: undefined, ttlMs: undefined })
+      .then(() => {
+        if (this.#rings.get(store) === ring && this.#updates.isLeader(store)) confirmed();
+      }, noop)
+      .finally(() => (ring.isConfirming = false));
+  }
+
+  /** Leaves the ring. Its ledger is deleted if the database has its updates. */
+  end(store: string, isImported: boolean): void {
+    const ring = this.#rings.get(store);
+    this.#rings.delete(store);
+    if (ring === undefined) return;
+    if (isImported && ring.isResumed) {
+      this.#node.rings.groups.command({ type: "discard", ring: GROUP_PREFIX + store });
+    } else if (isImported) ring.file.delete();
+    ring.file.end();
+    if (ring.isResumed) this.#updates.closed(store);
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * With a quorum policy and disks, the latest updates of a map may exist only in its voters' files. A single file can lack an
+ * acknowledged update, and can have one that never committed. So a durable replica with such a file resumes the old ring:
+ *
+ *     the leader      no plain replica remains ──▶ a quorum confirms a read ──▶ import ──▶ set the mark `~votes`
+ *     all replicas    read the mark once a second ──▶ it is newer than the ring ──▶ leave the ring, and delete the file
+ *
+ * The plain store stays open until then, so updates wait on all members.
+ * @module
+ */
+import { isMarkIdle, readMark, writeMark } from "./marks.ts";
+import { notify } from "./state.ts";
+import type { DurableMap, OldVotes, Step } from "./state.ts";
+
+/** How long `ready()` waits for the old ring. Its quorum may include instances that start only after this one is ready. */
+export const VOTES_READY_MS = 10_000;
+
+/** `isImported`: the database has all rows of the plain store. */
+export function followVotes(
+  step: Step,
+  map: DurableMap,
+  votes: OldVotes,
+  isImported: boolean,
+): void {
+  if (map.plain.size > 0) votes.isConfirmed = false;
+  if (!isMarkIdle(step, map, "~votes")) return;
+  if (votes.isConfirmed && isImported) {
+    votes.isConfirmed = false;
+    writeMark(step, map, "~votes", true);
+  } else if (votes.isDue) {
+    votes.isDue = false;
+    readMark(step, map, "~votes");
+  }
+}
+
+/** `markedMs` is when the updates of an old ring were last imported, or 0. An older mark is from before a rollback. */
+export function onVotesMark(step: Step, map: DurableMap, markedMs: number): void {
+  if (map.votes === undefined) return;
+  if (markedMs > map.votes.foundedMs) {
+    map.votes = undefined;
+    notify(step, { type: "votesImported", map: map.name });
+  } else notify(step, { type: "votesWanted", map: map.name, mayConfirm: map.plain.size === 0 });
+}
