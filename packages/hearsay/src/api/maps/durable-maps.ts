@@ -189,6 +189,13 @@ export class DurableMaps {
       case "plainSeeded":
         ports.hosted.inStep(event.map);
         return true;
+      case "ringSought":
+        if (
+          ports.oldRings()?.findRunning(event.map, this.#entries.get(event.map)?.policy) === true
+        ) {
+          this.#command({ type: "ringFound", map: event.map });
+        }
+        return true;
       case "votesWanted": {
         const confirmed = (): void => this.#command({ type: "votesConfirmed", map: event.map });
         ports.oldRings()?.resume(event.map, event.mayConfirm ? confirmed : undefined);

@@ -283,3 +283,26 @@ test.for(["has not begun", "was rolled back"])(
       expect(await waiting).toBe(3);
     }),
 );
+
+test.for(seeds(3, 30))("a number does not repeat when the old quorum is killed: seed %d", (seed) =>
+  simulate(async ({ cluster, node }) => {
+    const open = async (name: string, durable: boolean): Promise<ReplicatedMap<number>> => {
+      const map = (await node(name)).map<number>("m", { policy: "majority", durable });
+      await map.ready();
+      return map;
+    };
+    const [a, b] = [await open("a", false), await open("b", false)];
+    await cluster.sleep("3s");
+    await a.add("n", 10);
+    const map = await open("new", true);
+    expect(await b.add("n")).toBe(11);
+    await cluster.sleep(100);
+    await Promise.all([cluster.kill("a"), cluster.kill("b")]);
+    expect(await failureOf(map.add("n", 1, { timeoutMs: 20_000 }))).toMatchObject({
+      mayHaveRun: false,
+      message: expect.stringContaining("forceLeave") as string,
+    });
+    for (const name of ["a", "b"]) await cluster.node("new").forceLeave(name);
+    expect(await map.add("n", 1, { timeoutMs: 30_000 })).toBe(12);
+  }, seed),
+);

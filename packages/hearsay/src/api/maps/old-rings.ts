@@ -1,5 +1,5 @@
 /**
- * The rings that durable maps had before they were durable, as far as this node's vote files name them.
+ * The rings that durable maps had before they were durable: those in this node's vote files, and those of replicas without the option.
  * @see protocols/maps/durable/old-votes.ts
  * @module
  */
@@ -14,10 +14,10 @@ import type { MapUpdates } from "./map-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 
 interface OldRing {
-  readonly file: VoterFile;
+  readonly file: VoterFile | undefined;
   /** The policy with which the program has opened the durable map. */
   readonly given: ResolvedRingOptions | undefined;
-  /** The policy in the file. */
+  /** The policy of the ring. */
   rule: string;
   isResumed: boolean;
   isConfirming: boolean;
@@ -43,6 +43,16 @@ export class OldRings {
     const stored = bytes && storedRingOf(GROUP_PREFIX + store, bytes);
     ring.rule = stored?.rule ?? "";
     return stored?.foundedMs;
+  }
+
+  /** Whether other replicas run a ring with a policy in which this node can vote. */
+  findRunning(store: string, given: ResolvedRingOptions | undefined): boolean {
+    if (this.#rings.get(store)?.isResumed === true) return false;
+    const rule = this.#node.rings.groups.announcedRule(GROUP_PREFIX + store) ?? "all";
+    if (rule === "all" || (rule === "arbiter" && given?.rule !== rule)) return false;
+    const file = this.#rings.get(store)?.file;
+    this.#rings.set(store, { file, given, rule, isResumed: false, isConfirming: false });
+    return true;
   }
 
   /** Takes part in the ring. If this node is its leader, calls `confirmed` once the plain store has all committed updates. */
@@ -75,8 +85,8 @@ export class OldRings {
     if (ring === undefined) return;
     if (isImported && ring.isResumed) {
       this.#node.rings.groups.command({ type: "discard", ring: GROUP_PREFIX + store });
-    } else if (isImported) ring.file.delete();
-    ring.file.end();
+    } else if (isImported) ring.file?.delete();
+    ring.file?.end();
     if (ring.isResumed) this.#updates.closed(store);
   }
 }

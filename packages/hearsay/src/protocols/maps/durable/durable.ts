@@ -21,7 +21,7 @@ import { reportChanges } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
 import { onPeerFailed } from "./migration.ts";
-import { VOTES_READY_MS } from "./old-votes.ts";
+import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
 import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import { newMap, newState, notify, workAt } from "./state.ts";
@@ -193,6 +193,9 @@ function onCommand(step: Step, command: DurableCommand): void {
     case "joined":
       if (map.membership === "unknown" || map.membership === "contacted")
         map.membership = command.type;
+      break;
+    case "ringFound":
+      onRingFound(step, map);
       break;
     case "votesConfirmed":
       if (map.votes !== undefined) map.votes.isConfirmed = true;

@@ -85,6 +85,8 @@ export type DurableCommand =
     }
   /** Both follow `stored`. `contacted`: the node has tried each listed instance, and still waits for some. `joined`: it knows its cluster. */
   | { readonly type: "contacted" | "joined"; readonly map: string }
+  /** The answer to `ringSought`, if the plain replicas have a ring with a policy. */
+  | { readonly type: "ringFound"; readonly map: string }
   /** The answer to `votesWanted`, only from the leader of the old ring. */
   | { readonly type: "votesConfirmed"; readonly map: string }
   /** The plain store that `plainWanted` has asked for has ended its search. */
@@ -131,6 +133,8 @@ export type DurableEvent =
   | { readonly type: "plainSeeded"; readonly map: string }
   /** The last replica without the option has failed before it could hand the map over. */
   | { readonly type: "plainLost"; readonly map: string; readonly name: string }
+  /** Plain replicas exist, and this node does not vote with them. */
+  | { readonly type: "ringSought"; readonly map: string }
   /** The host must take part in the map's old ring. Repeated once a second. `mayConfirm`: no plain replica can add updates. */
   | { readonly type: "votesWanted"; readonly map: string; readonly mayConfirm: boolean }
   /** The database has the updates of the old ring. */

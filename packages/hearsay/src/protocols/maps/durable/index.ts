@@ -8,7 +8,7 @@
  *     gossip              committed rows go to the other replicas
  *     polling, loading    what gossip has missed, and whole maps
  *     migration, marks    replicas without the option `durable`
- *     old-votes           updates that exist only in vote files
+ *     old-votes           updates that exist only in the ledgers of the map's old ring
  *
  * @see docs/protocols/durable-maps.md
  * @module

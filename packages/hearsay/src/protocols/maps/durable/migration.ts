@@ -46,7 +46,7 @@ export function describeWait({ parts: { directory, peers } }: Step, map: Durable
     return `updates wait until no replica without the option durable remains (${names}). Open the map with durable: true there, or stop them`;
   }
   if (map.votes !== undefined) {
-    return "the map's latest updates may exist only in the vote files of its earlier policy, and a quorum of those voters has not confirmed them. Start the other instances with their disks, or remove lost voters with forceLeave";
+    return "the map's latest updates may exist only in the memory or the vote files of its earlier policy's voters, and a quorum of those has not confirmed them. Start the voters that have disks, or remove lost voters with forceLeave";
   }
   const others = directory.membersWith("store", map.name).map((peer) => peers.nameOf(peer));
   const names = others.length > 0 ? others.join(", ") : "this node";
@@ -65,6 +65,7 @@ export function migrate(step: Step, map: DurableMap): void {
   if (map.membership !== "listed") return recordProgress(step, map);
   const before = map.plain;
   map.plain = plainReplicas(step, map);
+  if (map.votes !== undefined && map.plain.size < before.size) map.votes.isDue = true;
   // An open link shows at once that a plain replica was killed.
   for (const peer of map.plain.keys()) if (!before.has(peer)) step.effects.expect(peer, true);
   for (const peer of before.keys()) {
@@ -147,6 +148,7 @@ function begin(step: Step, map: DurableMap): void {
     phase: map.isReady ? "seeding" : "searching",
     seeds: map.isReady ? [...map.table.keys()] : [],
     importedStamp: 0,
+    hasVoted: map.votes !== undefined,
     changed: new Set(),
     delayed: new Set(),
     first: new Set(),
@@ -181,6 +183,8 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
   compareChanged(step, map, migration);
   const isImported = map.plain.size + migration.changed.size + migration.importing.size === 0;
   if (votes !== undefined) followVotes(step, map, votes, isImported);
+  else if (map.plain.size > 0 && !migration.hasVoted)
+    notify(step, { type: "ringSought", map: name });
   const isOver = isImported && votes === undefined;
   if (isOver || migration.first?.size === 0) {
     migration.first = undefined;

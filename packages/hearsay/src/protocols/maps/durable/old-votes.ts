@@ -1,6 +1,6 @@
 /**
- * With a quorum policy and disks, the latest updates of a map may exist only in its voters' files. A single file can lack an
- * acknowledged update, and can have one that never committed. So a durable replica with such a file resumes the old ring:
+ * With a policy, the latest updates of a map may exist only in its voters' ledgers. A single ledger can lack an acknowledged update,
+ * and can have one that never committed. So a durable replica votes in the old ring, if that runs or is in its vote file:
  *
  *     the leader      no plain replica remains ──▶ a quorum confirms a read ──▶ import ──▶ set the mark `~votes`
  *     all replicas    read the mark once a second ──▶ it is newer than the ring ──▶ leave the ring, and delete the file
@@ -8,12 +8,19 @@
  * The plain store stays open until then, so updates wait on all members.
  * @module
  */
+import { databaseMs } from "./calls.ts";
 import { isMarkIdle, readMark, writeMark } from "./marks.ts";
 import { notify } from "./state.ts";
 import type { DurableMap, OldVotes, Step } from "./state.ts";
 
 /** How long `ready()` waits for the old ring. Its quorum may include instances that start only after this one is ready. */
 export const VOTES_READY_MS = 10_000;
+
+export function onRingFound(step: Step, map: DurableMap): void {
+  if (map.migration?.hasVoted !== false) return;
+  map.migration.hasVoted = true;
+  map.votes = { foundedMs: databaseMs(step), readyAt: step.now, isDue: true, isConfirmed: false };
+}
 
 /** `isImported`: the database has all rows of the plain store. */
 export function followVotes(

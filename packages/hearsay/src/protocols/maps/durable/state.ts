@@ -82,9 +82,9 @@ export interface DurableMap {
  */
 export type Mark = "~imported" | "~votes" | "~migrated";
 
-/** Lasts while this node's vote file may have updates that the database lacks. */
+/** Lasts while the map's old ring may have updates that the database lacks. */
 export interface OldVotes {
-  /** When the old ring was bootstrapped, by the wall clock. */
+  /** When the old ring was bootstrapped, or when this node found it running; in ms since 1970. */
   readonly foundedMs: number;
   /** From then on, `ready()` no longer waits for the ring. */
   readonly readyAt: Instant;
@@ -97,6 +97,8 @@ export interface OldVotes {
 /** Lasts while the plain store of a map is open. */
 export interface Migration {
   phase: "seeding" | "searching" | "found" | "comparing";
+  /** Whether this node has had `votes` during this migration. */
+  hasVoted: boolean;
   /** While seeding: the keys of the table that the plain store does not have yet. */
   readonly seeds: string[];
   /** The stamp of the end of the latest import by any node; 0 if there was none. */
