@@ -3,6 +3,7 @@
  * @module
  */
 import type { Ports } from "../api/index.ts";
+import { useNativeUtf8 } from "../core/codec/index.ts";
 import { nodeAead, PooledNonces } from "./aead.ts";
 import { NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
@@ -17,9 +18,11 @@ import { SnapshotFiles } from "./snapshot-files.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnusedSecret } from "./unused-secret.ts";
+import { nativeUtf8 } from "./utf8.ts";
 
 /** Everything that a node takes from this machine. */
 export function nodePorts(): Ports {
+  useNativeUtf8(nativeUtf8());
   return {
     clock: new NodeClock(),
     rng: entropyRng(),

@@ -300,7 +300,8 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
       const message = `the encoding of map ${this.name} does not take this value${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
-    if (bytes instanceof Uint8Array) return copyOf(bytes);
+    // An application's encoding may reuse its buffer.
+    if (bytes instanceof Uint8Array) return this.#form.encoding ? copyOf(bytes) : bytes;
     const message = `the encoding of map ${this.name} gives ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }

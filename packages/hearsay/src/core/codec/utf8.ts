@@ -7,6 +7,22 @@
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
 
+/** The host's `TextEncoder`, and a `TextDecoder` that is fatal and keeps a byte order mark. @internal */
+export interface NativeUtf8 {
+  readonly encoder: { encodeInto(text: string, bytes: Uint8Array): { readonly read: number } };
+  readonly decoder: { decode(bytes: Uint8Array): string };
+}
+
+let native: NativeUtf8 | undefined;
+
+/** Makes long strings faster, and changes no result. @internal */
+export function useNativeUtf8(coders: NativeUtf8): void {
+  native = coders;
+}
+
+/** From this length on, a native call is faster than a loop. V8 keeps shorter arrays on its heap, and moves them for such a call. */
+const NATIVE_BYTES = 65;
+
 /**
  * Bytes that `text` takes as UTF-8.
  * @throws HearsayError `ERR_OPTION` when it holds half of a surrogate pair
@@ -55,6 +71,11 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
 
 /** The bytes of `text`. */
 export function encodeUtf8(text: string): Uint8Array {
+  if (native !== undefined && text.length >= NATIVE_BYTES) {
+    const ascii = new Uint8Array(text.length);
+    // Any other character needs more room.
+    if (native.encoder.encodeInto(text, ascii).read === text.length) return ascii;
+  }
   const bytes = new Uint8Array(utf8Size(text));
   writeUtf8(text, bytes, 0);
   return bytes;
@@ -66,9 +87,12 @@ export function encodeUtf8(text: string): Uint8Array {
  */
 export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   const length = end - start;
-  if (length >= LONG_BYTES && length <= CALL_BYTES && isAscii(bytes, start, end)) {
-    const codes = length === bytes.length ? bytes : bytes.subarray(start, end);
-    return String.fromCharCode.apply(undefined, codes as unknown as number[]);
+  if (native !== undefined && length >= NATIVE_BYTES / 2 && bytes.length >= NATIVE_BYTES) {
+    try {
+      return native.decoder.decode(length === bytes.length ? bytes : bytes.subarray(start, end));
+    } catch {
+      // The loop throws the codec's error.
+    }
   }
   let text = "";
   let at = start;
@@ -104,19 +128,6 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
     text += String.fromCodePoint(code);
   }
   return text;
-}
-
-/**
- * ASCII text between these lengths is decoded in one call. Shorter text is as fast in the loop, and
- * longer text could overflow the stack with its arguments.
- */
-const LONG_BYTES = 24;
-const CALL_BYTES = 4096;
-
-function isAscii(bytes: Uint8Array, start: number, end: number): boolean {
-  let bits = 0;
-  for (let i = start; i < end; i++) bits |= bytes[i] as number;
-  return bits < 0x80;
 }
 
 /** Smallest code point that needs so many continuation bytes. */
