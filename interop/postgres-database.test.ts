@@ -286,10 +286,45 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     expect(await column("SELECT count(*)::int FROM hearsay.rows")).toEqual([2]);
   });
 
+  test("between a drop and the end of a restore, nothing is read or written", async () => {
+    const services = connect();
+    const changes = await follow(services);
+    await services.rows.write([put("a")]);
+    const sections = ["pre-data", "data", "post-data"].map((name) => backUp(`--section=${name}`));
+    const restores = await Promise.all(sections);
+    await admin.query("DROP SCHEMA hearsay CASCADE");
+    const refusal = failure("finish the restore");
+    for (const [i, restore] of restores.entries()) {
+      for (const each of i === 0 ? [services] : [services, connect()]) {
+        await expect(each.rows.write([put("b")])).rejects.toMatchObject(refusal);
+        await expect(keysOf(each)).rejects.toMatchObject(refusal);
+      }
+      await restore();
+    }
+    expect([(await changes()).isRestored, await keysOf(services)]).toEqual([true, ["a"]]);
+  });
+
+  test("a poll finds rows that are restored into a live table", async () => {
+    await connect().rows.write([put("a")]);
+    const restore = await backUp("--data-only", "--table=rows");
+    await admin.query("TRUNCATE hearsay.rows");
+    const changes = await follow(connect());
+    await restore();
+    expect((await changes()).keys).toEqual(["a"]);
+  });
+
   test.each<[string, boolean, () => Promise<unknown>]>([
     ["a dump with all rows is restored", true, async () => (await backUp("--clean"))()],
-    ["the schema is dropped", true, () => admin.query("DROP SCHEMA hearsay CASCADE")],
-    ["the table is dropped", true, () => admin.query("DROP TABLE hearsay.rows")],
+    [
+      "the schema is replaced",
+      true,
+      () => admin.query(`DROP SCHEMA hearsay CASCADE; ${postgresSchema()}`),
+    ],
+    [
+      "the table is replaced",
+      true,
+      () => admin.query(`DROP TABLE hearsay.rows; ${postgresSchema()}`),
+    ],
     ["the table is truncated", true, () => admin.query("TRUNCATE hearsay.rows")],
     ["the table is rewritten", false, () => admin.query("VACUUM (FULL, FREEZE) hearsay.rows")],
     ["the server crashes", false, () => server.process.kill().then(() => server.process.start())],

@@ -23,7 +23,7 @@ const WITNESS_RENEWAL_MS = 3_600_000;
 /** No escaped cluster name is a lone `%`. */
 const WITNESSES = "cluster = '%' AND map = 'cursor'";
 
-const NOW_US = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
+const NOW_US = "(date_part('epoch', clock_timestamp()) * 1000000)::bigint";
 
 /** A plan that was cached while a table was nearly empty must stay fast when the table grows. */
 const INDEX_SCANS =
@@ -32,6 +32,11 @@ const INDEX_SCANS =
 /** The row `r` as a record. The prefix tells an empty value from a deletion. */
 const RECORD = `concat(r.map, chr(9), coalesce(r.long_key, r.key), chr(9), r.stamp, chr(9), r.writer,
       chr(9), r.expires_at, chr(9), '=' || encode(r.value, 'base64'))`;
+
+/** `pg_restore` creates indexes after it has copied the rows, so without the index the table may be incomplete. */
+export const lacksRows = (schema: string): string => `to_regclass('${schema}.rows_by_xid') IS NULL`;
+
+export const RAISE_LOST_TABLES: string = `RAISE 'the tables were dropped, or are being restored' USING ERRCODE = '${SQLSTATE.lostTables}'`;
 
 /** @param schema quoted */
 export function postgresFunctions(schema: string, quote: Quote): string {
@@ -47,6 +52,8 @@ BEGIN
   ELSIF installed IS DISTINCT FROM known THEN
     RAISE 'the schema has version %, and this node needs version %', installed, known USING ERRCODE =
       CASE WHEN installed > known THEN '${SQLSTATE.newerSchema}' ELSE '${SQLSTATE.olderSchema}' END;
+  ELSIF ${lacksRows(schema)} THEN
+    ${RAISE_LOST_TABLES};
   END IF;${body}
 END `;
     return `CREATE OR REPLACE FUNCTION ${schema}.${name}(known int, in_cluster text, ${parameters})
@@ -54,7 +61,18 @@ RETURNS text LANGUAGE plpgsql ${INDEX_SCANS} AS ${quote(source)};`;
   };
   return [write, read, load, changes, cleanUp, claimTick]
     .map((part) => define(...part(schema)))
+    .concat(adoption(schema, quote))
     .join("\n\n");
+}
+
+/** Rows that a restore copies into a live table have old transaction IDs, which no poll would find. */
+function adoption(schema: string, quote: Quote): string {
+  return `CREATE OR REPLACE FUNCTION ${schema}.adopt_row() RETURNS trigger LANGUAGE plpgsql
+AS ${quote("BEGIN NEW.xid := pg_current_xact_id(); RETURN NEW; END ")};
+IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = '${schema}.rows'::regclass AND tgname = 'adopt_row') THEN
+  CREATE TRIGGER adopt_row BEFORE INSERT ON ${schema}.rows FOR EACH ROW
+  WHEN (NEW.xid <> pg_current_xact_id() AND NEW.cluster <> '%') EXECUTE FUNCTION ${schema}.adopt_row();
+END IF;`;
 }
 
 type Definition = [name: string, parameters: string, variables: string, body: string];

@@ -8,7 +8,7 @@ import { NODE_COLUMNS } from "../discovery/postgres.ts";
 import { DURABLE_COMMIT } from "../services/postgres-database.ts";
 import { SQLSTATE } from "../services/postgres-errors.ts";
 import { quotedName } from "../services/postgres-options.ts";
-import { postgresFunctions } from "./postgres-functions.ts";
+import { lacksRows, postgresFunctions, RAISE_LOST_TABLES } from "./postgres-functions.ts";
 import type { Quote } from "./postgres-functions.ts";
 import { POSTGRES_SCHEMA_OPTIONS } from "./postgres-options.ts";
 import type { PostgresSchemaOptions } from "./postgres-options.ts";
@@ -49,18 +49,24 @@ GRANT SELECT, INSERT, UPDATE, DELETE
 `;
 }
 
-/** The same migration without dollar quotes, which Sequelize takes for parameters. */
-export function migrationStatement(schema: string): string {
+/**
+ * The migration that a node runs, without dollar quotes, which Sequelize takes for parameters. It
+ * never replaces rows that are known to have existed: an empty table would give out numbers again,
+ * and would make `pg_restore` fail.
+ */
+export function migrationStatement(schema: string, hasExisted: boolean): string {
+  const existed = hasExisted ? "true" : `to_regclass('${schema}.rows') IS NOT NULL`;
+  const guard = `\nIF ${existed} AND ${lacksRows(schema)} THEN ${RAISE_LOST_TABLES}; END IF;`;
   const quote: Quote = (body) => `'${body.replaceAll("'", "''")}'`;
-  return `DO ${quote(migrationBlock(schema, quote))}`;
+  return `DO ${quote(migrationBlock(schema, quote, guard))}`;
 }
 
 /** `IF NOT EXISTS` needs privileges and takes locks even if the object exists, so the block looks first. */
-function migrationBlock(schema: string, quote: Quote): string {
+function migrationBlock(schema: string, quote: Quote, guard = ""): string {
   return `
 BEGIN
 PERFORM pg_advisory_xact_lock(${MIGRATION_LOCK});
-PERFORM ${DURABLE_COMMIT};
+PERFORM ${DURABLE_COMMIT};${guard}
 IF to_regnamespace('${schema}') IS NULL THEN
   CREATE SCHEMA ${schema};
 END IF;
@@ -103,8 +109,10 @@ IF to_regclass('${schema}.rows') IS NULL THEN
     xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
     PRIMARY KEY (cluster, map, key)
   );
-  CREATE INDEX rows_by_xid ON ${schema}.rows ((cluster || ''), xid);
   CREATE INDEX rows_by_expiry ON ${schema}.rows ((cluster || ''), expires_at) WHERE expires_at IS NOT NULL;
+END IF;
+IF ${lacksRows(schema)} THEN
+  CREATE INDEX rows_by_xid ON ${schema}.rows ((cluster || ''), xid);
 END IF;
 IF to_regclass('${schema}.ticks') IS NULL THEN
   CREATE TABLE ${schema}.ticks (

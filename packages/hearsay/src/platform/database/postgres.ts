@@ -36,7 +36,8 @@ export function postgres(
   const grant = "the SQL of postgresSchema({ role }) from hearsay/postgres";
   const database = new PostgresDatabase(pool, {
     name: `the schema ${schema}`,
-    create: migrationStatement(schema),
+    create: migrationStatement(schema, false),
+    repair: migrationStatement(schema, true),
     grant,
     setUp: grant,
   });

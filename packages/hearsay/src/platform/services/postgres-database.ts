@@ -63,6 +63,7 @@ export class PostgresDatabase {
   readonly #isPool: boolean;
   /** A query function cannot cancel. Without a limit, a frozen server would fill the queue of the program's pool. */
   readonly #abandoned = new Set<Promise<unknown>>();
+  #hasSucceeded = false;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
@@ -104,14 +105,17 @@ export class PostgresDatabase {
     }
     const rows = rowsOf(result);
     if (rows[0]?.["standby"] === "true") throw await this.#leaveStandby();
+    this.#hasSucceeded = true;
     return rows;
   }
 
   async #failure(error: unknown, ofCreation: unknown): Promise<ServiceFailure> {
     const isMissing = MISSING.has(driverError(error).code);
     const cause = isMissing ? (ofCreation ?? error) : error;
-    if (driverError(cause).code === SQLSTATE.readOnlyTransaction) return this.#leaveStandby(cause);
-    return (isMissing ? creationError : statementError)(cause, this.#objects);
+    const { code } = driverError(cause);
+    if (code === SQLSTATE.readOnlyTransaction) return this.#leaveStandby(cause);
+    const isUncreated = isMissing && code !== SQLSTATE.lostTables;
+    return (isUncreated ? creationError : statementError)(cause, this.#objects);
   }
 
   /**
@@ -130,8 +134,9 @@ export class PostgresDatabase {
 
   /** `IF NOT EXISTS` fails in several ways when another process wins the race. So an error counts only if the table is still missing. */
   async #create(): Promise<{ readonly error?: unknown }> {
+    const { create, repair = create } = this.#objects;
     try {
-      await this.#query(this.#objects.create, []);
+      await this.#query(this.#hasSucceeded ? repair : create, []);
       return {};
     } catch (error) {
       return { error };

@@ -17,6 +17,7 @@ export const SQLSTATE = {
   undefinedTable: "42P01",
   newerSchema: "HS001",
   olderSchema: "HS002",
+  lostTables: "HS003",
 } as const;
 
 /** What statements need in the database. */
@@ -25,6 +26,8 @@ export interface PostgresObjects {
   readonly name: string;
   /** The statement that creates the objects. */
   readonly create: string;
+  /** Replaces `create` once a statement has succeeded, which proves that the objects existed. */
+  readonly repair?: string;
   /** What an administrator runs if privileges are missing. */
   readonly grant: string;
   /** What an administrator runs if the objects are missing. */
@@ -113,6 +116,8 @@ function cureOf(code: string | undefined, objects: PostgresObjects): string {
       return "give hearsay a pool, or a client that runs no transactions";
     case SQLSTATE.undefinedColumn:
       return "this table has other columns; choose another with the option table or schema";
+    case SQLSTATE.lostTables:
+      return "finish the restore from your backup. To continue with empty tables, run the SQL of postgresSchema() from hearsay/postgres";
     case SQLSTATE.newerSchema:
       return "a later version of hearsay has migrated the schema; upgrade this node";
     default:
