@@ -56,6 +56,8 @@ test.skipIf(lacksPostgres())("agents keep maps and ticks in the database", async
   const error = { code: "ERR_DATABASE", mayHaveRun: expect.any(Boolean) };
   expect(failure).toMatchObject({ status: 503, error });
   expect(await c("GET", "maps/ids/keys/invoice")).toMatchObject({ value: 3 });
+  const late = await start("d");
+  expect(await late("GET", "maps/ids/keys/invoice")).toMatchObject({ status: 503, error });
   agents[2]?.child.kill("SIGTERM");
   expect(await agents[2]?.ended).toEqual({ status: 0, signal: null });
   const output = agents.map(({ stdout, stderr }) => stdout + stderr);

@@ -42,7 +42,7 @@ export function mapRoutes(node: MapNode, slots: StreamSlots): readonly Route[] {
       operation: "getMap",
       summary: "keys and values of a map, by key: all, those with a prefix, or a page",
       answer: entriesSchema,
-      errors: OPEN_ERRORS,
+      errors: [...OPEN_ERRORS, "ERR_DATABASE"],
       query: { ...kindQuery, ...pageQuery },
       handle: async ({ params: { map }, query: { conflict, ...which } }) => {
         const open = await readyMap(node, map, conflict);

@@ -4,6 +4,7 @@
  * An agent opens each map that a member or its own snapshots have, as soon as it learns of it.
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { HearsayNode, MapOptions, MapView, ReplicatedMap } from "hearsay";
 import { checkStoreName, kindOf } from "hearsay/replication";
 import { policyOf } from "./held-rings.ts";
@@ -14,6 +15,9 @@ export type OpenedNode = Pick<HearsayNode, "maps" | "hasMap" | "local">;
 export type MapNode = Pick<HearsayNode, "map"> & OpenedNode;
 
 type Conflict = MapOptions<unknown>["conflict"];
+
+/** How long a read waits for the first load of a durable map: the default timeout of a write. */
+const LOAD_TIMEOUT_MS = 10_000;
 
 export function isMapOpen(node: OpenedNode, name: string): boolean {
   return node.maps().some((map) => map.name === name);
@@ -44,7 +48,10 @@ export function mapOf(
   });
 }
 
-/** A map that has just been opened waits for its snapshot and for another member's copy. */
+/**
+ * A map that has just been opened waits for its snapshot and for another member's copy, or for the database.
+ * @throws HearsayError `ERR_DATABASE`
+ */
 export async function readyMap(
   node: MapNode,
   name: string,
@@ -52,6 +59,13 @@ export async function readyMap(
 ): Promise<ReplicatedMap | undefined> {
   if (!(await mapExists(node, conflict ?? "last-writer-wins", name))) return undefined;
   const map = mapOf(node, name, conflict);
-  await map.ready();
+  const signal = map.view().isDurable === true ? AbortSignal.timeout(LOAD_TIMEOUT_MS) : undefined;
+  try {
+    await map.ready(signal && { signal });
+  } catch (error) {
+    if (signal?.aborted !== true) throw error;
+    const message = `the map ${JSON.stringify(name)} was not loaded within ${LOAD_TIMEOUT_MS} ms: check the database and the agent's log, and try again`;
+    throw Object.assign(new HearsayError("ERR_DATABASE", message), { mayHaveRun: false });
+  }
   return map;
 }
