@@ -1,7 +1,8 @@
 /**
  * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
  *
- * Run it: `node bench/database.mjs [--rounds 5] [--instances 3]`. It needs PostgreSQL and Linux, and takes about a minute.
+ * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover]`. It needs PostgreSQL and Linux, and takes about
+ * two minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
  * @see docs/results/database.md
  * @module
  */
@@ -16,6 +17,7 @@ import { createNode } from "hearsay";
 import { postgres } from "hearsay/postgres";
 import { Keyv } from "keyv";
 import { Pool } from "pg";
+import { PgBouncer } from "../interop/test/pgbouncer.mjs";
 import { PostgresServer } from "../interop/test/postgres-server.mjs";
 import { Child, isChild, milliseconds, option, serve } from "./children.mjs";
 import { digits, median, printMachine, spread, table } from "./measure.mjs";
@@ -23,9 +25,10 @@ import { digits, median, printMachine, spread, table } from "./measure.mjs";
 const KEYS = Array.from({ length: 1000 }, (_, i) => `key ${i}`);
 const LOADED_KEYS = 100_000;
 const SLICE_MS = 250;
-const WARM_UP_MS = 1000;
+const WARM_UP_MS = 3000;
 /** Idle connections stay open, so that the CPU time of their server processes can be read. */
 const POOL = { max: 10, idleTimeoutMillis: 0 };
+const DURABLE = { fsync: "on", shared_buffers: "128MB" };
 const PADDING = "x".repeat(70);
 
 /** Each operation handles `size` keys in a row, or at once. */
@@ -44,16 +47,20 @@ async function compare(args) {
   const rounds = Number(option(args, "rounds", 5));
   const instances = Number(option(args, "instances", 3));
   printMachine();
-  const server = await PostgresServer.create({ fsync: "on", shared_buffers: "128MB" });
-  const { connection } = server;
-  const pool = server.pool(POOL);
+  const server = await PostgresServer.create(DURABLE);
+  const standby = args.includes("--failover")
+    ? await server.synchronousStandby(DURABLE)
+    : undefined;
+  const bouncer = standby && (await PgBouncer.create(server));
+  const { connection } = bouncer ?? server;
+  const pool = server.pool({ ...POOL, ...connection });
   const others = Array.from({ length: instances - 1 }, () => new Child(import.meta.filename));
   let node;
   let theirs = [];
   try {
     node = await startNode(pool);
     const ours = await hearsayClients(node);
-    theirs = await sqlClients(server);
+    theirs = await sqlClients(server, connection);
     const pids = await Promise.all(others.map((other) => other.ask({ type: "join", connection })));
     const pairs = ours.map((client, i) => [client, theirs[i]]);
     await compareOperations(pairs, rounds, async () => {
@@ -66,6 +73,8 @@ async function compare(args) {
     await node?.stop();
     for (const client of theirs) await client.close?.();
     await server.remove();
+    await bouncer?.remove();
+    await standby?.remove();
   }
 }
 
@@ -90,12 +99,12 @@ async function hearsayClients(node) {
   ];
 }
 
-async function sqlClients(server) {
-  const pool = server.pool(POOL);
+async function sqlClients(server, connection) {
+  const pool = server.pool({ ...POOL, ...connection });
   await pool.query("CREATE TABLE plain (key text PRIMARY KEY, value jsonb NOT NULL)");
   const select = "SELECT value FROM plain WHERE key = $1";
   const upsert = "INSERT INTO plain VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = $2";
-  const uri = `postgres://postgres@127.0.0.1:${server.connection.port}/postgres`;
+  const uri = `postgres://postgres@127.0.0.1:${connection.port}/postgres`;
   const keyv = new KeyvPostgres({ uri, ...POOL });
   const PgStore = connectPgSimple(session);
   const sessions = new PgStore({ pool, createTableIfMissing: true, pruneSessionInterval: false });
@@ -147,12 +156,18 @@ async function compareOperations(pairs, rounds, otherPids) {
         }
       }
       const ratio = median(samples[0].map(({ wall }, i) => wall / samples[1][i].wall)).median;
-      const verdict = `${ratio.toPrecision(2)}, ${ratio <= operation.goal ? "met" : "missed"}`;
+      const outcome = ratio <= operation.goal ? "met" : "missed";
+      const verdict = pair === pairs[0] ? `, ${outcome} (≤ ${operation.goal})` : "";
       for (const [i, { name }] of pair.entries()) {
         const [wall, own, others] = columns(samples[i], ["wall", "own", "others"]);
         const cpu = [own, others].map((values) => digits(median(values).median));
-        const goal = i === 0 ? `${verdict} (≤ ${operation.goal})` : "";
-        rows.push([title, name, spread(wall), ...cpu, goal]);
+        rows.push([
+          title,
+          name,
+          spread(wall),
+          ...cpu,
+          i === 0 ? ratio.toPrecision(2) + verdict : "",
+        ]);
       }
     }
   }

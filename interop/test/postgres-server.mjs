@@ -117,10 +117,13 @@ export class PostgresServer {
     return PostgresServer.#start({}, (directory) => this.#backUp(directory));
   }
 
-  /** Starts a standby, and resolves once this server's commits wait for it. The caller removes it. */
-  async synchronousStandby() {
+  /**
+   * Starts a standby, and resolves once this server's commits wait for it. The caller removes it.
+   * @param {Record<string, string>} [given] settings of the standby
+   */
+  async synchronousStandby(given = {}) {
     const { host, port, user } = this.connection;
-    const settings = { primary_conninfo: `host=${host} port=${port} user=${user}` };
+    const settings = { ...given, primary_conninfo: `host=${host} port=${port} user=${user}` };
     const standby = await PostgresServer.#start(settings, async (directory) => {
       await this.#backUp(directory);
       writeFileSync(join(directory, "standby.signal"), "");
