@@ -33,6 +33,19 @@ describe("writes", () => {
       expect(a.view()).toMatchObject({ isDurable: true, isMigrating: false, deleted: 1 });
     }));
 
+  test("in a row share their gossip, which a later request does not overtake", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b] = await three();
+      database.delayMs = 0.1;
+      cluster.node("b").handle("last", () => b.get("k9"));
+      await cluster.node("a").requestTo("b", "last");
+      const arrivals = new Set<number>();
+      b.watch(() => arrivals.add(cluster.now()));
+      for (const i of range(10)) await a.set(`k${i}`, i);
+      expect(await cluster.node("a").requestTo("b", "last")).toBe(9);
+      expect(arrivals.size).toBeLessThan(5);
+    }));
+
   test("of one iteration share a statement, across maps and in the order of each key", () =>
     simulate(async ({ cluster, database, replica }) => {
       const map = await replica("a");

@@ -27,6 +27,12 @@ export interface SessionUse {
   readonly isReadByOldPeers?: boolean;
   /** Links that the node dials for the sessions of all tenants. Beyond it, peers take turns. @default 512 */
   readonly maxLinks?: number;
+  /**
+   * After a message of the main flow, further small ones wait up to this time to share a frame. They
+   * leave earlier with any other message to the peer, and ahead of it.
+   * @internal
+   */
+  readonly lingerMs?: number;
 }
 
 /** Why a session has ended. */

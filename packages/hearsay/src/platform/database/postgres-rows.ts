@@ -40,16 +40,14 @@ export function rowsIn(
   schema: string,
   cluster: string,
 ): Pick<DatabaseServices, "rows" | "claimTick"> {
+  const statements: Record<string, string> = {};
   const call = async (
     name: string,
     values: readonly (string | number)[],
     options: AbortOptions = {},
   ): Promise<Result> => {
     const all = [escapeText(cluster), ...values];
-    const parameters = all.map((value, i) =>
-      typeof value === "number" ? `$${i + 1}::text::bigint` : `$${i + 1}::text`,
-    );
-    const text = `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${parameters.join(", ")}) AS result`;
+    const text = (statements[name] ??= statementOf(schema, name, all));
     const [row] = await postgres.rows(text, all.map(String), options);
     if (typeof row?.["result"] !== "string") throw resultError("no row with a result");
     const records = row["result"].split(RECORD);
@@ -64,7 +62,7 @@ export function rowsIn(
           .toSorted((a, b) => (a.line < b.line ? -1 : 1));
         const batch = sorted.map(({ line }) => line).join(RECORD);
         const { nowMs, records } = await call("write_rows", [batch], options);
-        const items = Array.from<WriteOutcome>({ length: writes.length });
+        const items: WriteOutcome[] = [];
         for (const [i, { write, index }] of sorted.entries()) {
           items[index] = decodeOutcome(write, records[i] ?? "");
         }
@@ -98,6 +96,13 @@ export function rowsIn(
   };
 }
 
+function statementOf(schema: string, name: string, values: readonly (string | number)[]): string {
+  const parameters = values.map((value, i) =>
+    typeof value === "number" ? `$${i + 1}::text::bigint` : `$${i + 1}::text`,
+  );
+  return `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${parameters.join(", ")}) AS result`;
+}
+
 function whole(amount: number): number {
   return Math.min(Math.ceil(amount), FOREVER_MS);
 }
@@ -127,7 +132,7 @@ function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrit
 /** A successful write returns only its stamp and expiry; a refused one returns the current row, if any. */
 function decodeOutcome({ map, key, writer, value }: RowWrite, record: string): WriteOutcome {
   if (record === "") return { isWritten: false, row: undefined };
-  const [stamp, expiry, more] = record.split(FIELD, 3);
+  const [stamp, expiry, more] = record.split(FIELD);
   if (more !== undefined) return { isWritten: false, row: decodeRow(record, ownBytes) };
   const expiresAt = value === undefined || expiry === "" ? undefined : Number(expiry);
   return { isWritten: true, row: { map, key, stamp: Number(stamp), writer, value, expiresAt } };

@@ -6,7 +6,10 @@
  * @module
  */
 
+const UNPRINTABLE = /[^ -$&-~]/u;
+
 export function escapeText(text: string): string {
+  if (!UNPRINTABLE.test(text)) return text;
   return text.replaceAll(/[^ -$&-~]/gu, (character) => {
     const units = character.split("").map((unit) => unit.charCodeAt(0));
     return units.map((unit) => `%${unit.toString(16).padStart(4, "0")}`).join("");

@@ -36,6 +36,8 @@ type Effects = Step["effects"];
 
 /** Bytes of committed rows that wait for one peer. Beyond it, the peer gets further rows by polling (`peerFull`). */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
+/** Back-to-back writes share their gossip, because a packet to each replica costs more than the commit. */
+const LINGER_MS = 5;
 const TWO_32 = 0x1_0000_0000;
 const NO_ANSWER = `the database has not answered within ${CALL_TIMEOUT_MS} ms`;
 
@@ -43,7 +45,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   readonly name: string = DURABLE;
   readonly wire: TenantWire<DurableMessage> = wiring({
     messages: DURABLE_MESSAGES,
-    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES },
+    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES, lingerMs: LINGER_MS },
   });
   readonly #parts: DurableParts;
   private readonly state: DurableState = newState();

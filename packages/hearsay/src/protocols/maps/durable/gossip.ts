@@ -3,7 +3,13 @@
  * every row that it misses.
  * @module
  */
-import { later, MINUTE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
+import {
+  CONTROL_FLOW,
+  later,
+  MAIN_FLOW,
+  MINUTE_MS,
+  ROUND_TRIP_MS,
+} from "../../../core/kernel/index.ts";
 import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import { databaseMs } from "./calls.ts";
 import { notify, workAt } from "./state.ts";
@@ -60,9 +66,11 @@ export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
 /** Posts to the members that have declared this name. */
 export function postToAll(step: Step, name: string, message: DurableMessage): void {
   const { parts, state, effects } = step;
+  // Messages of the main flow may wait for each other.
+  const flow = message.type === "claim" ? CONTROL_FLOW : MAIN_FLOW;
   for (const peer of parts.directory.membersWith("durable", name)) {
     if (state.full.has(peer)) effects.drop("peerFull");
-    else effects.post(peer, message);
+    else effects.post(peer, message, flow);
   }
 }
 

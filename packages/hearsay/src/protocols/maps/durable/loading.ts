@@ -12,7 +12,7 @@ import { mergeAnswer, reportChanges } from "./gossip.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 
 /** Parsing and merging a page blocks the event loop for a few milliseconds. */
-const PAGE_ROWS = 1000;
+const PAGE_ROWS = 500;
 
 export function continueLoad(step: Step, { name, opening, load }: DurableMap): void {
   const { polling, retryAt } = step.state;

@@ -104,9 +104,8 @@ export function onWritten(
   queues: readonly KeyQueue[],
   { items, nowMs }: RowAnswer<WriteOutcome>,
 ): void {
-  const rows = items.flatMap(({ row }) => row ?? []);
   const outcomes = queues.map((queue, i) => ({ queue, row: items[i]?.row }));
-  publish(step, call, outcomes, rows, nowMs);
+  publish(step, call, outcomes, nowMs);
   for (const { queue, row } of outcomes) {
     if (row === undefined) queue.needsRead = true;
     else onRow(step, call, queue, row, nowMs);
@@ -122,7 +121,7 @@ export function onRead(
 ): void {
   const rows = new Map(items.map((row) => [idOf(row), row]));
   const outcomes = queues.map((queue) => ({ queue, row: rows.get(idOf(queue)) }));
-  publish(step, call, outcomes, items, nowMs);
+  publish(step, call, outcomes, nowMs);
   for (const { queue, row } of outcomes) {
     queue.needsRead = false;
     const version = versionOf(row, nowMs);
@@ -260,12 +259,15 @@ function publish(
   step: Step,
   call: OpenCall,
   outcomes: readonly { queue: KeyQueue; row: DatabaseRow | undefined }[],
-  rows: readonly DatabaseRow[],
   nowMs: number,
 ): void {
-  const own = outcomes.flatMap(({ queue, row }) => {
-    return row !== undefined && row.writer === queue.attempt?.write.writer ? row : [];
-  });
+  const rows: DatabaseRow[] = [];
+  const own: DatabaseRow[] = [];
+  for (const { queue, row } of outcomes) {
+    if (row === undefined) continue;
+    rows.push(row);
+    if (row.writer === queue.attempt?.write.writer) own.push(row);
+  }
   spreadRows(step, own, nowMs);
   mergeAnswer(step, call, rows, nowMs);
 }
