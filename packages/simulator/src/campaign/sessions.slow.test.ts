@@ -79,7 +79,7 @@ describe("a planted fault is found:", () => {
   });
 
   test("a request counts as taken back, though it was sent", async () => {
-    const posted = { tenant: 0, ticket: 0, order: 0, isBegun: false };
+    const posted = { tenant: 0, ticket: 0, order: 0, isBegun: false, isLingering: false };
     vi.spyOn(SendQueue.prototype, "recall").mockReturnValue({ ...posted, bytes: Uint8Array.of(0) });
     await expect(campaign("mild", 3, 0)).rejects.toThrow("ran: ");
   });
