@@ -62,7 +62,6 @@ export class Sessions {
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #map: ReplicatedMap<StoredSession>;
-  readonly #isDurable: boolean;
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
 
@@ -70,20 +69,21 @@ export class Sessions {
     const store = `hearsay.sessions ${name}`;
     this.#program = program;
     const durable = policy === undefined && program.node.hasDatabase;
-    // A durable map needs the policy only to import the vote files from before the database was added.
-    this.#map = program.node.map(store, { durable, policy: policy ?? "listed-majority" });
-    this.#isDurable = durable;
+    // A durable map needs the policy only during the rolling deployment that adds the database.
+    this.#map = program.node.map(store, {
+      durable,
+      policy: policy ?? "listed-majority",
+      forwardUpdates: durable,
+    });
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
     // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
     this.close = endWithNode(program, store, () => this.#map.close());
   }
 
-  /** Resolves when this instance has a copy of all sessions, and without a database also gets answers from a quorum. */
+  /** Resolves when this instance has a copy of all sessions, and gets answers. */
   async ready(options?: ReadyOptions): Promise<void> {
     await this.#map.ready(options);
-    // Calls wait for the instances without the database to leave, and a rolling deployment stops those only when this one is ready.
-    if (this.#isDurable) return;
     await abortable(() => this.#latest("", HOUR_MS), { signal: options?.signal });
   }
 

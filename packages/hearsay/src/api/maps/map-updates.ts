@@ -19,8 +19,9 @@ import { HandlerRefusal } from "../requests/handlers.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
 import { MapGroup } from "./map-group.ts";
 import { shownName } from "./map-reports.ts";
+import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import type { UpdatingNode } from "./own-updates.ts";
+import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
 
 /** One open map. */
 interface Entry {
@@ -119,6 +120,12 @@ export class MapUpdates {
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
     return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry)));
+  }
+
+  /** For a durable map whose other replicas may still have only this policy. */
+  forwarding(store: string, { rule }: ResolvedRingOptions, durable: KeyUpdates): KeyUpdates {
+    const leader = (): string | undefined => this.#entries.get(store)?.replicas?.group.coordinator;
+    return new MigratingUpdates(store, String(rule), this.#node, durable, leader);
   }
 
   isLeader(store: string): boolean {

@@ -37,7 +37,7 @@ import type { DurablePorts } from "./durable-maps.ts";
 import { describeKind, MapReports, shownName, untransferredPart } from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
-import type { UpdatingNode } from "./own-updates.ts";
+import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";
 import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
@@ -73,6 +73,8 @@ interface OpenMap {
   readonly shared: AnyShared;
   ready: Latch;
   isDurable: boolean;
+  /** The updates of a durable map with `forwardUpdates`. */
+  forwarding?: KeyUpdates;
   /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
   isHeld: boolean;
 }
@@ -168,12 +170,22 @@ export class Maps implements Subsystem {
       }
       map.form({ encoding, merge });
       if (!known.isDurable && own !== undefined) this.#updates?.setPolicy(known.store, own);
+      if (checked.forwardUpdates) this.#forwardUpdates(known.store, own);
       return map;
     }
     const make = (ports: SharedPorts): ReplicatedMap<V> => {
       return new ReplicatedMap<V>(name, { encoding, merge }, ports);
     };
-    return this.#opened(kind, name, make, own, durable);
+    const map = this.#opened(kind, name, make, own, durable);
+    if (checked.forwardUpdates) this.#forwardUpdates(name, own);
+    return map;
+  }
+
+  #forwardUpdates(store: string, policy: ResolvedRingOptions | undefined): void {
+    const open = this.#open.get(store);
+    if (open?.isDurable !== true || policy === undefined || this.#durable?.has(store) !== true)
+      return;
+    open.forwarding ??= this.#needUpdates().forwarding(store, policy, this.#durable.updates(store));
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -454,7 +466,8 @@ export class Maps implements Subsystem {
     return {
       kind: kind.label,
       write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
-      updates: () => durable()?.updates(store) ?? this.#needUpdates().of(store),
+      updates: () =>
+        open().forwarding ?? durable()?.updates(store) ?? this.#needUpdates().of(store),
       table: () => durable()?.machine?.table(store),
       isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
       store: () => (open().isDurable ? undefined : host.store(store)),

@@ -36,6 +36,11 @@ export interface MapOptions<V> {
    * @default that of the open map, or else false
    */
   readonly durable?: boolean;
+  /**
+   * During that deployment, those calls do not wait, but go to the leader of the replicas without `durable`. Needs their `policy`.
+   * @default false
+   */
+  readonly forwardUpdates?: boolean;
 }
 
 export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">> = callOptionTable<
@@ -47,10 +52,18 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
     merge: option.function(undefined),
     policy: POLICY_OPTION,
     durable: option.boolean(undefined),
+    forwardUpdates: option.boolean(undefined),
   },
   {
     group: "map",
-    check: ({ conflict, merge, durable }) => {
+    check: ({ conflict, merge, durable, policy, forwardUpdates }) => {
+      if (forwardUpdates === true && policy === undefined) {
+        throw optionError(
+          "policy",
+          "that of the old replicas, because forwardUpdates is set",
+          policy,
+        );
+      }
       if (durable === true && conflict === "observed-remove") {
         const expected =
           '"last-writer-wins" for a durable map; use update() to merge concurrent writes';

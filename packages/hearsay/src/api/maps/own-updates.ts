@@ -44,14 +44,18 @@ const OTHER_POLICY = new Error("the policy of the map has changed");
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
-  readonly #replicas: () => MapGroup;
+  readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
    */
   readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
 
-  constructor(store: string, node: UpdatingNode, replicas: () => MapGroup) {
+  constructor(
+    store: string,
+    node: UpdatingNode,
+    replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
+  ) {
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;

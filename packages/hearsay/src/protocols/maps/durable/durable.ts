@@ -95,6 +95,15 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Array.from(new Set(all), (peer) => peers.nameOf(peer));
   }
 
+  /** The living members that have this map open without the option. */
+  plainReplicas(name: string): string[] {
+    const { directory, peers } = this.#parts;
+    const stores = directory.membersWith("store", name);
+    if (stores.length === 0) return [];
+    const durable = new Set(directory.membersWith("durable", name));
+    return stores.filter((peer) => !durable.has(peer)).map((peer) => peers.nameOf(peer));
+  }
+
   /** Whether another living member has this map open with the option. */
   isListed(name: string): boolean {
     return this.#parts.directory.membersWith("durable", name).length > 0;
