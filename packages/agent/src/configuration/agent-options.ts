@@ -326,6 +326,13 @@ export const AGENT_OPTIONS = [
     description: `time after which a script of --event-handler is ended, because the others wait for it (default: ${DEFAULT_HANDLER_SECONDS})`,
   },
   {
+    key: "hideSecrets",
+    flags: "--hide-secrets",
+    variable: "HEARSAY_HIDE_SECRETS",
+    description:
+      "remove hearsay's secrets, keys and tokens from the environment of scripts of --event-handler",
+  },
+  {
     key: "readyMembers",
     flags: "--ready-members <count>",
     variable: "HEARSAY_READY_MEMBERS",

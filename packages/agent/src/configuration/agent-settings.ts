@@ -140,6 +140,7 @@ const AGENT_FIELDS = {
   yieldName: off,
   eventHandler: several(textThat("a script, with its events before it", NOT_EMPTY)),
   eventHandlerTimeout: one(wholeNumber(HANDLER_SECONDS), DEFAULT_HANDLER_SECONDS),
+  hideSecrets: off,
   readyMembers: one(wholeNumber(READY_MEMBERS), 1),
   record: atMostOne(textThat("the path of a file", NOT_EMPTY)),
   recordBytes: atMostOne(wholeNumber(RECORD_BYTES)),
