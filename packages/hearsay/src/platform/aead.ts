@@ -7,11 +7,6 @@ import { NONCE_BYTES, TAG_BYTES } from "../core/codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../core/codec/index.ts";
 import { crypto } from "./builtins.ts";
 
-/**
- * Nonces drawn from the system at a time: one call costs as much as sealing a small packet. 6 KiB.
- */
-const POOLED_NONCES = 512;
-
 /** 64 bits of the hash distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
 
@@ -58,22 +53,21 @@ class AesGcmKey implements AeadKey {
   }
 }
 
-/** Random nonces from the system, drawn many at a time. Bytes that were handed out are not kept. */
+/**
+ * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their ranges
+ * overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
+ * @see docs/encryption.md
+ */
 export class PooledNonces implements NonceSource {
-  readonly #pool = new Uint8Array(POOLED_NONCES * NONCE_BYTES);
-  #at: number = this.#pool.length;
+  /** Drawn at the first use, so that a start-up snapshot of the process does not contain it. */
+  #next: Uint8Array | undefined;
 
   write(target: Uint8Array, at: number): void {
-    const pool = this.#pool;
-    if (this.#at === pool.length) {
-      crypto().randomFillSync(pool);
-      this.#at = 0;
+    const next = (this.#next ??= crypto().randomFillSync(new Uint8Array(NONCE_BYTES)));
+    target.set(next, at);
+    for (let i = NONCE_BYTES - 1; i >= 0; i--) {
+      next[i] = (next[i] as number) + 1;
+      if (next[i] !== 0) return;
     }
-    const from = this.#at;
-    for (let i = 0; i < NONCE_BYTES; i++) {
-      target[at + i] = pool[from + i] as number;
-      pool[from + i] = 0;
-    }
-    this.#at = from + NONCE_BYTES;
   }
 }

@@ -11,6 +11,7 @@ import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
 import { hostProcess } from "./host-process.ts";
+import { nodeNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
 import { closeOnSignals } from "./signals.ts";
@@ -29,6 +30,7 @@ export function nodePorts(): Ports {
     resolver: new DnsResolver(),
     aead: nodeAead,
     nonces: new PooledNonces(),
+    noise: nodeNoise,
     keyOfSecret,
     advertisable: (bound) => chooseAddress(bound).address,
     otherAddresses: (bound) => chooseAddress(bound).others,

@@ -11,6 +11,7 @@ import {
 import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Ports, Resolver } from "../../../hearsay/src/api/index.ts";
 import { CountedNonces, virtualAead } from "../secrets/virtual-aead.ts";
+import { virtualNoise } from "../secrets/virtual-noise.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import type { Fleet } from "../world/fleet.ts";
 import type { HostedProgram } from "./hosted-program.ts";
@@ -27,6 +28,7 @@ export function virtualPorts(
   fleet: Fleet,
   onClosed: () => void,
 ): Ports {
+  const nonces = new CountedNonces(run);
   return {
     clock: loop,
     rng,
@@ -36,7 +38,8 @@ export function virtualPorts(
     snapshots: (directory) => program.disk.directory(directory, loop),
     process: (_, bound) => ({ token: `${run}`, socket: `${program.host.index}@${bound}` }),
     aead: virtualAead,
-    nonces: new CountedNonces(run),
+    nonces,
+    noise: virtualNoise(nonces),
     keyOfSecret,
   };
 }

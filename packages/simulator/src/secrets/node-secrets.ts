@@ -23,6 +23,7 @@ import type {
   Envelope,
   LabelRule,
   Sealing,
+  StreamPeer,
   StreamRole,
   WrappedStream,
 } from "../../../hearsay/src/core/codec/index.ts";
@@ -30,6 +31,7 @@ import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import { refusedChecksum } from "../network/udp.ts";
 import type { PacketEnvelope } from "../network/udp.ts";
 import { CountedNonces, virtualAead } from "./virtual-aead.ts";
+import { virtualNoise } from "./virtual-noise.ts";
 
 /** The keys of one node, by name, and its label. */
 export interface HeldSecrets {
@@ -116,7 +118,14 @@ export class NodeSecrets implements HeldSecrets {
     const sealing: Sealing | undefined =
       keyring === undefined
         ? undefined
-        : { keyring, nonces: this.#nonces, version: 1, verifyIncoming: true, verifyOutgoing: true };
+        : {
+            keyring,
+            nonces: this.#nonces,
+            noise: virtualNoise(this.#nonces),
+            version: 1,
+            verifyIncoming: true,
+            verifyOutgoing: true,
+          };
     const plain =
       this.#protocol < READS_CHECKSUMS ? new EnvelopeOfProtocol4() : new PlainEnvelope(crc32);
     const inner = sealing === undefined ? plain : new SealedEnvelope(sealing, label, plain);
@@ -198,8 +207,12 @@ class SwitchedStreams extends StreamEnvelope {
     this.#inner = envelope;
   }
 
-  override begin(role: StreamRole): WrappedStream {
-    return this.#inner.begin(role);
+  override get hasHandshake(): boolean {
+    return this.#inner.hasHandshake;
+  }
+
+  override begin(role: StreamRole, peer?: StreamPeer): WrappedStream {
+    return peer === undefined ? this.#inner.begin(role) : this.#inner.begin(role, peer);
   }
 }
 

@@ -98,6 +98,16 @@ export class CountedNonces implements NonceSource {
   }
 }
 
+/** 32 bytes that differ for different data, and no more than that. */
+export function virtualHash(data: Uint8Array): Uint8Array {
+  const digest = new DataView(new ArrayBuffer(8 * WORD_BYTES));
+  for (let lane = 0; lane < 8; lane++) {
+    const prime = lane % 2 === 0 ? PRIME : OTHER_PRIME;
+    digest.setUint32(WORD_BYTES * lane, sum(data, 0, data.length, mix(lane + GOLDEN), prime));
+  }
+  return new Uint8Array(digest.buffer);
+}
+
 /** The FNV checksum of `bytes[start, end)`, continued from `first`. */
 function sum(bytes: Uint8Array, start: number, end: number, first: number, prime: number): number {
   let total = first;

@@ -8,13 +8,18 @@
  * @module
  */
 import type {
+  HandshakeUse,
   StreamEnvelope,
-  StreamRole,
   WrappedStream,
 } from "../../../hearsay/src/core/codec/index.ts";
 import type { NodeInput, StreamInput } from "../../../hearsay/src/core/composition/index.ts";
 import { DecodeError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Address, StreamId, StreamPart } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Address,
+  StreamFailure,
+  StreamId,
+  StreamPart,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type { Socket, TcpHost } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import { poison } from "../network/udp.ts";
@@ -22,7 +27,7 @@ import type { WireMode } from "../network/udp.ts";
 
 /** What the streams need of their machine. */
 export interface StreamUser {
-  readonly host: TcpHost;
+  readonly host: TcpHost & { readonly now: number };
   /** Gives an input to the machine. */
   handle(input: NodeInput): void;
   /** Gives an input to the machine after the present one. */
@@ -39,6 +44,10 @@ export class HostStreams {
   /** Whether parts of streams can be passed on without being encoded. */
   readonly #carriesParts: boolean;
   readonly #wrapped = new Map<StreamId, WrappedStream>();
+  /** The writes of dialed streams that wait for the handshake. */
+  readonly #waiting = new Map<StreamId, (() => void)[]>();
+  /** Streams that were dialed again after a declined handshake, and have not connected yet. */
+  readonly #redialed = new Set<StreamId>();
 
   constructor(user: StreamUser, tcp: VirtualTcp, envelope: StreamEnvelope, mode: WireMode) {
     this.#user = user;
@@ -48,19 +57,30 @@ export class HostStreams {
     this.#carriesParts = mode === "objects" && envelope.isPlain;
   }
 
-  open(stream: StreamId, to: Address): void {
-    this.#wrap(stream, "dialer");
+  get hasHandshake(): boolean {
+    return this.#envelope.hasHandshake;
+  }
+
+  open(stream: StreamId, to: Address, handshake?: HandshakeUse): void {
+    const wrapped = this.#envelope.begin("dialer", { handshake });
+    this.#wrapped.set(stream, wrapped);
+    if (wrapped.isHandshaking) this.#waiting.set(stream, []);
     this.#tcp.open(this.#host, stream, to);
+  }
+
+  requireHandshake(stream: StreamId): void {
+    if (this.#wrapped.get(stream)?.isOldFormat === true) this.#fail(stream, "reset");
   }
 
   write(stream: StreamId, bytes: Uint8Array): void {
     const host = this.#host;
-    if (!host.sockets.has(stream)) return;
-    const sealed = this.#wrap(stream, "acceptor").seal(bytes);
-    if (sealed === undefined) {
-      this.abort(stream);
-      this.#user.handleLater({ type: "failed", stream, reason: "overLimit" });
-    } else if (sealed.length > 0) this.#tcp.write(host, stream, sealed);
+    const socket = host.sockets.get(stream);
+    if (socket === undefined || this.#defers(stream, () => this.write(stream, bytes))) return;
+    const wrapped = this.#wrap(socket);
+    if (wrapped.isRevoked) return this.#fail(stream, "reset");
+    const sealed = wrapped.seal(bytes);
+    if (sealed === undefined) this.#fail(stream, "overLimit");
+    else if (sealed.length > 0) this.#tcp.write(host, stream, sealed);
     else this.#user.handleLater({ type: "writable", stream });
   }
 
@@ -70,6 +90,7 @@ export class HostStreams {
   }
 
   finish(stream: StreamId): void {
+    if (this.#defers(stream, () => this.finish(stream))) return;
     const last = this.#wrapped.get(stream)?.finish();
     if (last !== undefined && last.length > 0) this.#tcp.write(this.#host, stream, last);
     this.#tcp.finish(this.#host, stream);
@@ -84,6 +105,8 @@ export class HostStreams {
   clear(): void {
     for (const wrapped of this.#wrapped.values()) wrapped.close();
     this.#wrapped.clear();
+    this.#waiting.clear();
+    this.#redialed.clear();
   }
 
   /** The process gets an input of a stream. */
@@ -91,10 +114,20 @@ export class HostStreams {
     if (!this.#tcp.consume(socket, input)) return;
     const host = this.#host;
     const { stream } = input;
-    const wrapped = this.#wrap(stream, "acceptor");
+    const wrapped = this.#wrap(socket);
+    if (input.type === "opened" && this.#redialed.delete(stream)) return;
+    if (wrapped.isRevoked || (wrapped.isHandshaking && input.type === "ended")) {
+      return this.#fail(stream, "reset");
+    }
+    if (wrapped.isHandshaking && input.type === "writable") return;
+    if (wrapped.isHandshaking && input.type === "opened") {
+      this.#tcp.write(host, stream, wrapped.offer());
+    }
     try {
-      if (input.type === "chunk") this.#deliverChunk(input, wrapped);
-      else {
+      if (input.type === "chunk") {
+        this.#deliverChunk(input, wrapped);
+        this.#continueHandshake(socket, wrapped);
+      } else {
         if (input.type === "ended") wrapped.ended();
         this.#user.handle(input);
       }
@@ -106,6 +139,7 @@ export class HostStreams {
       this.#tcp.finish(host, stream);
       // Later data belongs to the refused stream, and does not begin a new one.
       wrapped.close();
+      this.#waiting.delete(stream);
       this.#user.handle({ type: "failed", stream, reason: "undecryptable" });
     }
     if (input.type === "failed" || !host.sockets.has(stream)) this.#unwrap(stream);
@@ -126,11 +160,34 @@ export class HostStreams {
     poison(lent);
   }
 
-  /** The envelope of a stream. An accepted stream gets one with its first data. */
-  #wrap(stream: StreamId, role: StreamRole): WrappedStream {
+  #continueHandshake({ id: stream, to }: Socket, wrapped: WrappedStream): void {
+    const reply = wrapped.takeReply();
+    if (reply.length > 0) this.#tcp.write(this.#host, stream, reply);
+    const writes = this.#waiting.get(stream);
+    if (writes === undefined || wrapped.isHandshaking) return;
+    this.#waiting.delete(stream);
+    if (wrapped.isOldFormat) {
+      this.abort(stream);
+      this.open(stream, to, "none");
+      this.#redialed.add(stream);
+    }
+    for (const write of writes) write();
+  }
+
+  #defers(stream: StreamId, write: () => void): boolean {
+    return this.#waiting.get(stream)?.push(write) !== undefined;
+  }
+
+  #fail(stream: StreamId, reason: StreamFailure): void {
+    this.abort(stream);
+    this.#user.handleLater({ type: "failed", stream, reason });
+  }
+
+  /** The envelope of a stream. An accepted stream gets one with its first input. */
+  #wrap({ id: stream, to: from }: Socket): WrappedStream {
     let wrapped = this.#wrapped.get(stream);
     if (wrapped === undefined) {
-      wrapped = this.#envelope.begin(role);
+      wrapped = this.#envelope.begin("acceptor", { source: { from, now: this.#user.host.now } });
       this.#wrapped.set(stream, wrapped);
     }
     return wrapped;
@@ -139,5 +196,7 @@ export class HostStreams {
   #unwrap(stream: StreamId): void {
     this.#wrapped.get(stream)?.close();
     this.#wrapped.delete(stream);
+    this.#waiting.delete(stream);
+    this.#redialed.delete(stream);
   }
 }

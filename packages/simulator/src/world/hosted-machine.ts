@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { HandshakeUse } from "../../../hearsay/src/core/codec/index.ts";
 import { NodeMachine } from "../../../hearsay/src/core/composition/index.ts";
 import type {
   NodeEffects,
@@ -240,9 +241,13 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     this.#around.fleet.udp.send(this.host, this.#envelope, to, packet, checksum);
   }
 
-  open(stream: StreamId, to: Address): void {
+  open(stream: StreamId, to: Address, handshake?: HandshakeUse): void {
     this.#around.sent?.({ node: this.#name, to, packet: undefined });
-    this.#streams.open(stream, to);
+    this.#streams.open(stream, to, handshake);
+  }
+
+  requireHandshake(stream: StreamId): void {
+    this.#streams.requireHandshake(stream);
   }
 
   write(stream: StreamId, bytes: Uint8Array): void {
@@ -308,8 +313,9 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     const { name, address, peers } = context;
     const tenants = this.#spec.tenants(context);
     const envelopeBytes = this.#envelope.overheadBytes;
+    const { hasHandshake } = this.#streams;
     const config = this.#spec.config ?? {};
-    return new NodeMachine({ name, address, peers, tenants, envelopeBytes, config });
+    return new NodeMachine({ name, address, peers, tenants, envelopeBytes, hasHandshake, config });
   }
 
   /** What remains of the application's stored data. */

@@ -2,7 +2,7 @@
  * What a node takes from the platform that it runs on.
  * @module
  */
-import type { Aead, Crc32, NonceSource } from "../../core/codec/index.ts";
+import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec/index.ts";
 import type { Address, HearsayError, Instant, Rng } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
@@ -108,6 +108,8 @@ export interface Ports {
   /** The cipher. Encryption needs it and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
+  /** Without it, streams keep the formats of 0.3. @internal */
+  readonly noise?: NoisePrimitives;
   /** 32 bytes for a secret. Without it, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
   /** Lets the host warn if its environment asks for encryption. @internal */

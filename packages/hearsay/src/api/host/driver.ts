@@ -54,7 +54,14 @@ const SETTINGS_DIFFER: ReadonlySet<string> = new Set<DecodeReason>([
   "notEncrypted",
   "undecryptable",
   "badPadding",
+  "noHandshake",
 ]);
+
+function failureOf({ reason }: DecodeError): StreamFailure {
+  // `malformed` would suggest that another program has the peer's address.
+  if (reason === "forged") return "reset";
+  return SETTINGS_DIFFER.has(reason) ? "undecryptable" : "malformed";
+}
 
 /** Takes the inputs: the machine, or a recorder in front of it. */
 export type InputHandler = Pick<NodeMachine, "handle">;
@@ -176,6 +183,12 @@ export class Driver implements TransportListener {
     await this.#options.transport.close();
   }
 
+  /** Ends the connections that were authenticated with a key that is gone. Their users dial again. @internal */
+  keyRemoved(): void {
+    this.#effects.abortRevoked();
+    this.#followUp();
+  }
+
   /** Calls back at once, or when all has been read that came while this process was paused. */
   whenCaughtUp(callback: () => void): void {
     if (this.#catchingUp === undefined) callback();
@@ -223,7 +236,7 @@ export class Driver implements TransportListener {
       return DEAF_LISTENER;
     }
     const id = -++this.#accepted as StreamId;
-    this.#effects.adopt(id, stream, "acceptor");
+    this.#effects.accept(id, stream, from);
     this.#handle({ type: "accepted", stream: id, from });
     return this.#listenerOf(id, from);
   }
@@ -270,7 +283,7 @@ export class Driver implements TransportListener {
           if (pacing === "pieces") readInPieces(plain);
           else if (pacing === "chunks") this.#pacer.whole(stream, plain, take);
           else this.#read(stream, plain);
-        }
+        } else this.#effects.reply(stream);
         if (isAll === true || this.#catchingUp === undefined) this.#endReading();
       },
       writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),
@@ -320,10 +333,7 @@ export class Driver implements TransportListener {
       if (!(error instanceof DecodeError)) throw error;
       this.#drop(error.reason, other);
       this.#refuse(stream, wrapped.refuse(error));
-      const reason: StreamFailure = SETTINGS_DIFFER.has(error.reason)
-        ? "undecryptable"
-        : "malformed";
-      this.#handle({ type: "failed", stream, reason });
+      this.#handle({ type: "failed", stream, reason: failureOf(error) });
       return undefined;
     }
   }

@@ -3,10 +3,18 @@
  * @module
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
-import type { Envelope, StreamRole, WrappedStream } from "../../core/codec/index.ts";
+import type { Envelope, HandshakeUse, WrappedStream } from "../../core/codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../core/composition/index.ts";
-import type { Address, NodeEvent, PeerId, StreamId } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  NodeEvent,
+  PeerId,
+  StreamFailure,
+  StreamId,
+} from "../../core/kernel/index.ts";
 import type { Clock } from "./clock.ts";
+import { DialedStream } from "./dialed-stream.ts";
+import type { Connection } from "./dialed-stream.ts";
 import { Pacer, pacingOf } from "./pacer.ts";
 import type { Pacing } from "./pacer.ts";
 import type { StreamListener, Transport, TransportStream } from "./transport.ts";
@@ -22,8 +30,7 @@ type FollowUp = Extract<NodeInput, { readonly stream: StreamId }>;
 const NONE: readonly FollowUp[] = [];
 
 interface OpenStream {
-  readonly stream: TransportStream;
-  readonly wrapped: WrappedStream;
+  readonly connection: Connection | DialedStream;
   /** Known with the first bytes from the dialer. */
   pacing: Pacing | undefined;
   finished: boolean;
@@ -42,11 +49,12 @@ export interface HostIo {
 /** Carries out the effects of the machine. */
 export class HostEffects implements NodeEffects {
   readonly #transport: Transport;
+  readonly #clock: Clock;
   readonly #envelope: Envelope;
   readonly #streamEnvelope: StreamEnvelope;
   readonly #listenerOf: (stream: StreamId, to: Address) => StreamListener;
   readonly #streams = new Map<StreamId, OpenStream>();
-  /** Inputs that the transport will not cause: a write was only buffered for encryption, or was too large. */
+  /** Inputs that the transport will not cause: a write was only buffered for encryption, or the stream was aborted here. */
   readonly #followUps = new Map<StreamId, FollowUp>();
   readonly #pacer: Pacer;
   /** The first receivers of datagrams since `takeEvents`, which ends each input. */
@@ -58,6 +66,7 @@ export class HostEffects implements NodeEffects {
 
   constructor(io: HostIo, listenerOf: (stream: StreamId, to: Address) => StreamListener) {
     this.#transport = io.transport;
+    this.#clock = io.clock;
     this.#envelope = io.envelope;
     this.#streamEnvelope = io.streams ?? new StreamEnvelope();
     this.#listenerOf = listenerOf;
@@ -90,28 +99,49 @@ export class HostEffects implements NodeEffects {
     });
   }
 
-  open(stream: StreamId, to: Address): void {
-    this.adopt(stream, this.#transport.open(to, this.#listenerOf(stream, to)), "dialer");
+  open(stream: StreamId, to: Address, handshake?: HandshakeUse): void {
+    const listener = this.#listenerOf(stream, to);
+    this.#add(
+      stream,
+      new DialedStream(this.#transport, this.#streamEnvelope, to, handshake, listener),
+    );
+  }
+
+  requireHandshake(stream: StreamId): void {
+    if (this.wrapped(stream)?.isOldFormat === true) this.#fail(stream, "reset");
+  }
+
+  /** Fails the streams whose cluster key was removed. @internal */
+  abortRevoked(): void {
+    for (const [id, { connection }] of this.#streams) {
+      if (connection.wrapped.isRevoked) this.#fail(id, "reset");
+    }
   }
 
   write(stream: StreamId, bytes: Uint8Array): void {
     const row = this.#streams.get(stream);
     if (row === undefined || row.finished) return;
     if (bytes.length > 0) row.pacing ??= pacingOf(bytes);
-    const sealed = row.wrapped.seal(bytes);
-    if (sealed === undefined) {
-      this.abort(stream);
-      this.#followUps.set(stream, { type: "failed", stream, reason: "overLimit" });
-    } else if (sealed.length > 0) row.stream.write(sealed);
+    const { connection } = row;
+    if (connection.wrapped.isHandshaking) {
+      return (connection as DialedStream).whenReady(() => this.write(stream, bytes));
+    }
+    const sealed = connection.wrapped.seal(bytes);
+    if (sealed === undefined) this.#fail(stream, "overLimit");
+    else if (sealed.length > 0) connection.stream.write(sealed);
     else this.#followUps.set(stream, { type: "writable", stream });
   }
 
   finish(stream: StreamId): void {
     const row = this.#streams.get(stream);
     if (row === undefined || row.finished) return;
-    const last = row.wrapped.finish();
-    if (last.length > 0) row.stream.write(last);
-    row.stream.finish();
+    const { connection } = row;
+    if (connection.wrapped.isHandshaking) {
+      return (connection as DialedStream).whenReady(() => this.finish(stream));
+    }
+    const last = connection.wrapped.finish();
+    if (last.length > 0) connection.stream.write(last);
+    connection.stream.finish();
     row.finished = true;
     if (row.ended) this.release(stream);
   }
@@ -124,13 +154,29 @@ export class HostEffects implements NodeEffects {
     this.#events.push(event);
   }
 
-  adopt(id: StreamId, stream: TransportStream, role: StreamRole): void {
-    const wrapped = this.#streamEnvelope.begin(role);
-    this.#streams.set(id, { stream, wrapped, pacing: undefined, finished: false, ended: false });
+  accept(id: StreamId, stream: TransportStream, from: Address): void {
+    const source = { from, now: this.#clock.now() };
+    this.#add(id, { stream, wrapped: this.#streamEnvelope.begin("acceptor", { source }) });
+  }
+
+  /** Sends the acceptor's part of the handshake, if a chunk has completed an offer. */
+  reply(stream: StreamId): void {
+    const connection = this.#streams.get(stream)?.connection;
+    const reply = connection?.wrapped.takeReply();
+    if (reply !== undefined && reply.length > 0) connection?.stream.write(reply);
+  }
+
+  #add(id: StreamId, connection: Connection): void {
+    this.#streams.set(id, { connection, pacing: undefined, finished: false, ended: false });
+  }
+
+  #fail(stream: StreamId, reason: StreamFailure): void {
+    this.abort(stream);
+    this.#followUps.set(stream, { type: "failed", stream, reason });
   }
 
   wrapped(stream: StreamId): WrappedStream | undefined {
-    return this.#streams.get(stream)?.wrapped;
+    return this.#streams.get(stream)?.connection.wrapped;
   }
 
   /** Until its first bytes, a stream may be a state exchange. @internal */
@@ -153,8 +199,8 @@ export class HostEffects implements NodeEffects {
     const row = this.#streams.get(stream);
     if (row === undefined) return undefined;
     this.#streams.delete(stream);
-    row.wrapped.close();
-    return row.stream;
+    row.connection.wrapped.close();
+    return row.connection.stream;
   }
 
   abortAll(): void {

@@ -11,6 +11,9 @@
 import { StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../core/codec/index.ts";
 import {
   addressParts,
+  channelBit,
+  HAS_HANDSHAKE,
+  includesChannels,
   DecodeError,
   HearsayError,
   later,
@@ -18,12 +21,14 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Incarnation } from "../../core/kernel/index.ts";
 import {
+  channelsIn,
   NODE_STATE,
   StateWriter,
   StreamMessageReader,
 } from "../../protocols/membership/swim/index.ts";
 import type { MembershipConfig, MemberView } from "../../protocols/membership/swim/index.ts";
 import { noop } from "../noop.ts";
+import { DialedStream } from "./dialed-stream.ts";
 import type { HostIo } from "./host-effects.ts";
 import type { Pacer } from "./pacer.ts";
 
@@ -53,7 +58,7 @@ export class MemberLists {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const { transport, clock, streams = new StreamEnvelope() } = this.#io;
-    const wrapped = streams.begin("dialer");
+    const hasHandshake = includesChannels(channelsIn(meta), channelBit(HAS_HANDSHAKE));
     const reader = new StreamMessageReader(config);
     const noList = (reason: string): HearsayError => {
       return new HearsayError("ERR_JOIN", `${name} at ${address} sent no list: ${reason}`);
@@ -90,14 +95,15 @@ export class MemberLists {
             else take(plain);
           }),
         );
-        const stream = transport.open(address, {
+        const handshake = hasHandshake ? "required" : "optional";
+        const dial: DialedStream = new DialedStream(transport, streams, address, handshake, {
           opened: noop,
           writable: noop,
           ended: () => this.#pacer.run(fail, () => fail("closed")),
           failed: (reason) => this.#pacer.run(fail, () => fail(reason)),
           chunk: (bytes) =>
             attempt(() => {
-              const plain = wrapped.open(bytes);
+              const plain = dial.wrapped.open(bytes);
               if (plain.length > 0) read(plain);
             }),
         });
@@ -110,12 +116,13 @@ export class MemberLists {
           incarnation,
           state: "alive",
         } as const;
-        stream.write(wrapped.seal(new StateWriter([row], 1, false).next().encode()) as Uint8Array);
+        const state = new StateWriter([row], 1, false).next().encode();
+        dial.whenReady(() => dial.stream.write(dial.wrapped.seal(state) as Uint8Array));
         return () => {
           this.#open.delete(fail);
-          wrapped.close();
-          stream.finish();
-          stream.abort();
+          dial.wrapped.close();
+          dial.stream.finish();
+          dial.stream.abort();
         };
       },
       { deadline },

@@ -3,6 +3,7 @@
  * adds in code.
  * @module
  */
+import { hasHandshake } from "../../core/codec/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
 import type { DetectionOptions } from "../../protocols/membership/detection/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
@@ -55,6 +56,7 @@ export interface Blueprint {
   readonly isForming?: boolean;
   readonly hasExternalWork?: boolean;
   readonly hasDatabase?: boolean;
+  readonly hasHandshake?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
   /** Which hooks the application has given. */
@@ -96,6 +98,7 @@ export function blueprintOf(
     ...(options.discovery && { isForming: true }),
     ...(options.externalWork === true && { hasExternalWork: true }),
     ...(options.database && { hasDatabase: true }),
+    ...(hasHandshake(wire.sealing) && { hasHandshake: true }),
     envelopeBytes: wire.envelope.overheadBytes,
     asks: {
       admit: options.admit !== undefined,

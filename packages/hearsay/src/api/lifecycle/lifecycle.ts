@@ -181,6 +181,7 @@ export class Lifecycle implements ShutdownNode {
       if (this.#isStopped()) throw stopped();
       this.#driver = this.#makeDriver(engine);
       const driver = this.#driver;
+      if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
       const { readiness } = this.subsystems;

@@ -63,7 +63,7 @@ export function makeNode(
   tenants: (context: TenantContext) => readonly Tenant[],
 ): MadeNode {
   const { name, address, epoch, now, tags, envelopeBytes, hasSeeds } = blueprint;
-  const { applicationVersions } = blueprint;
+  const { applicationVersions, hasHandshake } = blueprint;
   const peers = new PeerTable();
   const configs = configsOf(blueprint);
   const { composition: config, datagramBytes } = configs;
@@ -188,7 +188,15 @@ export function makeNode(
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);
-  const machine = new NodeMachine({ name, address, peers, tenants: all, envelopeBytes, config });
+  const machine = new NodeMachine({
+    name,
+    address,
+    peers,
+    tenants: all,
+    envelopeBytes,
+    hasHandshake,
+    config,
+  });
   const others = { broadcast, averaging, antiEntropy, requests, detection, exchange, serf };
   const ownTenants = own.map((tenant) => tenant.name);
   return {

@@ -25,7 +25,7 @@ export interface NodeWire {
 /** @throws HearsayError `ERR_OPTION` where the platform has no cipher */
 export function composeWire(
   options: ResolvedWireOptions,
-  ports: Pick<Ports, "aead" | "nonces" | "keyOfSecret" | "crc32">,
+  ports: Pick<Ports, "aead" | "nonces" | "noise" | "keyOfSecret" | "crc32">,
 ): NodeWire {
   const { label } = options;
   const sealing = sealingOf(options, ports);
@@ -37,13 +37,18 @@ export function composeWire(
 }
 
 function sealingOf(
-  { encryption }: ResolvedWireOptions,
-  { aead, nonces, keyOfSecret }: Pick<Ports, "aead" | "nonces" | "keyOfSecret">,
+  { encryption, requireHandshake }: ResolvedWireOptions,
+  { aead, nonces, noise, keyOfSecret }: Pick<Ports, "aead" | "nonces" | "noise" | "keyOfSecret">,
 ): Sealing | undefined {
   if (encryption === undefined) return undefined;
   const { keys, secrets, verifyIncoming, verifyOutgoing, version } = encryption;
   const derived = keyOfSecret && secrets?.map((secret) => keyOfSecret(secret));
-  if (aead === undefined || nonces === undefined || (secrets && !derived)) {
+  if (
+    aead === undefined ||
+    nonces === undefined ||
+    (secrets && !derived) ||
+    (requireHandshake && !noise)
+  ) {
     const expected = "a platform with a cipher (ports aead and nonces)";
     throw new HearsayError("ERR_OPTION", `encryption: expected ${expected}, got none`, {
       option: "encryption",
@@ -51,5 +56,5 @@ function sealingOf(
     });
   }
   const keyring = derived ? Keyring.ofSuccession(aead, derived) : new Keyring(aead, keys);
-  return { keyring, nonces, verifyIncoming, verifyOutgoing, version };
+  return { keyring, nonces, verifyIncoming, verifyOutgoing, version, noise, requireHandshake };
 }

@@ -50,6 +50,11 @@ export interface WireOptions {
    */
   readonly encryption?: EncryptionOptions;
   /**
+   * Refuses connections without the handshake of hearsay 0.4, so that none can be replayed, or decrypted later with the cluster key.
+   * Serf, memberlist and hearsay 0.3 cannot be members then. Needs `secret` or `encryption`. @default false
+   */
+  readonly requireHandshake?: boolean;
+  /**
    * Text of 1 to 255 bytes; the same on every node. Packets with another label, or none, are
    * dropped. It is not a secret. memberlist has labels since 0.3.0, Serf's agent has none. @default
    * none
@@ -77,6 +82,7 @@ export interface ResolvedWireOptions {
         readonly version: PayloadVersion;
       }
     | undefined;
+  readonly requireHandshake: boolean;
   readonly label: LabelRule;
   readonly compression: boolean;
   /** Whether this address may take part; `undefined` when all may. */
@@ -88,7 +94,10 @@ export type Filled<T, Defaulted extends keyof T> = {
   readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
 };
 
-export type FilledWireOptions = Filled<WireOptions, "skipInboundLabelCheck" | "compression">;
+export type FilledWireOptions = Filled<
+  WireOptions,
+  "requireHandshake" | "skipInboundLabelCheck" | "compression"
+>;
 
 const KEYS = `an array of 1 to ${MAX_KEYS} keys, the one to encrypt with first`;
 
@@ -118,6 +127,7 @@ export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWi
   secret: option.unchecked("a string of at least 24 characters, or false", undefined),
   encryption: option.unchecked("an object with keys", undefined),
   label: option.unchecked("a string of 1 to 255 bytes", undefined),
+  requireHandshake: option.boolean(false),
   skipInboundLabelCheck: option.boolean(false),
   compression: option.boolean(false),
   allow: option.rule(
@@ -133,8 +143,15 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
   if (skipInboundCheck && label === undefined) {
     throw optionError("skipInboundLabelCheck", "a label to go with it", label);
   }
+  const { requireHandshake } = options;
+  const encryption = encryptionOf(options);
+  if (requireHandshake && !(encryption?.verifyIncoming === true && encryption.verifyOutgoing)) {
+    const expected = "a secret beside it, or keys with verifyIncoming and verifyOutgoing";
+    throw optionError("requireHandshake", expected, requireHandshake);
+  }
   return {
-    encryption: encryptionOf(options),
+    encryption,
+    requireHandshake,
     label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
     compression,
     allows: allow && addressFilter(allow),

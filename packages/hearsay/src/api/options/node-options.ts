@@ -214,6 +214,7 @@ type Defaulted =
   | "seedRetryMs"
   | "aloneAfterMs"
   | "closeTimeoutMs"
+  | "requireHandshake"
   | "skipInboundLabelCheck"
   | "compression";
 

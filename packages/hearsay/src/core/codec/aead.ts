@@ -34,7 +34,7 @@ export interface AeadKey {
   open(bytes: Uint8Array, start: number, end: number, aad: Uint8Array): Uint8Array | undefined;
 }
 
-/** Twelve random bytes at a time. With one key a nonce must never come twice. */
+/** Twelve bytes at a time. A nonce must never be used twice with one key, by any node. */
 export interface NonceSource {
   /** Writes a fresh nonce into `target[at, at + 12)`. */
   write(target: Uint8Array, at: number): void;

@@ -383,3 +383,15 @@ function compareUtf8(a: string, b: string): number {
   }
   return a.length - b.length;
 }
+
+/** Concatenates `parts`. A single part is not copied. @internal */
+export function joined(parts: readonly Uint8Array[]): Uint8Array {
+  if (parts.length < 2) return parts[0] ?? NO_BYTES;
+  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}

@@ -20,6 +20,8 @@ export * from "./layers.ts";
 export * from "./message.ts";
 export { readArrayHeader, readRawLength, skipValue } from "./msgpack-read.ts";
 export { containerHeaderSize, writeArrayHeader } from "./msgpack-write.ts";
+export { NoiseHandshake } from "./noise-handshake.ts";
+export * from "./noise-primitives.ts";
 export * from "./reader.ts";
 export * from "./sealed-envelope.ts";
 export { openPayload, PAYLOAD_HEAD_BYTES, payloadSize, sealPayload } from "./sealed-payload.ts";
@@ -34,7 +36,7 @@ export {
 export type { SavedStreamInflater } from "./stream-inflater.ts";
 export { MAX_SEALED_STREAM_BYTES, MAX_UNOPENED_BYTES } from "./stream-opener.ts";
 export * from "./stream-reader.ts";
-export type { StreamRole } from "./stream-format.ts";
+export type { HandshakeUse, StreamRole } from "./stream-format.ts";
 export { MAX_STRUCT_ENTRIES, named, omittable, record, struct } from "./struct.ts";
 export type { NamedField, RecordTable, StructTable } from "./struct.ts";
 export * from "./type-byte.ts";

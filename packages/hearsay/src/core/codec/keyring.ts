@@ -34,6 +34,8 @@ interface Row {
 }
 
 export class Keyring {
+  /** Called after a key was removed. @internal */
+  onRemoved: (() => void) | undefined;
   readonly #aead: Aead;
   /** The primary first. */
   #rows: readonly Row[] = [];
@@ -93,6 +95,11 @@ export class Keyring {
     return this.#rows.map(({ bytes }) => Uint8Array.from(bytes));
   }
 
+  /** The raw bytes of an installed key. @internal */
+  secretOf(key: AeadKey): Uint8Array {
+    return (this.#rows.find((row) => row.key === key) as Row).bytes;
+  }
+
   /**
    * Adds a key to read with; one that is there already is no error.
    * @throws HearsayError `ERR_KEY` for a key of a wrong size, or one too many
@@ -132,6 +139,7 @@ export class Keyring {
       throw keyError(message, "a key that is not the primary", "the primary key");
     }
     this.#set(this.#rows.filter((other) => other !== row));
+    this.onRemoved?.();
   }
 
   #find(bytes: Uint8Array): Row | undefined {

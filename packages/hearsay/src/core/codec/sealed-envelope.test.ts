@@ -239,14 +239,17 @@ test("a packet is compressed when that makes it shorter, and not otherwise", () 
   expect(toHex(sealPacket(envelope, PACKET, false))).toBe(toHex(PACKET));
 });
 
-test("pooled nonces do not come twice, also across the pool's end", () => {
+test("nonces count up from a random start, also across a carry", () => {
   const nonces = new PooledNonces();
-  const seen = new Set<string>();
+  const seen: bigint[] = [];
   for (let i = 0; i < 2000; i++) {
     const nonce = new Uint8Array(14);
     nonces.write(nonce, 1);
     expect([nonce[0], nonce[13]]).toEqual([0, 0]);
-    seen.add(toHex(nonce));
+    seen.push(BigInt(`0x${toHex(nonce.subarray(1, 13))}`));
   }
-  expect(seen.size).toBe(2000);
+  expect(seen).toEqual(seen.map((_, i) => seen[0]! + BigInt(i)));
+  const other = new Uint8Array(12);
+  new PooledNonces().write(other, 0);
+  expect(seen).not.toContain(BigInt(`0x${toHex(other)}`));
 });

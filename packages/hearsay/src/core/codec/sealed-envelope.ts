@@ -19,6 +19,7 @@ import type { PayloadVersion } from "./sealed-payload.ts";
 import type { NonceSource } from "./aead.ts";
 import type { Envelope } from "./envelope.ts";
 import type { Keyring } from "./keyring.ts";
+import type { NoisePrimitives } from "./noise-primitives.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 /** How a node encrypts, packets and streams alike. */
@@ -31,6 +32,15 @@ export interface Sealing {
   readonly verifyIncoming: boolean;
   /** Whether sent data is encrypted; memberlist calls it GossipVerifyOutgoing. */
   readonly verifyOutgoing: boolean;
+  /** Without it, streams keep the old formats. @internal */
+  readonly noise?: NoisePrimitives | undefined;
+  /** Whether streams in the old formats are refused. @internal */
+  readonly requireHandshake?: boolean;
+}
+
+/** Whether a node offers and advertises the handshake. @internal */
+export function hasHandshake(sealing: Sealing | undefined): boolean {
+  return sealing?.noise !== undefined && sealing.verifyOutgoing;
 }
 
 export class SealedEnvelope implements Envelope {
@@ -85,7 +95,7 @@ function refusalOf(datagram: Uint8Array, error: DecodeError): DecodeError {
   const [first = 0, second = 0, third = 0, ...name] = datagram.subarray(0, 7);
   if (first === TYPE_BYTE.label) return new DecodeError("unexpectedLabel", "a labelled packet");
   // Types 0 and 1 look like encryption versions. A plain message goes on with a small map and a
-  // field name, which a random nonce hardly ever matches.
+  // field name, which a nonce hardly ever matches.
   const isName = /^[A-Z][A-Za-z]{3}$/u.test(String.fromCharCode(...name));
   const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0 && isName;
   const isPlain = first > 1 ? first <= TYPE_BYTE.err : isNamedMap;

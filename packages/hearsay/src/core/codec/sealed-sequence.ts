@@ -1,5 +1,5 @@
 /**
- * Encryption of long-lived streams between hearsay nodes: a sequence of frames in each direction.
+ * The old format of long-lived streams, for nodes of hearsay 0.3: a sequence of frames in each direction.
  *
  *     E2  id (12)                              once, before the first frame of a side
  *     more|last  length u32 be  payload        payload: memberlist's, version 1; at most 64 KiB of plaintext

@@ -1,18 +1,29 @@
 /**
  * The envelope of a stream: a label before the dialer's data, and encryption in both directions.
- * @see stream-opener.ts, stream-sealer.ts, docs/encryption.md
+ *
+ * Two nodes that both have the handshake use `noise-stream.ts`. All others use the old formats of
+ * `stream-opener.ts` and `stream-sealer.ts`, which also carry the offer of a handshake.
+ * @see docs/encryption.md
  * @module
  */
-import type { DecodeError } from "../kernel/index.ts";
+import { DecodeError } from "../kernel/index.ts";
+import type { Address } from "../kernel/index.ts";
+import type { AeadKey } from "./aead.ts";
 import type { Field } from "./field.ts";
 import { NO_BYTES, text } from "./field.ts";
+import { HandshakeBudget } from "./handshake-budget.ts";
 import { NO_LABEL } from "./label.ts";
 import type { LabelRule } from "./label.ts";
+import type { NoiseFrames } from "./noise-frames.ts";
+import { readOffer } from "./noise-offer.ts";
+import type { NoisePrimitives } from "./noise-primitives.ts";
+import { NoiseStream } from "./noise-stream.ts";
+import { hasHandshake } from "./sealed-envelope.ts";
 import type { Sealing } from "./sealed-envelope.ts";
 import { StreamOpener } from "./stream-opener.ts";
 import type { UnopenedBytes } from "./stream-opener.ts";
 import { StreamSealer } from "./stream-sealer.ts";
-import type { StreamRole } from "./stream-format.ts";
+import type { HandshakeUse, StreamRole } from "./stream-format.ts";
 import { named, struct } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { Writer } from "./writer.ts";
@@ -21,15 +32,29 @@ const ERROR: Field<{ readonly error: string }> = struct<{ readonly error: string
   error: named("Error", text(1024)),
 });
 
+/** What a host that supports the handshake knows about the other end of a stream. @internal */
+export interface StreamPeer {
+  /** Of a dialed stream. */
+  readonly handshake?: HandshakeUse | undefined;
+  /** Of an accepted stream: where and when it came from. */
+  readonly source?: { readonly from: Address; readonly now: number };
+}
+
+/** What the streams of a node share. */
+interface Shared extends UnopenedBytes {
+  readonly budget?: HandshakeBudget;
+}
+
 /** A label if there is one, encryption if there are keys: the same for all streams of a node. */
 export class StreamEnvelope {
   readonly #rule: LabelRule;
   readonly #sealing: Sealing | undefined;
-  readonly #unopened: UnopenedBytes = { count: 0 };
+  readonly #shared: Shared;
 
   constructor(rule: LabelRule = NO_LABEL, sealing?: Sealing) {
     this.#rule = rule;
     this.#sealing = sealing;
+    this.#shared = { count: 0, ...(sealing?.noise && { budget: new HandshakeBudget() }) };
   }
 
   /** Whether streams have neither label nor encryption. */
@@ -37,16 +62,37 @@ export class StreamEnvelope {
     return this.#sealing === undefined && this.#rule.label.length === 0;
   }
 
+  /** Whether the node may advertise the handshake. @internal */
+  get hasHandshake(): boolean {
+    return hasHandshake(this.#sealing);
+  }
+
   /** Begins a stream. */
-  begin(role: StreamRole): WrappedStream {
-    return new WrappedStream(role, this.#rule, this.#sealing, this.#unopened);
+  begin(role: StreamRole): WrappedStream;
+  /** @internal */
+  begin(role: StreamRole, peer: StreamPeer): WrappedStream;
+  begin(role: StreamRole, peer?: StreamPeer): WrappedStream {
+    const stream = new WrappedStream(role, this.#rule, this.#sealing, this.#shared);
+    if (peer !== undefined) stream.meet(peer);
+    return stream;
   }
 }
 
 /** The envelope of one stream, both directions. */
 export class WrappedStream {
+  readonly #role: StreamRole;
+  readonly #label: Uint8Array;
+  readonly #sealing: Sealing | undefined;
+  readonly #shared: Shared;
   readonly #opener: StreamOpener;
   readonly #sealer: StreamSealer;
+  /** Set while a dialer waits for the answer to its offer. */
+  #awaits: "required" | "optional" | undefined;
+  #source: StreamPeer["source"];
+  #noise: NoiseStream | undefined;
+  #reply: Uint8Array = NO_BYTES;
+  #refund: (() => void) | undefined;
+  #isClosed = false;
 
   /** Made by `StreamEnvelope`. */
   constructor(
@@ -57,8 +103,53 @@ export class WrappedStream {
   ) {
     const sent = () => (role === "dialer" ? this.#sealer.sent : undefined);
     const received = () => (role === "acceptor" ? this.#opener.received : undefined);
+    this.#role = role;
+    this.#label = rule.label;
+    this.#sealing = sealing;
+    this.#shared = unopened;
     this.#opener = new StreamOpener(role, rule, sealing, sent, unopened);
     this.#sealer = new StreamSealer(role, rule.label, sealing, received);
+  }
+
+  /** Whether a dialer must wait with `seal` and `finish`. @internal */
+  get isHandshaking(): boolean {
+    return this.#awaits !== undefined;
+  }
+
+  /** Whether the stream goes without a handshake, although this node has one. After an offer, the host then dials again without one. @internal */
+  get isOldFormat(): boolean {
+    return hasHandshake(this.#sealing) && this.#noise === undefined && !this.isHandshaking;
+  }
+
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Whether its cluster key was removed. The host must abort the stream. @internal */
+  get isRevoked(): boolean {
+    return this.#noise?.isRevoked === true;
+  }
+
+  /** @internal */
+  meet({ handshake = "optional", source }: StreamPeer): void {
+    this.#source = source;
+    if (this.#role === "acceptor" || !hasHandshake(this.#sealing)) return;
+    if (this.#sealing?.requireHandshake === true) this.#awaits = "required";
+    else if (handshake !== "none") this.#awaits = handshake;
+  }
+
+  /** What a dialer that `isHandshaking` sends when it has connected. @internal */
+  offer(): Uint8Array {
+    this.#noise = this.#noiseWith((this.#sealing as Sealing).keyring.primary);
+    return this.#sealer.seal(this.#noise.offer()) as Uint8Array;
+  }
+
+  /** What an acceptor must send after `open`; mostly empty. @internal */
+  takeReply(): Uint8Array {
+    const reply = this.#reply;
+    this.#reply = NO_BYTES;
+    return reply;
   }
 
   /**
@@ -67,7 +158,17 @@ export class WrappedStream {
    * @throws DecodeError
    */
   open(chunk: Uint8Array): Uint8Array {
-    return this.#opener.open(chunk);
+    if (this.#isClosed) return NO_BYTES;
+    const frames = this.#noise?.frames;
+    if (frames !== undefined) return this.#openFrames(frames, chunk);
+    if (this.#noise !== undefined) return this.#readAnswer(this.#noise, chunk);
+    const plain = this.#opener.open(chunk);
+    if (this.#role === "dialer" || plain.length === 0) return plain;
+    const key = this.#sealing?.noise && this.#opener.frameKey;
+    const message = key && readOffer(plain);
+    if (key !== undefined && message !== undefined) return this.#answer(key, message);
+    if (this.#sealing?.requireHandshake === true) throw noHandshake();
+    return plain;
   }
 
   /**
@@ -75,7 +176,13 @@ export class WrappedStream {
    * @throws DecodeError `truncated` if its last frame is missing
    */
   ended(): void {
-    this.#opener.ended();
+    const frames = this.#noise?.frames;
+    if (frames === undefined) return this.#opener.ended();
+    // A dialer that has given up during the handshake is no error.
+    const hasBegun = this.#role === "dialer" || frames.isConfirmed;
+    if (hasBegun && !frames.hasEnded) {
+      throw new DecodeError("truncated", "an encrypted stream was cut off");
+    }
   }
 
   /**
@@ -83,17 +190,20 @@ export class WrappedStream {
    * collected. `undefined` if the frame is too large: abort the stream then.
    */
   seal(bytes: Uint8Array): Uint8Array | undefined {
-    return this.#sealer.seal(bytes);
+    const frames = this.#frames();
+    if (frames === undefined) return this.#sealer.seal(bytes);
+    return bytes.length === 0 ? NO_BYTES : frames.seal(bytes);
   }
 
   /** The data to send before closing; often empty. */
   finish(): Uint8Array {
-    return this.#sealer.finish();
+    return this.#frames()?.seal(NO_BYTES) ?? this.#sealer.finish();
   }
 
   /** The message for the other side, if there is one, before the stream is closed for `error`. */
   refuse(error: DecodeError): Uint8Array {
-    if (!this.#opener.isAnswerable || this.#sealer.sent !== undefined) return NO_BYTES;
+    const mayAnswer = this.#opener.isAnswerable && this.#noise === undefined;
+    if (!mayAnswer || this.#sealer.sent !== undefined) return NO_BYTES;
     const value = { error: error.message };
     const writer = new Writer(new Uint8Array(1 + ERROR.sizeOf(value)));
     writer.uint8(TYPE_BYTE.err);
@@ -103,6 +213,59 @@ export class WrappedStream {
 
   /** The stream is gone. */
   close(): void {
+    this.#isClosed = true;
     this.#opener.close();
   }
+
+  #frames(): NoiseFrames | undefined {
+    if (this.#awaits !== undefined) throw new Error("BUG: a write during the handshake");
+    return this.#noise?.frames;
+  }
+
+  #noiseWith(key: AeadKey): NoiseStream {
+    const { noise, keyring } = this.#sealing as Sealing;
+    return new NoiseStream(noise as NoisePrimitives, keyring, key, this.#label);
+  }
+
+  #answer(key: AeadKey, message: Uint8Array): Uint8Array {
+    const noise = (this.#noise = this.#noiseWith(key));
+    if (this.#source !== undefined) {
+      this.#refund = this.#shared.budget?.charge(this.#source.from, this.#source.now);
+      if (this.#refund === undefined) {
+        throw new DecodeError("tooManyHandshakes", "too many unfinished handshakes of one address");
+      }
+    }
+    this.#reply = noise.answer(message);
+    return NO_BYTES;
+  }
+
+  #readAnswer(noise: NoiseStream, chunk: Uint8Array): Uint8Array {
+    if (this.#opener.received === undefined && noise.isReply(chunk)) {
+      noise.readReply(chunk);
+      if (noise.frames !== undefined) this.#awaits = undefined;
+      return NO_BYTES;
+    }
+    const plain = this.#opener.open(chunk);
+    if (plain.length === 0) return NO_BYTES;
+    if (!noise.isDeclinedBy(plain)) {
+      const reason = this.#opener.frameKey === undefined ? "notEncrypted" : "undecryptable";
+      throw new DecodeError(reason, "the peer has refused the handshake");
+    }
+    if (this.#awaits === "required") throw noHandshake();
+    this.#awaits = this.#noise = undefined;
+    return NO_BYTES;
+  }
+
+  #openFrames(frames: NoiseFrames, chunk: Uint8Array): Uint8Array {
+    const plain = frames.open(chunk);
+    if (this.#refund !== undefined && frames.isConfirmed) {
+      this.#refund();
+      this.#refund = undefined;
+    }
+    return plain;
+  }
+}
+
+function noHandshake(): DecodeError {
+  return new DecodeError("noHandshake", "this connection needs the handshake of hearsay 0.4");
 }

@@ -18,3 +18,6 @@ export interface SideFormat {
   /** The id of its encrypted sequence. */
   readonly id: Uint8Array;
 }
+
+/** Whether a dialer insists on the handshake, offers it, or knows that the peer has none. */
+export type HandshakeUse = "required" | "optional" | "none";

@@ -3,13 +3,14 @@
  *
  *     label ─▶ kind ─┬─ other ─▶ plain       as it is
  *                    ├─ 0A ────▶ frame       memberlist's: one payload, then nothing that is read
- *                    └─ E2 ────▶ sequence    hearsay's: payloads until the last
+ *                    └─ E2 ────▶ sequence    hearsay's up to 0.3: payloads until the last
  *
  * The length of a payload is checked before a byte of it is kept.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
-import { NO_BYTES } from "./field.ts";
+import type { AeadKey } from "./aead.ts";
+import { joined, NO_BYTES } from "./field.ts";
 import { checkLabel } from "./label.ts";
 import type { LabelRule } from "./label.ts";
 import type { Reader } from "./reader.ts";
@@ -44,6 +45,8 @@ export interface UnopenedBytes {
 }
 
 export class StreamOpener {
+  /** The key that has decrypted memberlist's frame. */
+  frameKey: AeadKey | undefined;
   #format: StreamFormat | undefined;
   /** The id of the other side's sequence. */
   #id: Uint8Array = NO_BYTES;
@@ -243,7 +246,10 @@ export class StreamOpener {
     if (payload === undefined) return undefined;
     this.#header = undefined;
     const { keys, noteUse } = (this.#sealing as Sealing).keyring;
-    return openPayload(payload, 0, payload.length, keys, aad, noteUse);
+    return openPayload(payload, 0, payload.length, keys, aad, (key) => {
+      if (this.#phase === "frame") this.frameKey = key;
+      noteUse(key);
+    });
   }
 }
 
@@ -254,16 +260,4 @@ export function withLabel(header: Uint8Array, label: Uint8Array): Uint8Array {
   aad.set(header);
   aad.set(label, header.length);
   return aad;
-}
-
-/** Concatenates `parts`. A single part is not copied. */
-export function joined(parts: readonly Uint8Array[]): Uint8Array {
-  if (parts.length < 2) return parts[0] ?? NO_BYTES;
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }

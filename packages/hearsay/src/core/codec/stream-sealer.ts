@@ -2,19 +2,19 @@
  * Encodes what this node sends on a stream, with its label and encryption.
  *
  *     dialer      [label] ┬─ 0A length payload        memberlist's message, whole
- *                         ├─ E2 id frame frame …      an exchange or a link between hearsay nodes
+ *                         ├─ E2 id frame frame …      an exchange or a link with hearsay 0.3
  *     acceptor            └─ as it is                 without encryption
  *
  * An acceptor answers in the format of the request.
  * @module
  */
-import { NO_BYTES } from "./field.ts";
+import { joined, NO_BYTES } from "./field.ts";
 import { labelHeader } from "./label.ts";
 import type { Sealing } from "./sealed-envelope.ts";
 import { PAYLOAD_HEAD_BYTES, payloadOverhead, payloadSize, sealPayload } from "./sealed-payload.ts";
 import { FRAME_HEADER_BYTES, SequenceWriter, writeLength } from "./sealed-sequence.ts";
 import { StreamMessageEnd } from "./stream-message-end.ts";
-import { joined, MAX_SEALED_STREAM_BYTES, withLabel } from "./stream-opener.ts";
+import { MAX_SEALED_STREAM_BYTES, withLabel } from "./stream-opener.ts";
 import type { SideFormat, StreamFormat, StreamRole } from "./stream-format.ts";
 import { STREAM_OPENER, TYPE_BYTE } from "./type-byte.ts";
 

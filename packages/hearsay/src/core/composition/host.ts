@@ -5,6 +5,7 @@
  * inside an effect. It keeps one timer, for the node's `deadline`.
  * @module
  */
+import type { HandshakeUse } from "../codec/index.ts";
 import type {
   Address,
   Command,
@@ -58,8 +59,10 @@ export type StreamInput =
 export interface NodeEffects {
   /** One datagram. `peer` is known for routing inside a simulator; sockets use `to` alone. */
   datagram(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void;
-  /** Opens a stream; `opened` or `failed` follows. */
-  open(stream: StreamId, to: Address): void;
+  /** Opens a stream; `opened` or `failed` follows. `handshake` is set if the node has one. */
+  open(stream: StreamId, to: Address, handshake?: HandshakeUse): void;
+  /** The other end advertises the handshake: if the stream went without one, nothing more is sent, and it fails. @internal */
+  requireHandshake?(stream: StreamId): void;
   /** The host owns the bytes from now on, and buffers them until `opened`. */
   write(stream: StreamId, bytes: Uint8Array): void;
   /** Writes a part unencoded. Without this method, the host gets bytes. */

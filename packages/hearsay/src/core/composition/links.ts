@@ -20,6 +20,7 @@
  * counted, and it fetches them later.
  * @module
  */
+import { channelBit, HAS_HANDSHAKE, includesChannels } from "../kernel/index.ts";
 import { DecodeError, later, NEVER, NO_CHANNELS, RESPONSE_MS } from "../kernel/index.ts";
 import type { ProcessIdentity } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
@@ -332,6 +333,9 @@ export class Links implements StreamOwner {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
     link.identity = hello.identity;
+    if (includesChannels(hello.channels, channelBit(HAS_HANDSHAKE))) {
+      this.#call.host.requireHandshake?.(link.stream);
+    }
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;

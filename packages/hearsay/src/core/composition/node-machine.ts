@@ -17,6 +17,7 @@ import { assertNever, channelBit, earlier, HearsayError, invariant } from "../ke
 import { joinChannels, NO_PEER, restoreState, saveState, STREAMS_ONLY } from "../kernel/index.ts";
 import {
   HAS_DIRECTORY,
+  HAS_HANDSHAKE,
   includesChannels,
   OMITS_DIRECTORY,
   registeredChannel,
@@ -28,6 +29,7 @@ import { resolveCompositionConfig } from "./config.ts";
 import type { CompositionConfig } from "./config.ts";
 import { Exchanges } from "./exchanges.ts";
 import type { NodeEffects, NodeInput } from "./host.ts";
+import { handshakeWith } from "./handshake-use.ts";
 import { Inbox } from "./inbox.ts";
 import { Links } from "./links.ts";
 import type { LinkInput } from "./links.ts";
@@ -56,6 +58,8 @@ export interface NodeMachineOptions {
   readonly tenants: readonly Tenant[];
   /** Bytes that the envelope adds to each datagram. @default 0 */
   readonly envelopeBytes?: number;
+  /** Whether the host begins streams with a handshake. @internal */
+  readonly hasHandshake?: boolean | undefined;
   /** Options that differ from the defaults. */
   readonly config?: Partial<CompositionConfig>;
 }
@@ -88,15 +92,18 @@ export class NodeMachine {
   private announcedNews = true;
 
   constructor(options: NodeMachineOptions) {
-    const { name, address, peers, tenants } = options;
+    const { name, address, peers, tenants, hasHandshake = false } = options;
     const config = resolveCompositionConfig(options.config);
     const registry = WireRegistry.of(tenants);
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
-    const channels = advertisedChannels(registry.channels, streamsOnly);
+    const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
     const call = new NodeCall(tenants, this.drops);
-    const expectedLinks = (): number => Math.min(this.sessions.routes.members.size, maxLinks);
-    const streams = new Streams(config, registry, call, expectedLinks);
+    const streams = new Streams(config, registry, call, {
+      expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
+      handshakeWith: (to, raw) =>
+        hasHandshake ? handshakeWith(peers, this.sessions.routes.members, to, raw) : undefined,
+    });
     const exchanges = new Exchanges(tenants, streams, call);
     this.#watcher = tenants.findIndex(({ wire }) => wire.watchesProcesses === true);
     const self = { name, address, channels, identity: () => tenants[this.#watcher]?.identity };
@@ -365,10 +372,15 @@ function stateError(option: string, expected: string, received: string): Hearsay
 }
 
 /** Adds the capabilities of the node itself to those of its tenants. */
-function advertisedChannels(ofTenants: ChannelSet, streamsOnly: boolean): ChannelSet {
+function advertisedChannels(
+  ofTenants: ChannelSet,
+  streamsOnly: boolean,
+  hasHandshake: boolean,
+): ChannelSet {
   const has = (letter: Channel): boolean => includesChannels(ofTenants, channelBit(letter));
   let channels = ofTenants;
   if (streamsOnly) channels = joinChannels(channels, channelBit(STREAMS_ONLY));
+  if (hasHandshake) channels = joinChannels(channels, channelBit(HAS_HANDSHAKE));
   if (has(registeredChannel("messaging")) && !has(HAS_DIRECTORY)) {
     channels = joinChannels(channels, channelBit(OMITS_DIRECTORY));
   }

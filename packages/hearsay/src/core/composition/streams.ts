@@ -15,6 +15,7 @@
  * @module
  */
 import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
+import type { HandshakeUse } from "../codec/index.ts";
 import { addressHost, assertNever, Deadlines, DecodeError, earlier } from "../kernel/index.ts";
 import { later } from "../kernel/index.ts";
 import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
@@ -40,6 +41,14 @@ export interface StreamOwner {
   closed(stream: StreamId): void;
   /** The stream broke; it is gone. */
   failed(stream: StreamId, reason: StreamFailure): void;
+}
+
+/** What the streams need to know about the cluster. */
+export interface StreamPeers {
+  /** How many members may dial a link at the same moment. */
+  expectedLinks(): number;
+  /** `raw`: the stream uses memberlist's protocol. */
+  handshakeWith(to: Address, raw: boolean): HandshakeUse | undefined;
 }
 
 /** The two possible owners of an accepted stream. */
@@ -105,7 +114,7 @@ export class Streams {
   readonly #config: CompositionConfig;
   readonly #registry: WireRegistry;
   readonly #call: NodeCall;
-  readonly #expectedLinks: () => number;
+  readonly #peers: StreamPeers;
   private readonly rows = new Map<StreamId, Stream>();
   private readonly silence = new Deadlines<StreamId>();
   private dialed = 0;
@@ -113,17 +122,16 @@ export class Streams {
   private readonly accepted: AcceptedStreams;
   private readonly exchanges: AcceptedStreams;
 
-  /** @param expectedLinks how many members may dial a link at the same moment */
   constructor(
     config: CompositionConfig,
     registry: WireRegistry,
     call: NodeCall,
-    expectedLinks: () => number,
+    peers: StreamPeers,
   ) {
     this.#config = config;
     this.#registry = registry;
     this.#call = call;
-    this.#expectedLinks = expectedLinks;
+    this.#peers = peers;
     this.accepted = new AcceptedStreams(config);
     this.exchanges = new AcceptedStreams(config);
   }
@@ -140,7 +148,7 @@ export class Streams {
   dial(owner: StreamOwner, to: Address, raw: boolean): StreamId {
     const id = ++this.dialed as StreamId;
     this.#add(id, to, owner, raw);
-    this.#call.host.open(id, to);
+    this.#call.host.open(id, to, this.#peers.handshakeWith(to, raw));
     return id;
   }
 
@@ -212,7 +220,7 @@ export class Streams {
   }
 
   #onAccepted(id: StreamId, from: Address): void {
-    const refusal = this.accepted.refusal(from, this.#expectedLinks());
+    const refusal = this.accepted.refusal(from, this.#peers.expectedLinks());
     if (refusal !== undefined) {
       this.#call.drop(refusal);
       return this.#call.host.abort(id);

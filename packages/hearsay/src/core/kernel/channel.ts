@@ -31,6 +31,9 @@ export const OMITS_DIRECTORY = "C" as Channel;
 /** Set by a node with the option `database`. @internal */
 export const HAS_DATABASE = "D" as Channel;
 
+/** Set by a node that encrypts, and begins its connections with a handshake. @internal */
+export const HAS_HANDSHAKE = "E" as Channel;
+
 /** The bit of a letter in a set; -1 for any other character. */
 function bitOf(code: number): number {
   if (code >= FIRST) return code < FIRST + COUNT ? code - FIRST : -1;

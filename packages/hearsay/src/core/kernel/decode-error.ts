@@ -29,6 +29,11 @@ export type DecodeReason =
   | "notEncrypted"
   /** Encrypted with an unknown key or for another label, or forged. */
   | "undecryptable"
+  /** A message of a connection with its own keys was changed or replayed. */
+  | "forged"
+  /** The peer has no handshake, and this node requires one. */
+  | "noHandshake"
+  | "tooManyHandshakes"
   | "badPadding"
   | "unsupported";
 

@@ -2,6 +2,7 @@
  * Records the effects of a node, and passes them on to its host.
  * @module
  */
+import type { HandshakeUse } from "../codec/index.ts";
 import type { NodeEffects, Packet } from "../composition/index.ts";
 import type { Address, NodeEvent, PeerId, Saved, StreamId, StreamPart } from "../kernel/index.ts";
 import { crcOf } from "./format.ts";
@@ -54,9 +55,14 @@ export class Outputs implements NodeEffects {
     this.#host?.datagram(to, peer, packet, checksum);
   }
 
-  open(stream: StreamId, to: Address): void {
+  open(stream: StreamId, to: Address, handshake?: HandshakeUse): void {
     this.#taken.push({ type: "open", stream, to });
-    this.#host?.open(stream, to);
+    this.#host?.open(stream, to, handshake);
+  }
+
+  /** @internal */
+  requireHandshake(stream: StreamId): void {
+    this.#host?.requireHandshake?.(stream);
   }
 
   write(stream: StreamId, bytes: Uint8Array): void {

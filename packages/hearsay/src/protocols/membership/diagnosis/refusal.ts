@@ -26,6 +26,9 @@ const KEY_CURE =
   "Compare `hearsay keys list` on both. Install the key that is missing (`hearsay keys install`), on every node, " +
   "before any node uses it; or switch encryption on where it is off.";
 
+const HANDSHAKE_CURE =
+  "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
+
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   wrongLabel: "it has another label",
   missingLabel: "it has no label",
@@ -33,6 +36,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   encrypted: "it is encrypted, but the receiver has no key",
   notEncrypted: "it is not encrypted",
   undecryptable: "none of its keys opens it",
+  noHandshake: "it has no handshake, but the receiver requires one",
   badPadding: "none of its keys opens it",
 };
 
@@ -41,7 +45,7 @@ export function describeRefusal(reason: string): RefusalDescription | undefined 
   const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;
   if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
-  return { code: "key-differs", why, cure: KEY_CURE };
+  return { code: "key-differs", why, cure: reason === "noHandshake" ? HANDSHAKE_CURE : KEY_CURE };
 }
 
 /** Recent refusals that keys or labels explain, the latest first. */

@@ -1,0 +1,42 @@
+/**
+ * Limits the key exchanges that strangers can cause. Only a member can make an offer, but anyone who
+ * has recorded one can repeat it. Each answer is a debt until the dialer completes the handshake.
+ * @module
+ */
+import { addressHost } from "../kernel/index.ts";
+import type { Address } from "../kernel/index.ts";
+
+/** Handshakes from one IP address that were answered and not completed. More are refused (`tooManyHandshakes`). Twice the largest cluster, on one host. */
+export const MAX_UNFINISHED_HANDSHAKES = 1024;
+
+/** Unfinished handshakes of one IP address that are forgiven each second. Each has cost about 0.3 ms. */
+const FORGIVEN_PER_SECOND = 20;
+
+/** IP addresses with their own count of unfinished handshakes. All further ones share one count. */
+const MAX_HANDSHAKE_SOURCES = 16;
+
+interface Debt {
+  count: number;
+  at: number;
+}
+
+export class HandshakeBudget {
+  readonly #debts = new Map<string, Debt>();
+
+  /** Returns the refund for a completed handshake, or `undefined` if the source must be refused. */
+  charge(from: Address, now: number): (() => void) | undefined {
+    const debts = this.#debts;
+    for (const [host, debt] of debts) {
+      debt.count -= (Math.max(0, now - debt.at) * FORGIVEN_PER_SECOND) / 1000;
+      debt.at = Math.max(debt.at, now);
+      if (debt.count <= 0) debts.delete(host);
+    }
+    const host = addressHost(from);
+    const source = debts.has(host) || debts.size < MAX_HANDSHAKE_SOURCES ? host : "";
+    const debt = debts.get(source) ?? { count: 0, at: now };
+    if (debt.count + 1 > MAX_UNFINISHED_HANDSHAKES) return undefined;
+    debt.count++;
+    debts.set(source, debt);
+    return () => void debt.count--;
+  }
+}

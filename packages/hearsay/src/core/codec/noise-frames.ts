@@ -1,0 +1,115 @@
+/**
+ * The transport messages of a connection after its handshake.
+ *
+ *     length u16 be   ciphertext   tag (16)
+ *
+ * The nonce counts the messages of each direction, so a lost, repeated or moved message cannot be
+ * decrypted. An empty message ends its direction, which distinguishes an end from a truncation.
+ * @module
+ */
+import { DecodeError } from "../kernel/index.ts";
+import { TAG_BYTES } from "./aead.ts";
+import { joined, NO_BYTES } from "./field.ts";
+import type { NoiseCiphers } from "./noise-handshake.ts";
+
+const LENGTH_BYTES = 2;
+/** Noise limits a message to 65,535 bytes. */
+const MAX_PLAIN_BYTES = 65_535 - TAG_BYTES;
+
+export class NoiseFrames {
+  readonly #ciphers: NoiseCiphers;
+  #sent = 0;
+  #received = 0;
+  /** A message that has begun to arrive, with its length field. It grows as the bytes arrive. */
+  #partial: Uint8Array = NO_BYTES;
+  #partialBytes = 0;
+  #hasEnded = false;
+
+  constructor(ciphers: NoiseCiphers) {
+    this.#ciphers = ciphers;
+  }
+
+  /** Whether the other side has proved that it took part in this handshake. */
+  get isConfirmed(): boolean {
+    return this.#received > 0;
+  }
+
+  /** Whether the other side's last message has arrived. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  /** The messages for `plain`; without bytes, the last message. */
+  seal(plain: Uint8Array): Uint8Array {
+    const count = Math.max(1, Math.ceil(plain.length / MAX_PLAIN_BYTES));
+    const out = new Uint8Array(plain.length + count * (LENGTH_BYTES + TAG_BYTES));
+    for (let from = 0, at = 0; at < out.length; from += MAX_PLAIN_BYTES) {
+      const part = count === 1 ? plain : plain.subarray(from, from + MAX_PLAIN_BYTES);
+      const length = part.length + TAG_BYTES;
+      out[at] = length >>> 8;
+      out[at + 1] = length;
+      this.#ciphers.sending.encrypt(this.#sent++, NO_BYTES, part, out, at + LENGTH_BYTES);
+      at += LENGTH_BYTES + length;
+    }
+    return out;
+  }
+
+  /**
+   * The plaintext of the messages that `chunk` completes.
+   * @throws DecodeError
+   */
+  open(chunk: Uint8Array): Uint8Array {
+    const parts: Uint8Array[] = [];
+    let at = 0;
+    while (at < chunk.length && !this.#hasEnded) {
+      const end = at + sizeAt(chunk, at, chunk.length);
+      if (this.#partialBytes === 0 && end <= chunk.length) {
+        parts.push(this.#decrypt(chunk.subarray(at + LENGTH_BYTES, end)));
+        at = end;
+      } else at = this.#collect(chunk, at, parts);
+    }
+    return joined(parts);
+  }
+
+  /** Continues the partial message with the bytes at `at`, and returns where it has stopped. */
+  #collect(chunk: Uint8Array, at: number, parts: Uint8Array[]): number {
+    const had = this.#partialBytes;
+    const size = sizeAt(this.#partial, 0, had);
+    const piece = chunk.subarray(at, at + size - had);
+    const has = had + piece.length;
+    if (has > this.#partial.length) {
+      const larger = new Uint8Array(Math.min(size, 2 * has));
+      larger.set(this.#partial.subarray(0, had));
+      this.#partial = larger;
+    }
+    this.#partial.set(piece, had);
+    this.#partialBytes = has;
+    if (has === sizeAt(this.#partial, 0, has)) {
+      parts.push(this.#decrypt(this.#partial.subarray(LENGTH_BYTES)));
+      this.#partial = NO_BYTES;
+      this.#partialBytes = 0;
+    }
+    return at + piece.length;
+  }
+
+  #decrypt(message: Uint8Array): Uint8Array {
+    const { receiving } = this.#ciphers;
+    const plain =
+      message.length < TAG_BYTES ? undefined : receiving.decrypt(this.#received, NO_BYTES, message);
+    if (plain === undefined) {
+      throw new DecodeError(
+        "forged",
+        "a message that was changed, or belongs to another connection",
+      );
+    }
+    this.#received++;
+    this.#hasEnded = plain.length === 0;
+    return plain;
+  }
+}
+
+/** Bytes of the message at `at` with its length field; only those of the field while that is incomplete. */
+function sizeAt(bytes: Uint8Array, at: number, end: number): number {
+  if (end - at < LENGTH_BYTES) return LENGTH_BYTES;
+  return LENGTH_BYTES + (((bytes[at] as number) << 8) | (bytes[at + 1] as number));
+}

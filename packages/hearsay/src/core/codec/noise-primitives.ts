@@ -1,0 +1,32 @@
+/**
+ * What the handshake needs from the host: X25519, AES-256-GCM and SHA-256.
+ * @see The Noise Protocol Framework, revision 34, sections 4 and 12
+ * @module
+ */
+
+/** Bytes of a public key, a hash and a cipher key alike. */
+export const NOISE_KEY_BYTES = 32;
+
+/** @internal */
+export interface NoisePrimitives {
+  /** A new random key pair. */
+  keyPair(): NoiseKeyPair;
+  hash(data: Uint8Array): Uint8Array;
+  hmac(key: Uint8Array, data: Uint8Array): Uint8Array;
+  cipher(key: Uint8Array): NoiseCipher;
+}
+
+/** @internal */
+export interface NoiseKeyPair {
+  readonly publicKey: Uint8Array;
+  /** The shared secret; `undefined` if the other public key is invalid. */
+  dh(otherKey: Uint8Array): Uint8Array | undefined;
+}
+
+/** The nonce is four zero bytes and `count` as 64 bits, big-endian. @internal */
+export interface NoiseCipher {
+  /** Writes the ciphertext and its tag into `target`. */
+  encrypt(count: number, ad: Uint8Array, plain: Uint8Array, target: Uint8Array, at: number): void;
+  /** `undefined` if the message is forged. It has at least the bytes of a tag. */
+  decrypt(count: number, ad: Uint8Array, message: Uint8Array): Uint8Array | undefined;
+}

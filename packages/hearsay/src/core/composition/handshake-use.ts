@@ -1,0 +1,26 @@
+/**
+ * Decides whether a dial needs the handshake.
+ * @module
+ */
+import type { HandshakeUse } from "../codec/index.ts";
+import { HAS_HANDSHAKE, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
+import type { Address, PeerId, Peers } from "../kernel/index.ts";
+
+/**
+ * A hearsay node that does not advertise the handshake still gets an offer, because it may have
+ * been upgraded a moment ago.
+ * @param raw the stream uses memberlist's protocol
+ */
+export function handshakeWith(
+  peers: Peers,
+  members: ReadonlySet<PeerId>,
+  to: Address,
+  raw: boolean,
+): HandshakeUse {
+  const peer = peers.at(to);
+  if (peer === NO_PEER) return "optional";
+  // A join: an older version may have taken the address of a member that is gone.
+  if (raw && !members.has(peer)) return "optional";
+  if (peers.understands(peer, HAS_HANDSHAKE)) return "required";
+  return raw && peers.channelsOf(peer) === NO_CHANNELS ? "none" : "optional";
+}
