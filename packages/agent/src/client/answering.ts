@@ -9,7 +9,7 @@
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import type { Terminal } from "@hearsay/terminal";
+import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import { anything } from "../answers/type-guards.ts";
 import { isHandlerEvent } from "../answers/held.ts";
@@ -24,6 +24,7 @@ type Request = Extract<HandlerEventJson, { type: "request" }>;
 export interface Answering {
   readonly name: string;
   readonly command: readonly string[];
+  readonly env: Environment;
   /** The body of the answer, from the output of the program. */
   bodyOf(output: string): object;
 }
@@ -59,7 +60,7 @@ export async function runAnswering(
     running.set(request.id, cancelled);
     try {
       if (running.size > MAX_ANSWERING_PROGRAMS) throw new Error("too many programs run already");
-      const output = await outputOf(answering.command, request, terminal, cancelled.signal);
+      const output = await outputOf(answering, request, cancelled.signal);
       const body = request.bytes === undefined ? answering.bodyOf(output.toString()) : output;
       await agent.call("POST", path, anything, body);
     } catch (error) {
@@ -96,13 +97,12 @@ function inputOf({ value, bytes }: Request): Uint8Array | string {
 }
 
 function outputOf(
-  [file = "", ...args]: readonly string[],
+  { command: [file = "", ...args], env: inherited }: Answering,
   request: Request,
-  terminal: Terminal,
   signal: AbortSignal,
 ): Promise<Buffer> {
   const about = { HEARSAY_REQUEST_FROM: request.from, HEARSAY_REQUEST_KEY: request.key ?? "" };
-  const env = { ...terminal.env, ...about };
+  const env = { ...inherited, ...about };
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, { env, signal, stdio: ["pipe", "pipe", "inherit"] });
     const pieces: Buffer[] = [];

@@ -5,9 +5,10 @@
 import { UsageError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
-import { clientCommand, untilSignal } from "./command.ts";
+import { addOptions, clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, jsonBody, msFlag } from "./held-options.ts";
+import { HIDE_SECRETS_OPTIONS, programEnvironment } from "./hide-secrets.ts";
 import { valueOf } from "./value.ts";
 
 export const addRequests: AddCommand = (program, context) => {
@@ -33,14 +34,16 @@ export const addRequests: AddCommand = (program, context) => {
       const shown = typeof answer === "string" ? answer : JSON.stringify(answer);
       context.show(flags, result, shown.split("\n").map(printable).join("\n"));
     });
-  clientCommand(program, "handle", "answer requests with the output of a program, until Ctrl-C")
+  const description = "answer requests with the output of a program, until Ctrl-C";
+  addOptions(clientCommand(program, "handle", description), HIDE_SECRETS_OPTIONS)
     .argument("<name>", "name of the requests")
     .argument("<program...>", "after --, a program that reads the value from its input")
     .action(async (name: string, command: string[], flags: Flags) => {
+      const env = await programEnvironment(flags, context.terminal.env);
       const agent = await context.client(flags);
       const { runAnswering } = await import("../client/answering.ts");
       const bodyOf = (output: string): object => jsonBody(valueOf(output.replace(/\n$/u, "")));
-      const answering = { name, command, bodyOf };
+      const answering = { name, command, env, bodyOf };
       await untilSignal((stop) => runAnswering(agent, answering, context.terminal, stop));
     });
 };

@@ -7,6 +7,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
+import { HIDE_SECRETS_OPTIONS, programEnvironment } from "./hide-secrets.ts";
 
 const KINDS = [
   ["job", "single", "run a program on exactly one of the machines that run this command"],
@@ -16,7 +17,8 @@ const KINDS = [
 export const addJobsAndLocks: AddCommand = (program, context) => {
   for (const [kind, usage, description] of KINDS) {
     const defaultRing = kind === "job" ? "the name of the job" : "hearsay.locks";
-    const declared = addOptions(clientCommand(program, usage, description), ringOptions("majority"))
+    const options = [...ringOptions("majority"), ...HIDE_SECRETS_OPTIONS];
+    const declared = addOptions(clientCommand(program, usage, description), options)
       .argument("<name>", `name of the ${kind}`)
       .argument("<program...>", "after --, the program and its arguments")
       .option("--ring <name>", `the ring whose members vote (default: ${defaultRing})`)
@@ -32,9 +34,10 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       const timeoutMs = flags["timeout"] === "0" ? 0 : msFlag(flags, "timeout");
       const query = { ...ringQuery(flags), ring: flags["ring"], timeoutMs };
       const { terminal } = context;
+      const env = await programEnvironment(flags, terminal.env);
       const agent = await context.client(flags);
       const { runHolding } = await import("../client/holding.ts");
-      const holding = { kind, name, query, command, graceMs, env: terminal.env };
+      const holding = { kind, name, query, command, graceMs, env };
       context.end(await runHolding(agent, holding, terminal));
     });
   }

@@ -192,7 +192,12 @@ it("passes on an answer in parts", async () => {
 it("answers requests with the output of a program, and fails them with its status", async () => {
   const terminal = new MemoryTerminal({ PATH: process.env["PATH"] });
   const command = ["sh", "-c", 'read v; [ "$v" = tea ] && printf "$v for $HEARSAY_REQUEST_KEY"'];
-  const answering = { name: "shop", command, bodyOf: (text: string) => ({ text }) };
+  const answering = {
+    name: "shop",
+    command,
+    env: terminal.env,
+    bodyOf: (text: string) => ({ text }),
+  };
   void runAnswering(new AgentClient(b.server.address), answering, terminal, stopper().signal);
   await until(() => expect(terminal.stderr.text).toContain("answering requests for shop"));
   const asking = ["request", "shop", ...PATIENTLY, "--key", "ann"];
@@ -203,7 +208,12 @@ it("answers requests with the output of a program, and fails them with its statu
 it("answers when the program has ended, although its child keeps the output open", async () => {
   const terminal = new MemoryTerminal({ PATH: process.env["PATH"] });
   const command = ["sh", "-c", "sleep 600 2>/dev/null & printf $!"];
-  const answering = { name: "starter", command, bodyOf: (text: string) => ({ pid: +text }) };
+  const answering = {
+    name: "starter",
+    command,
+    env: terminal.env,
+    bodyOf: (text: string) => ({ pid: +text }),
+  };
   void runAnswering(new AgentClient(b.server.address), answering, terminal, stopper().signal);
   await until(() => expect(terminal.stderr.text).toContain("answering requests for starter"));
   const answer = await run(a, "request", "starter", ...PATIENTLY, "--member", "b");

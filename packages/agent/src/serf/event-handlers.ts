@@ -11,6 +11,7 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
+import type { Environment } from "@hearsay/terminal";
 import type { HearsayNode, Logger, MemberView, SerfQuestion } from "hearsay";
 import { addressHost } from "hearsay/kernel";
 import type { ClusterEvent, ClusterEvents } from "./cluster-events.ts";
@@ -88,6 +89,7 @@ export class EventHandlers {
   readonly #node: Pick<HearsayNode, "local">;
   readonly #logger: Pick<Logger, "debug" | "warn">;
   readonly #limitMs: number;
+  readonly #env: Environment;
   readonly #waiting: Run[] = [];
   readonly #results: HandlerResult[] = [];
   #handlers: readonly EventHandler[] = [];
@@ -95,16 +97,21 @@ export class EventHandlers {
   /** Runs that were given up since the queue was last empty. */
   #dropped = 0;
 
-  /** @param limitMs after which a script is ended */
+  /**
+   * @param limitMs after which a script is ended
+   * @param env the variables that scripts inherit
+   */
   constructor(
     node: Pick<HearsayNode, "local">,
     events: Pick<ClusterEvents, "on">,
     logger: Pick<Logger, "debug" | "warn">,
     limitMs: number,
+    env: Environment = process.env,
   ) {
     this.#node = node;
     this.#logger = logger;
     this.#limitMs = limitMs;
+    this.#env = env;
     events.on((event) => this.#enqueue(triggerOf(event)));
   }
 
@@ -202,7 +209,7 @@ export class EventHandlers {
       return [`SERF_TAG_${tag.toUpperCase().replaceAll(/[^A-Z0-9_]/gu, "_")}`, value];
     });
     const all: Record<string, string | undefined> = {
-      ...process.env,
+      ...this.#env,
       SERF_EVENT: kind,
       SERF_SELF_NAME: name,
       SERF_SELF_ROLE: tags.get("role") ?? "",

@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
+import * as commandOptions from "../configuration/options.ts";
+import type { OptionSpec } from "../configuration/options.ts";
+import { childEnvironment } from "./child-environment.ts";
+
+const ALL = [AGENT_OPTIONS, ...Object.values(commandOptions)].filter(Array.isArray).flat();
+const VARIABLES = (ALL as OptionSpec[]).flatMap(({ variable }) => variable ?? []);
+
+test("every variable whose name suggests a secret is hidden, and no other", () => {
+  // By name, not by the mark `secret`: this finds an option that lacks the mark.
+  const isSecret = (name: string) =>
+    /(?:SECRET|TOKEN|ENCRYPT|AUTH|KEY|PASSWORD|DATABASE)$/u.test(name);
+  const env = Object.fromEntries(VARIABLES.map((name) => [name, "x"]));
+  expect(Object.keys(childEnvironment(env, { hideSecrets: true }))).toEqual(
+    Object.keys(env).filter((name) => !isSecret(name)),
+  );
+});
+
+test("Serf's variables and other spellings are hidden, and the program's own secrets stay", () => {
+  const env = { SERF_RPC_AUTH: "a", SERF_ENCRYPT_KEY: "b", Hearsay_Secret: "c", DATABASE_URL: "d" };
+  expect(childEnvironment(env, { hideSecrets: true })).toEqual({ DATABASE_URL: "d" });
+  expect(childEnvironment(env, { hideSecrets: false })).toEqual(env);
+});

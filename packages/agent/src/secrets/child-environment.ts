@@ -1,0 +1,32 @@
+/**
+ * The environment of the programs that hearsay starts for a user: event handlers, and the programs of `single`, `lock` and `handle`.
+ *
+ * The hidden variables come from the tables of options, so an option that is marked `secret` is hidden without a change here.
+ * @module
+ */
+import type { Environment } from "@hearsay/terminal";
+import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
+import { CLIENT_OPTIONS } from "../configuration/options.ts";
+import type { OptionSpec } from "../configuration/options.ts";
+
+const OPTIONS: readonly OptionSpec[] = [...AGENT_OPTIONS, ...CLIENT_OPTIONS];
+
+/** Commands accept the first as a token. Scripts that start Serf's agent often keep the cluster key in the others. */
+const SERF_VARIABLES = ["SERF_RPC_AUTH", "SERF_ENCRYPT", "SERF_ENCRYPT_KEY"];
+
+const HIDDEN = new Set([
+  ...OPTIONS.flatMap(({ secret, variable }) => (secret && variable ? [variable] : [])),
+  ...SERF_VARIABLES,
+]);
+
+/** `env`, without hearsay's secrets if `hideSecrets` is set. Variables that only name a file stay. */
+export function childEnvironment(
+  env: Environment,
+  { hideSecrets }: { readonly hideSecrets: boolean },
+): Environment {
+  if (!hideSecrets) return env;
+  // Windows ignores the case of variable names.
+  return Object.fromEntries(
+    Object.entries(env).filter(([name]) => !HIDDEN.has(name.toUpperCase())),
+  );
+}
