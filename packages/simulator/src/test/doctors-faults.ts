@@ -34,7 +34,7 @@ const FACTS: readonly (readonly [RegExp, readonly Cause[]])[] = [
   [/Connections[^.]* get no answer\./u, ["cut"]],
   [/Connections[^.]* are accepted/u, ["stopped", "slow", "key", "label", "cluster"]],
   [/nothing from .* reaches/u, ["cut"]],
-  [/stood still/u, ["stopped", "slow"]],
+  [/was paused/u, ["stopped", "slow"]],
 ];
 
 export interface Fault {

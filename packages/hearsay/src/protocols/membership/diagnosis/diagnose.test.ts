@@ -140,8 +140,14 @@ describe("a node's own troubles", () => {
     const pauses = [300, 2500].map((ms) => ({ ms, agoMs: 1000 }));
     const [finding] = diagnose({ reports: [report("a", { pauses })], silent: [] });
     expect(finding?.sentence).toBe(
-      "The process of a stood still 2 times in the last ten minutes, for 2.5 s at worst.",
+      "The process of a was paused 2 times in the last ten minutes, for 2.5 s at worst.",
     );
+  });
+
+  test("a full list of pauses gives only a lower bound of their number", () => {
+    const pauses = Array.from({ length: 64 }, () => ({ ms: 300, agoMs: 1000 }));
+    const [finding] = diagnose({ reports: [report("a", { pauses })], silent: [] });
+    expect(finding?.sentence).toContain("at least 64 times");
   });
 
   test("short pauses are a note", () => {

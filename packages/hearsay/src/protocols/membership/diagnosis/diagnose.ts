@@ -17,6 +17,7 @@ import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
+import { MAX_PAUSES } from "./recent-troubles.ts";
 import { RECENT_MS, refusalFindings, describeRefusal } from "./refusal.ts";
 import type { NodeReport, Observations, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./format.ts";
@@ -125,14 +126,15 @@ function pauses({ name, pauses: all }: NodeReport): Finding[] {
   const recent = all.filter(({ agoMs }) => agoMs <= RECENT_MS);
   if (recent.length === 0) return [];
   const worst = Math.max(...recent.map(({ ms }) => ms));
-  const times = recent.length === 1 ? "once" : `${recent.length} times`;
+  const count = recent.length < MAX_PAUSES ? recent.length : `at least ${recent.length}`;
+  const times = count === 1 ? "once" : `${count} times`;
   const isNote = worst < HARMFUL_PAUSE_MS;
   return [
     {
       code: "loop-blocked",
       ...(isNote && { isNote }),
       about: [name],
-      sentence: `The process of ${name} stood still ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
+      sentence: `The process of ${name} was paused ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
       cure:
         "Something blocks its event loop (a long computation, a synchronous call, garbage collection), or the machine " +
         "is too slow or has stopped it: look for swapping and for a CPU quota. Give the work to a worker thread, or the process more CPU.",

@@ -1,11 +1,12 @@
 /**
  * Recent troubles that counters alone do not show: refused senders, and pauses of the process.
  *
- * Both lists have a limit. Beyond it, the oldest entry is removed.
+ * Both lists have a limit.
  * @module
  */
 import { splitHostPort } from "../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
+import { RECENT_MS } from "./refusal.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
 
 /**
@@ -13,8 +14,11 @@ import type { ReportedPause, ReportedRefusal } from "./report.ts";
  * examination tries.
  */
 const MAX_REFUSALS = 64;
-/** Remembered pauses of the process. Beyond it, the oldest is removed. Enough for a finding. */
-const MAX_PAUSES = 64;
+/**
+ * Remembered pauses of the process. Beyond it, an old or short pause is removed, and never the
+ * longest of the last ten minutes.
+ */
+export const MAX_PAUSES = 64;
 /**
  * Remembered ports of one refused host. Beyond it, the oldest is removed. A member's port outlasts
  * the random ones of some joins.
@@ -58,7 +62,16 @@ export class RecentTroubles {
   wokeLate(ms: number, now: Instant): void {
     if (ms < PAUSE_MS) return;
     this.#pauses.push({ ms, at: now });
-    if (this.#pauses.length > MAX_PAUSES) this.#pauses.shift();
+    if (this.#pauses.length > MAX_PAUSES) this.#pauses.splice(this.#expendable(now), 1);
+  }
+
+  /** The index of the pause to forget. A pause that a later one equals or exceeds can never again be the worst. */
+  #expendable(now: Instant): number {
+    const index = this.#pauses.findIndex(({ ms, at }, i, all) => {
+      return now - at > RECENT_MS || all.some((later, j) => j > i && later.ms >= ms);
+    });
+    // Otherwise each pause is shorter than the one before: keep the longest ones and the latest.
+    return index >= 0 ? index : this.#pauses.length - 2;
   }
 
   /** When the process last woke up from a pause of at least `ms`; `undefined` if it has not lately. */
