@@ -176,8 +176,8 @@ export const agent = {
     ["cli.ts"],
     ["bin.ts"],
   ],
-  // Guard and reaper are processes of their own, and programs import the handler.
-  entries: /^(?:bin|client\/guard|demo\/reaper|handler\/handler)\.ts$/u,
+  // Guard, killer and reaper are processes of their own, and programs import the handler.
+  entries: /^(?:bin|client\/(?:guard|killer)|demo\/reaper|handler\/handler)\.ts$/u,
   // The help declares all commands, and is to be there at once.
   light: {
     folder: "commands",

@@ -53,6 +53,7 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
       hearsay: "bin.js",
       reaper: "demo/reaper.js",
       guard: "client/guard.js",
+      killer: "client/killer.js",
       handler: "handler/handler.js",
     },
     plugins: [withoutUnused, ...plugins],

@@ -10,7 +10,7 @@ export type GuardOrder =
 
 /** Sent once, when no process of the program is left. */
 export interface GuardReport {
-  /** As a shell reports it; absent if the program has not run. */
+  /** As a shell reports it; absent if the program could not be started. */
   readonly status?: number;
   /** Why it could not be started. */
   readonly failure?: string;

@@ -1,42 +1,56 @@
 /**
- * Runs the program of `hearsay single` or `hearsay lock`, and ends its process group before the lease ends.
+ * Runs the program of `hearsay single` or `hearsay lock`, and ends all of its processes before the lease ends.
  *
- *     command ── times of the lease, signals ──▶ guard ──▶ the program, in a group of its own
- *                                                  └─ a pipe ─▶ sh, which kills the group when the guard dies
+ *     command ── times of the lease, signals ──▶ guard ──▶ the program, in a session of its own
+ *                                                  └─ a pipe ─▶ sh, which starts killer.ts when the guard dies
  *
- * A process of its own, in a session of its own, because a command that is killed or frozen can do nothing for its program.
+ * The guard is a separate process in its own session, because a command that is killed or paused cannot stop its program.
  * Arguments: the ms between SIGTERM and SIGKILL while the lease lasts, and then the program.
  * @module
  */
 import { spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { writeSync } from "node:fs";
 import { constants } from "node:os";
+import { fileURLToPath } from "node:url";
 import { machineMs } from "./guard-messages.ts";
 import type { GuardOrder, GuardReport } from "./guard-messages.ts";
+import { ProgramProcesses } from "./program-processes.ts";
 
+/** No event reports the exit of a grandchild, so the guard polls. A poll reads all processes, so the interval grows. */
+const POLL_MS = { first: 10, last: 250 };
+/** After SIGKILL, a process that lives for so long is reported. */
+const SURVIVOR_MS = 2000;
+const KILLER = fileURLToPath(new URL("./killer.js", import.meta.url));
 /**
- * Interval of polling for the end of the process group, for which there is no event. It delays the
- * next holder by this at most.
+ * Keeps the last line from the guard: the program's sessions, or nothing once the program has exited. The shell stops the main process
+ * groups at once, because Node.js takes time to start, and kills them itself if Node.js fails.
  */
-const POLL_MS = 20;
-const WATCHDOG_SCRIPT = 'read -r group && { read -r _ || kill -s KILL -- "-$group"; }';
+const WATCHDOG_SCRIPT = `sessions=
+while read -r line; do sessions=$line; done
+each() { for session in $sessions; do kill -s "$1" -- "-\${session%%:*}"; done; }
+[ -z "$sessions" ] || { each STOP; "$0" "$1" $sessions || each KILL; }`;
 
 const [grace = "", file = "", ...args] = process.argv.slice(2);
-const watchdog = spawn("/bin/sh", ["-c", WATCHDOG_SCRIPT], {
+const watchdog = spawn("/bin/sh", ["-c", WATCHDOG_SCRIPT, process.execPath, KILLER], {
   detached: true,
   stdio: ["pipe", "ignore", "ignore"],
 });
 let hasStarted = false;
-let group: number | undefined;
+/** Set if the start has succeeded. */
+let program: ProgramProcesses | undefined;
 let report: GuardReport = { isLate: false };
 let leaseEndsAt = 0;
-/** Finite once the program has got its signal. */
+/** Finite once the program has received a signal. */
 let graceEndsAt = Infinity;
-let isKilled = false;
+let killedAt = Infinity;
+let hasWarned = false;
 let isOver = false;
 let termTimer: NodeJS.Timeout | undefined;
 let killTimer: NodeJS.Timeout | undefined;
+let pollTimer: NodeJS.Timeout | undefined;
 
-// Without a shell, the other two still end the program.
+// Without a shell, the guard still ends the program.
 for (const part of [watchdog, watchdog.stdin]) part.on("error", () => {});
 process.on("SIGUSR1", () => {});
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -61,67 +75,100 @@ function keep({ termAt, killAt }: Extract<GuardOrder, { termAt: number }>): void
     },
     Math.max(0, leftMs),
   );
-  awaitKill();
+  scheduleKill();
   if (!hasStarted) start();
 }
 
 function start(): void {
   hasStarted = true;
-  const child = spawn(file, args, { detached: true, stdio: "inherit" });
-  group = child.pid;
-  if (group !== undefined) watchdog.stdin.write(`${group}\n`);
-  child.on("error", ({ code, message }: NodeJS.ErrnoException) => {
-    report = { ...report, failure: code ?? message };
-    finish();
-  });
+  // Node.js rejects an empty name as an invalid argument. A shell reports that the program is not found.
+  if (file === "") return fail({ code: "ENOENT", message: "" });
+  let child: ChildProcess;
+  try {
+    child = spawn(file, args, { detached: true, stdio: "inherit" });
+  } catch (error) {
+    // Node.js emits only the most common errors as events.
+    return fail(error as NodeJS.ErrnoException);
+  }
+  child.on("error", fail);
+  if (child.pid === undefined) return;
+  // The search for the start time takes a moment, in which the guard could be killed.
+  watchdog.stdin.write(`${child.pid}:\n`);
+  program = ProgramProcesses.of(child.pid);
+  informWatchdog();
   child.on("exit", (code, signal) => {
     report = { ...report, status: code ?? 128 + constants.signals[signal ?? "SIGKILL"] };
-    // What it has left in the background must not work beside the next holder.
+    // Background processes must not overlap with the next holder.
     if (graceEndsAt === Infinity) stop("SIGTERM");
-    awaitEmpty();
+    else poll();
   });
+}
+
+function fail({ code, message }: { readonly code?: string | undefined; message: string }): void {
+  report = { ...report, failure: code ?? message };
+  finish();
 }
 
 function stop(signal: NodeJS.Signals): void {
-  if (!hasStarted) return finish();
-  signalGroup(signal);
+  if (isOver) return;
+  if (program === undefined) {
+    report = { ...report, status: 128 + constants.signals[signal] };
+    return finish();
+  }
+  program.signal(signal);
   graceEndsAt = Math.min(graceEndsAt, machineMs() + Number(grace));
-  awaitKill();
+  scheduleKill();
+  poll();
 }
 
-function awaitKill(): void {
+function scheduleKill(): void {
+  if (killedAt !== Infinity) return;
   clearTimeout(killTimer);
   killTimer = setTimeout(
     () => {
-      signalGroup("SIGKILL");
-      // A lease that ends within the time of grace has ended the program too.
+      // The lease ran out before the grace period did.
       if (leaseEndsAt < graceEndsAt) report = { ...report, isLate: true };
-      isKilled = true;
+      killedAt = machineMs();
+      poll();
     },
     Math.max(0, Math.min(leaseEndsAt, graceEndsAt) - machineMs()),
   );
 }
 
-/** After SIGKILL, only processes that wait to be collected can be left. */
-function awaitEmpty(): void {
-  if (isKilled || !signalGroup(0)) finish();
-  else setTimeout(awaitEmpty, POLL_MS);
+/** Reports to the command once no process is left. Until then the command keeps the lease. */
+function poll(nextMs = POLL_MS.first): void {
+  clearTimeout(pollTimer);
+  if (isOver || program === undefined) return;
+  if (killedAt !== Infinity) program.kill();
+  const living = program.living();
+  informWatchdog();
+  if (living.length === 0 && report.status !== undefined) return finish();
+  if (living.length > 0 && machineMs() > killedAt + SURVIVOR_MS) warn(living.map(({ pid }) => pid));
+  pollTimer = setTimeout(poll, nextMs, Math.min(2 * nextMs, POLL_MS.last));
 }
 
-/** Whether the group still exists. */
-function signalGroup(signal: NodeJS.Signals | 0): boolean {
+function warn(pids: readonly number[]): void {
+  if (hasWarned) return;
+  hasWarned = true;
+  const cause = "they belong to another user or are blocked in the kernel";
   try {
-    return group !== undefined && process.kill(-group, signal);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== "ESRCH";
+    writeSync(
+      2,
+      `hearsay: waiting for processes that SIGKILL did not end (${pids.join(", ")}): ${cause}\n`,
+    );
+  } catch {
+    // Standard error is closed.
   }
+}
+
+function informWatchdog(): void {
+  watchdog.stdin.write(`${program?.sessions.join(" ") ?? ""}\n`);
 }
 
 function finish(): void {
   if (isOver) return;
   isOver = true;
-  group = undefined;
-  watchdog.stdin.end(hasStarted && report.failure === undefined ? "\n" : "", () => {
+  watchdog.stdin.end("\n", () => {
     if (process.connected) process.send?.(report, () => process.exit());
     else process.exit();
   });

@@ -34,6 +34,11 @@ export interface Holding extends GuardedProgram {
  */
 const TTL_MS = 10_000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
+const START_FAILURES = new Map([
+  ["ENOENT", "the program or its interpreter was not found"],
+  ["EACCES", "it is not an executable file, or permission was denied"],
+  ["ENOTDIR", "a part of its path is not a directory"],
+]);
 
 /**
  * @returns the exit status
@@ -146,7 +151,9 @@ class Holder {
     }
     if (report.failure !== undefined) {
       const file = JSON.stringify(this.#holding.command[0]);
-      this.#terminal.stderr.write(`hearsay: cannot run ${printable(file)}: ${report.failure}\n`);
+      const why = START_FAILURES.get(report.failure);
+      const reason = why === undefined ? report.failure : `${why} (${report.failure})`;
+      this.#terminal.stderr.write(`hearsay: cannot run ${printable(file)}: ${reason}\n`);
       this.#end(report.failure === "ENOENT" ? 127 : 126);
     } else if (loss === undefined) this.#end(this.#statusAfter(report.status ?? 1));
     else if (this.#holding.kind === "lock") {
