@@ -20,7 +20,7 @@ export async function programEnvironment(flags: Flags, env: Environment): Promis
   const [{ parseOptions }, { one, ON_OFF }, { childEnvironment }] = await Promise.all([
     import("../configuration/option-sources.ts"),
     import("../configuration/rules.ts"),
-    import("../secrets/child-environment.ts"),
+    import("../configuration/child-environment.ts"),
   ]);
   const fields = { hideSecrets: one(ON_OFF, false) };
   return childEnvironment(env, parseOptions(fields, HIDE_SECRETS_OPTIONS, { flags, env }));

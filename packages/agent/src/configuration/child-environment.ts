@@ -5,9 +5,9 @@
  * @module
  */
 import type { Environment } from "@hearsay/terminal";
-import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
-import { CLIENT_OPTIONS } from "../configuration/options.ts";
-import type { OptionSpec } from "../configuration/options.ts";
+import { AGENT_OPTIONS } from "./agent-options.ts";
+import { CLIENT_OPTIONS } from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 
 const OPTIONS: readonly OptionSpec[] = [...AGENT_OPTIONS, ...CLIENT_OPTIONS];
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
-import * as commandOptions from "../configuration/options.ts";
-import type { OptionSpec } from "../configuration/options.ts";
+import { AGENT_OPTIONS } from "./agent-options.ts";
+import * as commandOptions from "./options.ts";
+import type { OptionSpec } from "./options.ts";
 import { childEnvironment } from "./child-environment.ts";
 
 const ALL = [AGENT_OPTIONS, ...Object.values(commandOptions)].filter(Array.isArray).flat();
