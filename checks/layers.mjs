@@ -117,6 +117,7 @@ const terminal = {
       "display-width.ts",
       "wrapping.ts",
     ],
+    ["redaction.ts"],
     ["tables.ts", "program.ts", "file-text.ts"],
     ["command-tree.ts"],
   ],
