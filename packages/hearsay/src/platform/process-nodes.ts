@@ -8,6 +8,7 @@ import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
 import { ifTaken } from "./if-taken.ts";
 import { nodePorts } from "./ports.ts";
+import { warnOfWeakSecret } from "./weak-secret.ts";
 
 /** The entry of the package decides when the protocols are loaded. @internal */
 export type Construct = <Metadata>(
@@ -38,7 +39,9 @@ export function makeProcessNode<Metadata>(
   if (simulated !== undefined) return simulated as HearsayNode<Metadata>;
   const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
   if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
-    return construct(withNetworkDefaults(named), ports);
+    const node = construct(withNetworkDefaults(named), ports);
+    warnOfWeakSecret(named);
+    return node;
   }
   const launch = { env: process.env, script: process.argv[1], cwd: process.cwd() };
   const { options, choice, mayMove } = choose(given, launch);
@@ -47,6 +50,7 @@ export function makeProcessNode<Metadata>(
     return mayMove && port !== 0 ? ifTaken(at(port), () => at(0)) : at(port);
   };
   const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
+  warnOfWeakSecret(options);
   if (globals[SHARED] === undefined) share(node as HearsayNode);
   return node;
 }

@@ -6,7 +6,7 @@ import { HearsayNode, MemoryNetwork, resolveNodeOptions } from "../api/index.ts"
 import type { NodeOptions } from "../api/index.ts";
 import { nodePorts } from "./ports.ts";
 
-const SECRET = "a secret of more than twenty-four characters";
+const SECRET = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
 const CODE = { type: "HearsayWarning", code: "HEARSAY_SECRET_UNUSED" };
 
 let warnings: unknown[][];
