@@ -137,12 +137,29 @@ export class HearsayError extends Error {
   readonly received: unknown;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
-    super(message, details.cause === undefined ? undefined : { cause: details.cause });
+    super(
+      withoutPasswords(message),
+      details.cause === undefined ? undefined : { cause: details.cause },
+    );
     this.code = code;
     this.option = details.option;
     this.expected = details.expected;
-    this.received = details.received;
+    const { received } = details;
+    this.received = typeof received === "string" ? withoutPasswords(received) : received;
+    // An uncaught error prints its fields, and a refused object such as a pool has a password in it.
+    if (code === "ERR_OPTION" && typeof received === "object" && received !== null) {
+      Object.defineProperty(this, "received", { enumerable: false });
+    }
   }
+}
+
+/** A database URL is easily given to the wrong option. The example `user:password@` stays. */
+function withoutPasswords(text: string): string {
+  if (typeof text !== "string" || !text.includes("://")) return text;
+  return text.replaceAll(
+    /(:\/\/(?!user:password@)[^\s:/]*:)\S{1,512}(?=@)|([?&]password=)[^\s&"]+/gu,
+    "$1$2[hidden]",
+  );
 }
 
 /** The error for an invalid option: it names the option, the rule and the value. */
