@@ -115,7 +115,10 @@ export class HearsayNode<Metadata = unknown> {
     this.#clock = ports.clock;
     this.#life = new Lifecycle(options, ports);
     this.#resolver = ports.resolver;
-    this.keys = new NodeKeys(this.#life.wire.keyring);
+    this.keys = new NodeKeys(
+      this.#life.wire.keyring,
+      options.wire.encryption?.secrets !== undefined,
+    );
   }
 
   /** The name of this node. */

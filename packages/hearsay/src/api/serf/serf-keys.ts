@@ -4,7 +4,7 @@
  *     install new ──▶ use new ──▶ remove old          each reaches every member, Serf agents too
  *
  * Any process that can send an encrypted packet may ask, because it has a key already. While plain
- * packets are accepted or sent, no process may.
+ * packets are accepted or sent, no process may. A node with a `secret` refuses to install or remove keys.
  * @module
  */
 import { encodeBase64, parseKey } from "../../core/codec/index.ts";
@@ -18,6 +18,7 @@ import {
   encodeKeyRequest,
 } from "../../protocols/serf/index.ts";
 import type { KeyAnswer } from "../../protocols/serf/index.ts";
+import { checkKeysOfSecret } from "../methods/secret-keys.ts";
 import type { SerfQuery } from "./serf-query.ts";
 
 /** The result of a change or a listing of keys. */
@@ -46,6 +47,8 @@ export interface KeyChanges {
 export interface KeyRules {
   readonly verifyIncoming: boolean;
   readonly verifyOutgoing: boolean;
+  /** Present if the keys are derived from a secret. @internal */
+  readonly secrets?: readonly string[];
 }
 
 type Action = "install" | "use" | "remove" | "list";
@@ -80,7 +83,7 @@ export class SerfKeys {
    * `ERR_STATE`
    */
   install(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
-    return this.#request("_serf_install-key", parseKey(key), options);
+    return this.#change("install", parseKey(key), options);
   }
 
   /**
@@ -90,6 +93,7 @@ export class SerfKeys {
    */
   async use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
     const bytes = parseKey(key);
+    this.#checkSecret("use", bytes);
     const { members, answered, keys } = await this.list(options);
     const having = keys.get(encodeBase64(bytes)) ?? 0;
     if (having < members) {
@@ -103,7 +107,7 @@ export class SerfKeys {
    * Removes a key that is not in use from every member. @throws HearsayError `ERR_KEY`, `ERR_STATE`
    */
   remove(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
-    return this.#request("_serf_remove-key", parseKey(key), options);
+    return this.#change("remove", parseKey(key), options);
   }
 
   /**
@@ -140,7 +144,23 @@ export class SerfKeys {
 
   #apply(action: Exclude<Action, "list">, key: string): void {
     this.#need();
+    this.#checkSecret(action, key);
     this.#changes?.[action](key);
+  }
+
+  /** Asks no other member for a change that this node refuses. */
+  async #change(
+    action: "install" | "remove",
+    key: Uint8Array,
+    options: AbortOptions,
+  ): Promise<ClusterKeys> {
+    this.#checkSecret(action, key);
+    return this.#request(`_serf_${action}-key`, key, options);
+  }
+
+  #checkSecret(action: Exclude<Action, "list">, key: KeyInput): void {
+    if (this.#keyring === undefined || this.#rules?.secrets === undefined) return;
+    checkKeysOfSecret(this.#keyring, action, key);
   }
 
   #secrets(): Pick<KeyAnswer, "keys" | "primaryKey"> {

@@ -39,7 +39,7 @@ const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> 
   ],
   open: [
     "are accepted",
-    "A process has the port: it is stopped or too slow, has another key, label or cluster name, or is another program. Ask the agent there.",
+    "A process has the port: it is stopped or too slow, has another key, label, secret or cluster name, or is another program. Ask the agent there.",
   ],
   none: ["", "The process has ended or hangs, the network is cut, or keys or labels differ."],
 };

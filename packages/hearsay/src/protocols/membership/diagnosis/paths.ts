@@ -98,8 +98,8 @@ const DESCRIPTIONS = {
       "and in containers it is not the one that it is bound to.",
   ],
   "key-differs": ({ us, them }: Sides): Description => [
-    `${us} and ${them} do not understand each other: their keys, labels or encryption differ.`,
-    "Compare `hearsay keys list` and `--label` on both, and make them the same.",
+    `${us} and ${them} do not understand each other: their secrets, keys, labels or encryption differ.`,
+    "Give both the same secret (`HEARSAY_SECRET`) or keys, and the same `--label`. `hearsay keys list` shows the fingerprints to compare.",
   ],
 };
 
