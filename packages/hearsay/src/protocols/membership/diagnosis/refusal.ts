@@ -23,8 +23,8 @@ export interface RefusalDescription {
 const LABEL_CURE =
   "If the two belong together, give them the same label (`--label`). If not, nothing is wrong.";
 const KEY_CURE =
-  "Compare `hearsay keys list` on both. Install the key that is missing (`hearsay keys install`), on every node, " +
-  "before any node uses it; or switch encryption on where it is off.";
+  'Compare `hearsay keys list` on both. With a secret, give both the same `HEARSAY_SECRET` ("new,old" while it changes) and restart. ' +
+  "With keys instead, install the missing key on every node (`hearsay keys install`); or turn encryption on where it is off.";
 
 const HANDSHAKE_CURE =
   "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
