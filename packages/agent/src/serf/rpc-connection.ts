@@ -25,10 +25,13 @@ import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 const MAX_RPC_STREAMS = 512;
 
 /**
- * A client that says nothing for so long, and has not greeted or given the key, loses its
+ * A client that has not sent the handshake and the key this long after connecting loses its
  * connection. Real clients begin at once.
  */
 const GREETING_MS = 10_000;
+
+/** A request must be complete this long after its first byte, as in the HTTP API. A client may be idle between requests. */
+const REQUEST_MS = 30_000;
 
 const { text, count } = RPC_FIELDS;
 const HEADER = optional(rpcStruct({ Command: optional(text), Seq: optional(count) }));
@@ -58,6 +61,8 @@ export class RpcConnection implements RpcClient {
   #seq = 0;
   /** The command that is under way. */
   #current: RpcCommand | undefined;
+  /** The deadline of the greeting or of a request. Further bytes do not extend it. */
+  #deadline: NodeJS.Timeout | undefined;
 
   constructor(socket: Socket, host: RpcHost) {
     this.#socket = socket;
@@ -65,13 +70,9 @@ export class RpcConnection implements RpcClient {
     this.#isTrusted = host.authKey === undefined;
     this.#outbox = new RpcOutbox(socket, (why) => this.#drop(why));
     // A client that has sent its last request still gets the answers.
-    this.#values = valuesOf(socket.iterator({ destroyOnReturn: false }));
+    this.#values = valuesOf(socket.iterator({ destroyOnReturn: false }), () => this.#expectRest());
     socket.on("close", () => this.#end());
-    socket.setTimeout(GREETING_MS, () => {
-      this.refuse(
-        `Expected the handshake, and the key if there is one, within ${GREETING_MS / 1000} s`,
-      );
-    });
+    this.#expect("the handshake, and the key if there is one,", GREETING_MS);
   }
 
   /** How much it would lose: nothing yet, its connection, or also what it follows. */
@@ -88,6 +89,7 @@ export class RpcConnection implements RpcClient {
     try {
       for (;;) {
         await this.#handle();
+        if (this.stake > 0) this.#clearDeadline();
         if (this.#outbox.isFull) await this.#outbox.written();
       }
     } catch (error) {
@@ -134,6 +136,7 @@ export class RpcConnection implements RpcClient {
 
   async #handle(): Promise<void> {
     const header = (await this.#read(HEADER)) ?? { Command: "", Seq: 0 };
+    this.#expectRest();
     this.#command = header.Command ?? this.#command;
     this.#seq = header.Seq ?? this.#seq;
     const seq = this.#seq;
@@ -146,6 +149,7 @@ export class RpcConnection implements RpcClient {
     if (command === undefined) throw new Hangup("Unsupported command");
     this.#current = command;
     const body = command.body && (await this.#read(command.body));
+    this.#clearDeadline();
     try {
       const answer = await command.run({ body, seq, client: this, host: this.#host });
       if (answer !== "sent") this.send(seq, "", answer);
@@ -162,7 +166,6 @@ export class RpcConnection implements RpcClient {
     if (this.#hasHandshake) return this.send(seq, "Handshake already performed");
     if (Version !== 1) return this.send(seq, "Unsupported IPC version");
     this.#hasHandshake = true;
-    if (this.#isTrusted) this.#socket.setTimeout(0);
     this.send(seq, "");
   }
 
@@ -173,8 +176,21 @@ export class RpcConnection implements RpcClient {
       return this.send(seq, "Invalid authentication token");
     }
     this.#isTrusted = true;
-    this.#socket.setTimeout(0);
     this.send(seq, "");
+  }
+
+  #expectRest(): void {
+    this.#expect("the rest of the request", REQUEST_MS);
+  }
+
+  #expect(what: string, ms: number): void {
+    if (this.isGone) return;
+    this.#deadline ??= setTimeout(() => this.refuse(`Expected ${what} within ${ms / 1000} s`), ms);
+  }
+
+  #clearDeadline(): void {
+    clearTimeout(this.#deadline);
+    this.#deadline = undefined;
   }
 
   async #read<T>(field: Field<T>): Promise<T> {
@@ -209,6 +225,7 @@ export class RpcConnection implements RpcClient {
   }
 
   #end(): void {
+    this.#clearDeadline();
     for (const seq of this.#closers.keys()) this.stop(seq);
     this.#outbox.close();
   }

@@ -23,6 +23,9 @@ const MAX_UNREAD_BYTES = 8 << 20;
  */
 const MAX_ALL_UNREAD_BYTES = 64 << 20;
 
+/** A client that does not take a write for so long loses its connection. The system's buffers are full by then. */
+const WRITE_MS = 60_000;
+
 /** What a message is counted as, besides its contents. Our estimate. */
 const MESSAGE_BYTES = 128;
 
@@ -110,13 +113,21 @@ export class RpcOutbox {
         const batch = this.#takeBatch();
         if (batch.length === 0) continue;
         const bytes = batch.reduce((sum, message) => sum + message.bytes, 0);
-        await new Promise((resolve) => this.#socket.write(encodeAll(batch.splice(0)), resolve));
+        await this.#write(encodeAll(batch.splice(0)));
         this.#count(-bytes);
       }
     } catch (error) {
       this.#giveUp(`An answer could not be written: ${(error as Error).message}`);
     }
     this.#writing = undefined;
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    const late = setTimeout(() => {
+      this.#giveUp(`The client has not read its answers for ${WRITE_MS / 1000} s`);
+    }, WRITE_MS).unref();
+    await new Promise((resolve) => this.#socket.write(bytes, resolve));
+    clearTimeout(late);
   }
 
   /** The next messages whose bodies are there. */

@@ -72,10 +72,12 @@ export function rpcStruct<T extends object>(fields: { [K in keyof T]: Field<T[K]
 
 /**
  * Yields the bytes of each value, in a step of its own.
+ * @param onPartial called before it waits for the rest of a value
  * @throws DecodeError at the first thing that is no value; what the stream throws
  */
 export async function* valuesOf(
   chunks: AsyncIterable<Uint8Array>,
+  onPartial: () => void = () => {},
 ): AsyncGenerator<Reader, void, unknown> {
   const waiting = new StreamReader(Infinity);
   for await (const chunk of chunks) {
@@ -88,6 +90,7 @@ export async function* valuesOf(
       if (value.length > SMALL_VALUE_BYTES) await nextTurn();
       yield new Reader(value);
     }
+    if (waiting.available > 0) onPartial();
   }
 }
 
