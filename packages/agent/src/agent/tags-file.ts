@@ -6,6 +6,7 @@ import { UsageError } from "@hearsay/terminal";
 import type { Logger } from "hearsay";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
+import { parsePasted } from "../files/pasted-text.ts";
 import { replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { ApiError } from "../http/errors.ts";
@@ -18,7 +19,9 @@ const schema = z.record(z.string(), z.string());
 export function readTagsFile(file: string): Readonly<Record<string, string>> | undefined {
   const content = readSmallFile("--tags-file", file);
   if (content === undefined) return undefined;
-  const result = schema.safeParse(parseJsonText(file, content.text));
+  const result = schema.safeParse(
+    parsePasted(file, content.text, (text) => parseJsonText(file, text)),
+  );
   if (result.success) return result.data;
   throw new UsageError(`--tags-file: expected a JSON object of texts in ${file}`);
 }

@@ -2,7 +2,6 @@
  * `hearsay publish`.
  * @module
  */
-import { readFile } from "node:fs/promises";
 import { UsageError } from "@hearsay/terminal";
 import type { Input } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
@@ -38,17 +37,19 @@ async function payloadOf(
     throw new UsageError("publish: expected a text or --file, got both");
   }
   if (text !== undefined) return Buffer.from(text);
+  const { MAX_PUBLICATION_BYTES } = await import("../http/topic-routes.ts");
   if (typeof file === "string") {
+    const { readUpTo } = await import("../files/bounded-read.ts");
     try {
-      return await readFile(file);
+      return readUpTo("--file", file, MAX_PUBLICATION_BYTES);
     } catch (error) {
+      if (error instanceof UsageError) throw error;
       throw new UsageError(`--file: ${(error as Error).message}`);
     }
   }
   if (stdin.isTTY === true) {
     throw new UsageError("publish: expected a text, --file, or something on standard input");
   }
-  const { MAX_PUBLICATION_BYTES } = await import("../http/topic-routes.ts");
   const pieces: Buffer[] = [];
   let bytes = 0;
   for await (const piece of stdin) {

@@ -7,7 +7,9 @@ import { statSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
 import { nearestName } from "hearsay/kernel";
 import { parseJsonText } from "../files/json-text.ts";
+import { parsePasted } from "../files/pasted-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
+import type { SmallFile } from "../files/small-file.ts";
 import type { StructuredText, TextReader } from "../files/structured-text.ts";
 import type { ConfigFile } from "./option-sources.ts";
 import type { OptionSpec } from "./options.ts";
@@ -31,7 +33,18 @@ export function readConfigFile(
   options: readonly OptionSpec[],
   reader?: TextReader,
 ): ConfigFile {
-  const content = read(path);
+  const { text, isExposed } = read(path);
+  return parsePasted(path, text, (all) =>
+    configOf(path, { text: all, isExposed }, options, reader),
+  );
+}
+
+function configOf(
+  path: string,
+  content: SmallFile,
+  options: readonly OptionSpec[],
+  reader: TextReader | undefined,
+): ConfigFile {
   const { value: object, places, headers } = structureOf(path, content.text, reader);
   if (typeof object !== "object" || object === null || Array.isArray(object)) {
     const rule = places ? "options with their values" : "a JSON object with options as its keys";

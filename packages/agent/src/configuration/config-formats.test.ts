@@ -49,7 +49,7 @@ it.each([
   ["a.yaml", "encrypt:\n", "a.yaml:1:1: encrypt: expected an array of texts"],
   ["a.yaml", "rpcAuth:\n", "a.yaml:1:1: rpcAuth: expected one value, got null"],
   ["a.yaml", "join: &a [*a]", "a.yaml:1:1: join: expected an array of texts"],
-  ["a.yaml", "# nothing\n", "a.yaml: expected YAML, got an empty file"],
+  ["a.yaml", "# nothing\n", "a.yaml is a file with only comments"],
   ["a.yaml", "- a\n", "a.yaml: expected options with their values"],
   ["a.toml", 'name = "a"\nbind = here', "a.toml:2:8: expected TOML: invalid value"],
   ["a.toml", "\n  name = 1.10", "a.toml:2:3: name: expected text in quotes"],

@@ -70,7 +70,6 @@ describe("a configuration file", () => {
     [{ nonsense: "a" }, 'no option is called "nonsense"; hearsay agent --help has them all'],
     [{ config: "other" }, "a configuration file cannot name another one (config)"],
     [[], "expected a JSON object with options as its keys"],
-    ["\n", "expected JSON, got an empty file"],
   ])("%j is refused with file, key and rule", (json, message) => {
     const refusal = () => settings(json);
     expect(refusal).toThrow(UsageError);
@@ -122,7 +121,7 @@ describe("a configuration file", () => {
     ["{ “name”: “n” }", "1:3: expected straight quotes, got “"],
     ["{ 'name': 'n' }", "1:3: expected double quotes, got single ones"],
     ['{ "snapshots": "C:\\data" }', String.raw`1:16: expected \\ for a backslash`],
-    ['```json\n{ "name": "n" }\n```', "1:1: expected text in double quotes"],
+    ['```json\n{ "name": "n" }\n```', "1:1: found a Markdown code fence"],
   ])("%j is refused with the place and the cause", (json, message) => {
     const refusal = () => settings(json);
     expect(refusal).toThrow(UsageError);

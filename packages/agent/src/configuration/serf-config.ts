@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { UsageError } from "@hearsay/terminal";
 import { splitHostPort } from "hearsay/kernel";
 import { parseJsonText } from "../files/json-text.ts";
+import { parsePasted } from "../files/pasted-text.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { isLoopback } from "./host-port.ts";
 import type { ConfigFile } from "./option-sources.ts";
@@ -28,6 +29,8 @@ export interface SerfConfig extends ConfigFile {
   readonly node: SerfLimits["node"];
   /** One line for each option that is not supported as given. */
   readonly notices: readonly string[];
+  /** Whether it consists only of folders without files, as after a failed mount. */
+  readonly isEmpty: boolean;
   /** Smaller things of that kind, for `--check`. */
   readonly differences: readonly string[];
 }
@@ -68,7 +71,10 @@ export function readSerfConfig(
   const contents = paths.flatMap(filesOf).map((file) => {
     const content = readSmallFile(OPTION, file);
     if (content === undefined) throw new UsageError(`${OPTION}: there is no ${file}`);
-    return { file, fields: parseSerfFields(file, parseJsonText(file, content.text)), content };
+    const fields = parsePasted(file, content.text, (text) =>
+      parseSerfFields(file, parseJsonText(file, text)),
+    );
+    return { file, fields, content };
   });
   const ofFlags = parseSerfFields(FLAGS, flags);
   const fields = [...contents.map((one) => one.fields), ofFlags].reduce(merge, {});
@@ -92,6 +98,10 @@ export function readSerfConfig(
     const empty = KEY_FIELDS.filter((key) => given[key] === "" && !fields[key]);
     notices.push(...empty.map((key) => `${key} of ${file} is empty and has no effect`));
   }
+  const emptyFolders = paths.filter((one) => filesOf(one).length === 0);
+  notices.push(
+    ...emptyFolders.map((folder) => `the folder ${folder} has no file whose name ends with .json`),
+  );
   const limits = limitsOf(fields, place);
   const options = translate(fields, place);
   return {
@@ -103,6 +113,7 @@ export function readSerfConfig(
     values: Object.fromEntries(options.map(([key, , value]) => [key, value ?? ""])),
     places: Object.fromEntries(options.map(([key, field]) => [key, `${place(field)}: ${field}`])),
     ...limits,
+    isEmpty: contents.length === 0 && Object.keys(flags).length === 0 && paths.length > 0,
     notices: [...notices, ...limits.notices],
   };
 }

@@ -7,7 +7,7 @@
 import { parseTree, printParseErrorCode } from "jsonc-parser";
 import type { Node, ParseError } from "jsonc-parser";
 import { UsageError } from "@hearsay/terminal";
-import { placeOf } from "./structured-text.ts";
+import { placeOf, withoutContent } from "./structured-text.ts";
 
 const CAUSES: Readonly<Record<string, string>> = {
   InvalidSymbol: "expected text in double quotes, a number, true or false",
@@ -31,7 +31,6 @@ const CAUSES: Readonly<Record<string, string>> = {
  * @throws UsageError
  */
 export function parseJsonText(file: string, text: string): unknown {
-  if (text.trim() === "") throw new UsageError(`${file}: expected JSON, got an empty file`);
   try {
     return parse(file, text);
   } catch (error) {
@@ -48,6 +47,8 @@ function parse(file: string, text: string): unknown {
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true });
   const [error] = errors;
+  if (tree === undefined && errors.length === 1 && error?.offset === text.length)
+    throw withoutContent(file, "JSON");
   if (error !== undefined) refuse(error.offset, causeOf(text, error));
   if (tree === undefined) throw new Error("BUG: JSON without errors and without a value");
   const repeated = repeatedName(tree);

@@ -1,12 +1,14 @@
 /**
- * Reads small files of an operator completely, and checks which other users can read them.
+ * Reads the small files of an operator, refuses empty ones, and checks which other users can read them.
  *
  * Errors never contain text of the file.
  * @module
  */
-import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync } from "node:fs";
 import { UsageError } from "@hearsay/terminal";
 import { fileText } from "@hearsay/terminal/file-text";
+import { readUpTo } from "./bounded-read.ts";
+import { refuseOpeningFence } from "./pasted-text.ts";
 
 const GROUP = 0o070;
 const OTHERS = 0o007;
@@ -35,12 +37,11 @@ export function readSmallFile(option: string, file: string): SmallFile | undefin
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, "r");
-    const { mode, size, uid } = fstatSync(descriptor);
-    refuseLarge(option, file, size);
-    const bytes = readFileSync(descriptor);
-    // A pipe has no size before it is read.
-    refuseLarge(option, file, bytes.length);
-    return { text: fileText(file, bytes), isExposed: isOpenToOthers(mode, uid) };
+    const { mode, uid } = fstatSync(descriptor);
+    const text = fileText(file, readUpTo(option, file, MAX_FILE_BYTES, descriptor));
+    refuseEmpty(option, file, text);
+    refuseOpeningFence(file, text);
+    return { text, isExposed: isOpenToOthers(mode, uid) };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;
@@ -62,10 +63,12 @@ function userId(): number | undefined {
   return process.geteuid?.();
 }
 
-function refuseLarge(option: string, file: string, bytes: number): void {
-  if (bytes <= MAX_FILE_BYTES) return;
-  const rule = `a file of at most ${MAX_FILE_BYTES} bytes`;
-  throw new UsageError(`${option}: expected ${rule}, ${file} has ${bytes}`);
+/** A failed deployment leaves such files. A secret may begin with `#`, so only a sign with a space after it begins a comment here. */
+function refuseEmpty(option: string, file: string, text: string): void {
+  const isBlank = (rest: string): boolean => /^[\s\p{Cc}\p{Cf}]*$/u.test(rest);
+  if (!isBlank(text.replaceAll(/^[ \t]*(?:#+|\/\/)(?:[ \t].*)?$/gmu, ""))) return;
+  const got = isBlank(text) ? "an empty file" : "a file with only comments";
+  throw new UsageError(`${option}: ${file} is ${got}; fill it in, or remove the option`);
 }
 
 /** The warning about a file with secrets that other users can read. */

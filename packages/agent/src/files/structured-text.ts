@@ -2,6 +2,7 @@
  * What the readers of JSON, YAML and TOML have in common.
  * @module
  */
+import { UsageError } from "@hearsay/terminal";
 
 /** The content of a file that people write. */
 export interface StructuredText {
@@ -14,6 +15,11 @@ export interface StructuredText {
 
 /** No message quotes the text, because it may contain a key. @throws UsageError */
 export type TextReader = (file: string, text: string) => StructuredText;
+
+/** The error for a file in which the parser has found no value. */
+export function withoutContent(file: string, format: string): UsageError {
+  return new UsageError(`${file}: expected ${format}, got an empty file or only comments`);
+}
 
 /** `line:column`. */
 export function placeOf(text: string, offset: number): string {

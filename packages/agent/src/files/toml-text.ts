@@ -6,7 +6,7 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import { parse, TomlError } from "smol-toml";
-import { placeOf } from "./structured-text.ts";
+import { placeOf, withoutContent } from "./structured-text.ts";
 import type { StructuredText } from "./structured-text.ts";
 
 /** A name at the start of a line: of a value, or of a table. */
@@ -25,6 +25,7 @@ export function readToml(file: string, text: string): StructuredText {
     };
     return [name, textsOf(value, refuse, 1)];
   });
+  if (entries.length === 0) throw withoutContent(file, "TOML");
   const headers = new Set(Array.from(text.matchAll(HEADER), ([, name = ""]) => name));
   return { value: Object.fromEntries(entries), places, headers };
 }

@@ -7,7 +7,7 @@
 import { UsageError } from "@hearsay/terminal";
 import { isMap, isScalar, parseDocument, visit } from "yaml";
 import type { Document, ErrorCode } from "yaml";
-import { placeOf } from "./structured-text.ts";
+import { placeOf, withoutContent } from "./structured-text.ts";
 import type { StructuredText } from "./structured-text.ts";
 
 const QUOTE = "put text that has signs in quotes";
@@ -47,7 +47,7 @@ function read(file: string, text: string): StructuredText {
   const document = parseDocument(text, { prettyErrors: false, stringKeys: true });
   const [error] = [...document.errors, ...document.warnings];
   if (error !== undefined) refuse(error.pos[0], CAUSES[error.code] ?? `expected YAML; ${QUOTE}`);
-  if (document.contents === null) throw new UsageError(`${file}: expected YAML, got an empty file`);
+  if (document.contents === null) throw withoutContent(file, "YAML");
   const anchors = new Set<string | undefined>();
   visit(document, {
     Alias: (_, { source, range }) => {

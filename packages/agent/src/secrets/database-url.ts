@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "@hearsay/terminal";
+import { parsePasted } from "../files/pasted-text.ts";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 
 export interface DatabaseUrlSettings {
@@ -35,9 +36,10 @@ export function readDatabaseUrl({
   }
   const content = readSmallFile("--database-file", databaseFile);
   if (content === undefined) throw new UsageError(`--database-file: there is no ${databaseFile}`);
-  const url = content.text.trim();
-  if (!isDatabaseUrl(url)) {
+  const url = parsePasted(databaseFile, content.text, (text) => {
+    const line = text.trim();
+    if (isDatabaseUrl(line) && !line.includes("\n")) return line;
     throw new UsageError(`--database-file: expected ${DATABASE_URL_RULE} in ${databaseFile}`);
-  }
+  });
   return { url, warnings: exposure(databaseFile, "the URL of the database", content) };
 }

@@ -13,6 +13,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { MAX_KEYS } from "hearsay/codec";
 import * as z from "zod";
 import { parseJsonText } from "../files/json-text.ts";
+import { parsePasted } from "../files/pasted-text.ts";
 import { OWNER_ONLY, replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
@@ -35,23 +36,29 @@ export interface KeyFile {
 export function readKeyring(file: string): KeyFile | undefined {
   const content = readSmallFile("--keyring", file);
   if (content === undefined) return undefined;
-  const result = keyringSchema.safeParse(parseJsonText(file, content.text));
-  if (result.success) return { keys: result.data, isExposed: content.isExposed };
-  const rule = `a JSON array of 1 to ${MAX_KEYS} keys, each ${KEY_RULE}`;
-  throw new UsageError(`--keyring: expected ${rule}, in ${file}`);
+  return parsePasted(file, content.text, (text) => {
+    const result = keyringSchema.safeParse(parseJsonText(file, text));
+    if (result.success) return { keys: result.data, isExposed: content.isExposed };
+    const rule = `a JSON array of 1 to ${MAX_KEYS} keys, each ${KEY_RULE}`;
+    throw new UsageError(`--keyring: expected ${rule}, in ${file}`);
+  });
 }
 
 /** @throws UsageError */
 export function readKeyList(file: string): KeyFile {
   const content = readSmallFile("--encrypt-file", file);
   if (content === undefined) throw new UsageError(`--encrypt-file: there is no ${file}`);
-  const keys = content.text.split("\n").flatMap((line, i) => {
+  const keys = parsePasted(file, content.text, (text) => keysIn(file, text));
+  if (keys.length > 0) return { keys, isExposed: content.isExposed };
+  throw new UsageError(`--encrypt-file: expected one key a line, got none in ${file}`);
+}
+
+function keysIn(file: string, text: string): string[] {
+  return text.split("\n").flatMap((line, i) => {
     const key = line.replace(/#.*/u, "").trim();
     if (key === "" || isKey(key)) return key === "" ? [] : [key];
     throw new UsageError(`--encrypt-file: expected ${KEY_RULE}, in line ${i + 1} of ${file}`);
   });
-  if (keys.length > 0) return { keys, isExposed: content.isExposed };
-  throw new UsageError(`--encrypt-file: expected one key a line, got none in ${file}`);
 }
 
 /**

@@ -10,9 +10,10 @@
  * and the other way round.
  * @module
  */
-import { appendFileSync, readFileSync } from "node:fs";
-import { CommandError } from "@hearsay/terminal";
+import { appendFileSync } from "node:fs";
+import { CommandError, UsageError } from "@hearsay/terminal";
 import type { HearsayNode, Logger, MemberView } from "hearsay";
+import { readUpTo } from "../files/bounded-read.ts";
 import { replaceFile } from "../files/replace-file.ts";
 
 /** Interval of saving the Lamport clocks: Serf's clockUpdateInterval. */
@@ -168,11 +169,18 @@ function recordOf(line: string): string {
   return `${line.replaceAll(/[\r\n]/gu, " ")}\n`;
 }
 
-/** @throws CommandError */
+/**
+ * Largest file of `--serf-snapshot`. An agent that is given a larger one exits with status 2. A
+ * snapshot is compacted at 256 bytes for each member, so this is enough for 250,000 members.
+ */
+const MAX_SNAPSHOT_BYTES = 64 << 20;
+
+/** @throws CommandError, UsageError */
 function readSnapshot(file: string): string {
   try {
-    return readFileSync(file, "utf8");
+    return readUpTo("--serf-snapshot", file, MAX_SNAPSHOT_BYTES).toString();
   } catch (error) {
+    if (error instanceof UsageError) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return "";
     throw new CommandError(`--serf-snapshot: cannot read ${file}: ${message}`);

@@ -109,6 +109,8 @@ describe("variables", () => {
     const path = join(top, "secret");
     writeFileSync(path, `${HEARSAY_SECRET}\n`);
     expect(chosen({ HEARSAY_SECRET_FILE: path }).secret).toContain(HEARSAY_SECRET);
+    writeFileSync(path, HEARSAY_SECRET.repeat(10_000));
+    expect(() => chosen({ HEARSAY_SECRET_FILE: path })).toThrow("at most 65536 bytes");
   });
 
   test.each([

@@ -9,6 +9,9 @@ import { fs } from "../builtins.ts";
 import { systemCode } from "../socket-error.ts";
 import type { Variables } from "./platforms.ts";
 
+/** Largest file of `HEARSAY_SECRET_FILE`. A larger one is refused with `ERR_KEY`. The same as in the agent. */
+const MAX_SECRET_FILE_BYTES = 64 * 1024;
+
 const TEXTS = ["name", "bind", "advertise", "cluster", "preset"] as const;
 
 /** @throws HearsayError `ERR_OPTION`, `ERR_KEY` */
@@ -43,15 +46,28 @@ function secretOf(env: Variables): string | undefined {
   return secret;
 }
 
+/** A pipe or a device has no size and may have no end, so reading stops at the limit. */
 function readSecret(path: string): string {
+  const bytes = new Uint8Array(MAX_SECRET_FILE_BYTES + 1);
+  let length = 0;
   try {
-    return fs().readFileSync(path, "utf8");
+    const descriptor = fs().openSync(path, "r");
+    try {
+      for (let count = 1; count > 0 && length < bytes.length; length += count) {
+        count = fs().readSync(descriptor, bytes, length, bytes.length - length, null);
+      }
+    } finally {
+      fs().closeSync(descriptor);
+    }
   } catch (cause) {
-    const [option, expected] = [
-      "HEARSAY_SECRET_FILE",
-      "the path of a file that this user can read",
-    ];
-    const message = `${option}: expected ${expected}, got ${systemCode(cause)}`;
-    throw new HearsayError("ERR_KEY", message, { option, expected });
+    throw secretFileError("the path of a file that this user can read", systemCode(cause));
   }
+  if (length < bytes.length) return new TextDecoder().decode(bytes.subarray(0, length));
+  throw secretFileError(`a file of at most ${MAX_SECRET_FILE_BYTES} bytes`, "a larger one");
+}
+
+function secretFileError(expected: string, received: string): HearsayError {
+  const option = "HEARSAY_SECRET_FILE";
+  const message = `${option}: expected ${expected}, got ${received}`;
+  return new HearsayError("ERR_KEY", message, { option, expected });
 }
