@@ -160,6 +160,33 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     expect(page.url()).toBe(`http://${a.http}/`);
   });
 
+  it("works on every page with the read-only token", async () => {
+    const [admin, token] = ["an-admin-token-of-the-test", "a-read-token-of-the-test"];
+    const a = await start("a", "--http-token", admin, "--http-read-token", token);
+    const write = { method: "PUT", headers: { authorization: `Bearer ${admin}` }, body: "true" };
+    await fetch(`http://${a.http}/v1/maps/flags/keys/dark-mode`, write);
+    await open(`http://${a.http}/`);
+    await page.getByLabel("Token").fill(token);
+    const forbidden: string[] = [];
+    page.on("response", (answer) => answer.status() === 403 && forbidden.push(answer.url()));
+    await page.getByRole("button", { name: "Open" }).click();
+    await says(/^This is the only member/);
+    const routes = {
+      Jobs: "jobs",
+      Traffic: "stats",
+      Serf: "dashboard/serf",
+      Data: "dashboard/maps",
+    };
+    for (const [name, route] of Object.entries(routes)) {
+      const answer = page.waitForResponse(`http://${a.http}/v1/${route}`);
+      await page.getByRole("link", { name, exact: true }).click();
+      expect((await answer).status()).toBe(200);
+    }
+    await page.getByText("flags", { exact: true }).click();
+    await page.getByText("dark-mode").waitFor();
+    expect(forbidden).toEqual([]);
+  });
+
   it("opens by a link of another site, whose scripts read nothing and change nothing", async () => {
     const a = await start("a");
     const site = createServer((_request, response) => {

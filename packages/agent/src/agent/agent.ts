@@ -31,6 +31,7 @@ import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
 import { readCredentials } from "./credentials.ts";
+import type { Credentials } from "./credentials.ts";
 import { openDatabase, openDurableMaps } from "./database.ts";
 import type { AgentDatabase } from "./database.ts";
 import { nodeOptions } from "./node-options.ts";
@@ -101,7 +102,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const shown = { level: settings.logLevel };
   const handlers = settings.eventHandler.map(parseEventHandler);
   const credentials = readCredentials(settings, file, env);
-  const { keys, token, encryption, warnings } = credentials;
+  const { keys, encryption, warnings } = credentials;
   const opening = `traffic between members is ${encryption}`;
   const logger = createLogger(settings.name, shown, terminal, logs, opening);
   const placed = await withAddresses(settings);
@@ -161,7 +162,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     startQuery: (tags, ask) => askFiltered(node, tags, ask),
     tagged,
     logger,
-    access: accessOf(settings, token),
+    access: accessOf(settings, credentials),
     readyMembers: settings.readyMembers,
     whyNotReady: hasDiscovery ? readinessOf(node) : undefined,
     routes: [
@@ -273,10 +274,12 @@ function confirmKeys(
   });
 }
 
-function accessOf(settings: AgentSettings, token: string | undefined): Access {
+function accessOf(settings: AgentSettings, { token, appToken, readToken }: Credentials): Access {
   const { http, httpHost, httpOpenMetrics, httpRate } = settings;
   return {
     token,
+    appToken,
+    readToken,
     hosts: httpHost,
     isPublic: !isLoopback(http.host),
     openMetrics: httpOpenMetrics,

@@ -4,26 +4,27 @@
  *     gossip      --encrypt, --keyring or --secret
  *     Serf's RPC  --rpc-auth
  *     HTTP API    --http-token, or else --rpc-auth: the API can do all that the RPC can
+ *                 --http-app-token and --http-read-token have fewer rights
  *
  * @module
  */
+import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
 import { variableWarnings } from "../configuration/variable-warnings.ts";
 import { exposure } from "../files/small-file.ts";
+import { readApiTokens } from "./api-tokens.ts";
+import type { ApiTokens } from "./api-tokens.ts";
 import { readDatabaseUrl } from "../secrets/database-url.ts";
 import { readKeys } from "../secrets/key-source.ts";
 import type { KeySettings, KeySource } from "../secrets/key-source.ts";
 import { readSecret } from "../secrets/secret.ts";
 import type { SecretSource } from "../secrets/secret.ts";
-import { bearerOf, readOwnToken } from "../secrets/token.ts";
 
-export interface Credentials {
+export interface Credentials extends ApiTokens {
   readonly keys: readonly string[];
   readonly secret: SecretSource["secret"];
   readonly databaseUrl: string | undefined;
-  /** Of the HTTP API. */
-  readonly token: string | undefined;
   /** Whether traffic between members is encrypted, as the end of a sentence. */
   readonly encryption: string;
   /** For the operator; never with a key in them. */
@@ -50,21 +51,32 @@ export function readCredentials(
   const { keys, warnings: ofKeys } = keysOf(settings);
   const { secret, warnings: ofSecret } = readSecret(settings);
   const { url: databaseUrl, warnings: ofDatabase } = readDatabaseUrl(settings);
-  const { token: own, warnings: ofToken } = readOwnToken(settings);
-  const token = own ?? (settings.rpcAuth === undefined ? undefined : bearerOf(settings.rpcAuth));
+  const { tokens, warnings: ofToken } = readApiTokens(settings, { keys, secret });
   const exposed = file?.exposedSecrets ?? [];
   const ofFile = exposed.flatMap((path) => exposure(path, "secrets", { isExposed: true }));
   const hasKey = keys.length > 0 || typeof secret === "string";
+  if (file?.isEmpty === true && !hasKey) {
+    throw new UsageError(
+      `--serf-config: ${file.path} has no file whose name ends with .json, so the agent would start without a key; add the files, or remove the option`,
+    );
+  }
   const warnings = [
     ...variableWarnings(env, settings),
-    ...unprotectedPortWarnings(portsOf(settings, hasKey, token !== undefined)),
+    ...unprotectedPortWarnings(portsOf(settings, hasKey, tokens.token !== undefined)),
     ...ofKeys,
     ...ofSecret,
     ...ofDatabase,
     ...ofToken,
     ...ofFile,
   ];
-  return { keys, secret, databaseUrl, token, encryption: encryptionOf(settings, hasKey), warnings };
+  return {
+    keys,
+    secret,
+    databaseUrl,
+    ...tokens,
+    encryption: encryptionOf(settings, hasKey),
+    warnings,
+  };
 }
 
 function encryptionOf(settings: AgentSettings, hasKey: boolean): string {

@@ -24,11 +24,15 @@ export interface PlannedPort {
 /** @param mayMove whether the HTTP API takes a free port if its own is in use */
 export function plannedPorts(
   settings: AgentSettings,
-  { encryption, token }: Credentials,
+  { encryption, token, appToken, readToken }: Credentials,
   mayMove: boolean,
 ): PlannedPort[] {
   const { bind, tcpOnly, http, httpToken, httpTokenFile, rpcAddr, rpcAuth, discover } = settings;
   const key = (httpToken ?? httpTokenFile) === undefined ? "the key of the RPC" : "its token";
+  const others = [
+    ...(appToken === undefined ? [] : ["; the application token reaches data, messages and locks"]),
+    ...(readToken === undefined ? [] : ["; the read-only token changes nothing"]),
+  ];
   const ports: PlannedPort[] = [
     {
       flag: "--bind",
@@ -40,7 +44,7 @@ export function plannedPorts(
       flag: "--http",
       protocols: "TCP",
       at: http,
-      purpose: `HTTP API and dashboard, needs ${token === undefined ? "no key" : key}`,
+      purpose: `HTTP API and dashboard, needs ${token === undefined ? "no key" : key}${others.join("")}`,
       mayMove,
     },
   ];

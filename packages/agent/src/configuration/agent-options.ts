@@ -211,7 +211,39 @@ export const AGENT_OPTIONS = [
     variable: "HEARSAY_HTTP",
     description: `HTTP API; on other addresses than loopback it needs a token; port 0 takes a free one (default: ${DEFAULT_HTTP})`,
   },
-  ...TOKEN_OPTIONS,
+  {
+    ...TOKEN_OPTIONS[0],
+    description:
+      "admin token of the HTTP API, 16 to 256 characters; without one, the key of --rpc-auth counts; other users of this machine can see flags, so prefer the variable or a file",
+  },
+  { ...TOKEN_OPTIONS[1], description: "read the admin token from this file" },
+  {
+    key: "httpAppToken",
+    flags: "--http-app-token <token>",
+    variable: "HEARSAY_HTTP_APP_TOKEN",
+    description:
+      "token for applications: data, messages and locks, but no keys, tags, membership changes or event handlers; prefer the variable or a file",
+    secret: true,
+  },
+  {
+    key: "httpAppTokenFile",
+    flags: "--http-app-token-file <file>",
+    variable: "HEARSAY_HTTP_APP_TOKEN_FILE",
+    description: "read the application token from this file",
+  },
+  {
+    key: "httpReadToken",
+    flags: "--http-read-token <token>",
+    variable: "HEARSAY_HTTP_READ_TOKEN",
+    description: "read-only token for the dashboard and metrics; prefer the variable or a file",
+    secret: true,
+  },
+  {
+    key: "httpReadTokenFile",
+    flags: "--http-read-token-file <file>",
+    variable: "HEARSAY_HTTP_READ_TOKEN_FILE",
+    description: "read the read-only token from this file",
+  },
   {
     key: "httpHost",
     flags: "--http-host <name>",

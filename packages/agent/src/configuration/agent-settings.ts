@@ -123,6 +123,10 @@ const AGENT_FIELDS = {
   http: one(API_ADDRESS, DEFAULT_API),
   httpToken: atMostOne(textThat(TOKEN_RULE, isToken)),
   httpTokenFile: atMostOne(ANY_TEXT),
+  httpAppToken: atMostOne(textThat(TOKEN_RULE, isToken)),
+  httpAppTokenFile: atMostOne(ANY_TEXT),
+  httpReadToken: atMostOne(textThat(TOKEN_RULE, isToken)),
+  httpReadTokenFile: atMostOne(ANY_TEXT),
   httpHost: several(textThat("a host name, such as agent.example", (text) => HTTP_NAME.test(text))),
   httpOpenMetrics: off,
   httpRate: one(wholeNumber(HTTP_RATE), DEFAULT_HTTP_RATE),
@@ -160,7 +164,7 @@ export type AgentSettings = Settings<typeof AGENT_FIELDS>;
 
 /** What files say: options, and with `--serf-config` also what has no option. */
 export type AgentConfig = ConfigFile &
-  Partial<Pick<SerfConfig, "node" | "notices" | "differences">>;
+  Partial<Pick<SerfConfig, "node" | "notices" | "differences" | "isEmpty">>;
 
 /** @throws UsageError */
 export function agentSettings(
@@ -181,6 +185,14 @@ const LOOPBACK_RULE =
 const DATABASE_RULE = "a database beside it, by --database or --database-file";
 const KEYS_RULE = "keys beside it, by --encrypt, --encrypt-file or --keyring";
 
+/** A token with fewer rights protects nothing while another way into the agent needs no key. */
+const LIMITED_TOKENS = [
+  "httpAppToken",
+  "httpAppTokenFile",
+  "httpReadToken",
+  "httpReadTokenFile",
+] as const;
+
 /** What only members of a cluster of Serf can do. */
 const SERF_ONLY: readonly {
   readonly flag: string;
@@ -200,6 +212,19 @@ function unmetRequirementOf(
 ): { readonly key: keyof AgentSettings; readonly rule: string } | undefined {
   const { encrypt, encryptFile, keyring, http, httpToken, httpTokenFile } = settings;
   const { rpcAddr, rpcAuth, rpcOpen } = settings;
+  const limited = LIMITED_TOKENS.find((key) => settings[key] !== undefined);
+  if (limited !== undefined && rpcAddr !== undefined && rpcAuth === undefined) {
+    return {
+      key: limited,
+      rule: "--rpc-auth beside it, because every client of Serf's RPC port can read the cluster key",
+    };
+  }
+  if (limited !== undefined && (httpToken ?? httpTokenFile ?? rpcAuth) === undefined) {
+    return {
+      key: limited,
+      rule: "an admin token beside it, by --http-token-file or HEARSAY_HTTP_TOKEN",
+    };
+  }
   // A short key of the RPC could be guessed from the network.
   const hasToken = (httpToken ?? httpTokenFile) !== undefined || isToken(rpcAuth ?? "");
   if (!isLoopback(http.host) && !hasToken) return { key: "http", rule: LOOPBACK_RULE };
@@ -290,6 +315,7 @@ export function agentConfig(
   return {
     ...serf,
     path: own.path,
+    isEmpty: false,
     warnings: own.warnings ?? [],
     exposedSecrets: [serf, own].flatMap(({ exposedSecrets = [] }) => exposedSecrets),
     isExposed: serf.isExposed || own.isExposed,

@@ -33,7 +33,7 @@ export const TOKEN_OPTIONS = [
     flags: "--http-token <token>",
     variable: "HEARSAY_HTTP_TOKEN",
     description:
-      "token of the HTTP API, 16 to 256 characters; without one, the key of --rpc-auth counts; other users of this machine can see flags, so prefer the variable or a file",
+      "a token of the agent: its admin, application or read-only token, or else the key of its --rpc-auth; other users of this machine can see flags, so prefer the variable or a file",
     secret: true,
   },
   {

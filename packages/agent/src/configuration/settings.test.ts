@@ -32,6 +32,7 @@ describe("settings of an agent", () => {
       leaveOnInterrupt: true,
       leaveOnTerminate: true,
       yieldName: false,
+      hideSecrets: false,
       eventHandler: [],
       eventHandlerTimeout: 3600,
       readyMembers: 1,
@@ -90,6 +91,7 @@ describe("settings of an agent", () => {
       readyJson: true,
       database: "postgres://db/shop",
       durableMap: ["flags"],
+      hideSecrets: true,
     };
     expect(agentSettings(flags, {})).toEqual({
       ...flags,

@@ -155,6 +155,7 @@ export class DemoPage {
         method: "GET",
         path: "/demo",
         operation: "getDemo",
+        role: "read",
         summary: "the processes of the demo",
         answer: demoSchema,
         handle: () => this.#state(),
@@ -164,6 +165,7 @@ export class DemoPage {
           method: "POST",
           path: `/demo/nodes/{name}/${action}`,
           operation: action,
+          role: "admin",
           summary: `${action} a node`,
           answer: demoSchema,
           handle: ({ params }) => {
@@ -180,6 +182,7 @@ export class DemoPage {
           method: "POST",
           path: `/demo/${action}`,
           operation: action,
+          role: "admin",
           summary: `${action}, of the whole cluster`,
           answer: demoSchema,
           handle: () => {

@@ -80,6 +80,7 @@ function valuesRoute(node: HearsayNode): Route {
     method: "GET",
     path: "/v1/maps/{map}",
     operation: "getValues",
+    role: "read",
     summary: "the first entries of a map or set, or the value of a counter",
     answer: z.unknown(),
     handle: ({ params: { map: name } }) => {

@@ -55,6 +55,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
       method: "GET",
       path: "/metrics",
       operation: "getMetrics",
+      role: "read",
       summary: "metrics for Prometheus",
       type: METRICS_TYPE,
       errors: ["ERR_STATE"],
@@ -75,6 +76,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
       method: "GET",
       path: "/v1/events",
       operation: "followEvents",
+      role: "read",
       summary:
         "events with reasons: first the present members, or with Last-Event-ID the missed events",
       events: eventSchema,
@@ -102,8 +104,8 @@ function healthRoutes(
       method: "GET",
       path: "/health",
       operation: "getHealth",
+      role: "anyone",
       summary: "whether the node runs",
-      isOpen: true,
       answer: healthSchema,
       errors: ["ERR_STATE"],
       handle: () => {
@@ -115,8 +117,8 @@ function healthRoutes(
       method: "GET",
       path: "/ready",
       operation: "getReady",
+      role: "anyone",
       summary: "whether the node runs, does not leave, and has seen enough members",
-      isOpen: true,
       answer: readySchema,
       errors: ["ERR_STATE", "ERR_NOT_READY"],
       handle: () => {

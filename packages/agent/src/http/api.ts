@@ -157,7 +157,7 @@ export function dispatcherOf(
     try {
       const path = pathOf(request.url);
       const match = router.find(request.method, path);
-      guard.check(request, match?.route);
+      const role = guard.check(request, match);
       if (match === undefined) {
         throw new ApiError("ERR_NOT_FOUND", `no route ${request.method} ${path}`);
       }
@@ -169,7 +169,7 @@ export function dispatcherOf(
         body && "schema" in body ? body.schema : undefined,
       );
       if (body === undefined && hasBody(request)) ignored.push("body");
-      const answer = match.route.serve(request, match.params);
+      const answer = match.route.serve({ ...request, role }, match.params);
       return answer instanceof Promise ? answer.catch(refused).then(named) : named(answer);
     } catch (error) {
       return named(refused(error));
@@ -206,6 +206,7 @@ function openApiRoute(routes: readonly Route[]): Route {
     method: "GET",
     path: "/openapi.json",
     operation: "getOpenApi",
+    role: "read",
     summary: "this API as an OpenAPI 3.1 document",
     answer: z.record(z.string(), z.unknown()),
     handle: () =>

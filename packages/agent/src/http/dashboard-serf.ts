@@ -20,6 +20,9 @@ const MAX_SHOWN_EVENTS = 100;
 /** Characters of a payload that the dashboard shows. */
 const MAX_SHOWN_PAYLOAD = 200;
 
+/** The command line of a handler is configuration, and may contain a token or a password. */
+const HIDDEN_SCRIPT = "(needs the admin token)";
+
 /** Both lists begin with the newest. */
 const activitySchema = z.object({
   events: z.array(
@@ -77,14 +80,16 @@ export function serfActivityRoute(
     method: "GET",
     path: "/v1/dashboard/serf",
     operation: "getSerfActivity",
+    role: "read",
     summary: "the latest events, queries and runs of event handlers",
     answer: activitySchema,
-    handle: () => ({
+    handle: ({ request: { role } }) => ({
       events: events.toReversed(),
       handlers: handlers
         .recent()
         .map(({ script, event, failure = null, ms, time }) => {
-          return { at: new Date(time).toISOString(), script, event, failure, ms };
+          const shown = role === "admin" ? script : HIDDEN_SCRIPT;
+          return { at: new Date(time).toISOString(), script: shown, event, failure, ms };
         })
         .reverse(),
     }),

@@ -26,6 +26,7 @@ export type ApiErrorCode =
   | "ERR_BODY"
   | "ERR_BODY_TOO_LARGE"
   | "ERR_CONDITION"
+  | "ERR_FORBIDDEN"
   | "ERR_HEAD_TOO_LARGE"
   | "ERR_HOST"
   | "ERR_IN_USE"
@@ -72,6 +73,7 @@ const API_STATUS: Readonly<Record<ApiErrorCode, Status>> = {
   ERR_BODY: 400,
   ERR_BODY_TOO_LARGE: 413,
   ERR_CONDITION: 400,
+  ERR_FORBIDDEN: 403,
   ERR_HEAD_TOO_LARGE: 431,
   ERR_HOST: 403,
   ERR_IN_USE: 409,

@@ -117,6 +117,7 @@ export function examinationRoutes(node: ExaminedNode): readonly Route[] {
       method: "POST",
       path: "/v1/examination",
       operation: "examine",
+      role: "read",
       summary: "test the connections to all other members, and report problems",
       answer: reportSchema,
       errors: ["ERR_QUEUE_FULL", "ERR_STATE"],

@@ -8,10 +8,13 @@
  * @module
  */
 import { ApiError } from "./errors.ts";
+import type { Role } from "./roles.ts";
 import { jsonParts, textOf } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
 
 export interface ApiRequest {
+  /** The role of the client, once the guard has checked the request. */
+  readonly role?: Role;
   readonly method: string;
   /** As on the request line: a path with its query, or a whole URL. */
   readonly url: string;

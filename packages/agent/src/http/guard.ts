@@ -2,7 +2,7 @@
  * Access to the API.
  *
  *     on loopback, no token     programs of this machine; pages in its browsers are kept out
- *     with a token              clients that send it: Authorization: Bearer …
+ *     with a token              clients that send it (Authorization: Bearer …), within its role
  *
  * A browser runs pages of other sites on this machine, and each can send requests to a loopback
  * address, by an image or a form. The browser reports that in `Sec-Fetch-Site`, and mostly in
@@ -18,13 +18,15 @@ import { isLoopback } from "../configuration/host-port.ts";
 import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
 import { RateLimiter } from "./rate-limiter.ts";
-import type { Route } from "./route.ts";
+import { checkRole } from "./roles.ts";
+import type { Role, TokenRole } from "./roles.ts";
+import type { Match } from "./router.ts";
 
 export interface Access {
-  /**
-   * The token that a request must have; without one, every process that reaches the API may use it.
-   */
+  /** The admin token. Without any token, every process that reaches the API may use all of it. */
   readonly token?: string | undefined;
+  readonly appToken?: string | undefined;
+  readonly readToken?: string | undefined;
   /** Names under which the API may be called, beside those of loopback. */
   readonly hosts?: readonly string[];
   /**
@@ -40,8 +42,13 @@ export interface Access {
   readonly requestsPerSecond?: number;
 }
 
+interface Token {
+  readonly role: TokenRole;
+  readonly digest: Buffer;
+}
+
 export class Guard {
-  readonly #token: Buffer | undefined;
+  readonly #tokens: readonly Token[];
   readonly #hosts: ReadonlySet<string>;
   readonly #isPublic: boolean;
   readonly #openMetrics: boolean;
@@ -49,8 +56,15 @@ export class Guard {
   readonly #rate: RateLimiter;
 
   constructor(access: Access = {}) {
-    const { token, hosts = [], isPublic = false, openMetrics = false, requestsPerSecond } = access;
-    this.#token = token === undefined ? undefined : digest(token);
+    const { hosts = [], isPublic = false, openMetrics = false, requestsPerSecond } = access;
+    const tokens = [
+      ["read", access.readToken],
+      ["app", access.appToken],
+      ["admin", access.token],
+    ] as const;
+    this.#tokens = tokens.flatMap(([role, token]) =>
+      token === undefined ? [] : [{ role, digest: digest(token) }],
+    );
     this.#hosts = new Set(hosts.map((host) => host.toLowerCase()));
     this.#isPublic = isPublic;
     this.#isGuarded = access.isGuarded === true;
@@ -59,19 +73,27 @@ export class Guard {
   }
 
   /**
-   * @param route a request without a route is checked too
-   * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_ORIGIN`
+   * @param match a request without a route is checked too
+   * @returns the role of the client
+   * @throws ApiError `ERR_HOST`, `ERR_TOO_MANY_REQUESTS`, `ERR_TOKEN`, `ERR_FORBIDDEN`, `ERR_ORIGIN`
    */
-  check(request: ApiRequest, route: Pick<Route, "isOpen" | "path"> | undefined): void {
-    if (this.#token === undefined && !this.#isGuarded) this.#checkHost(request);
-    if (route?.isOpen === true) return;
+  check(request: ApiRequest, match: Match | undefined): Role {
+    if (this.#tokens.length === 0 && !this.#isGuarded) this.#checkHost(request);
+    const needed = match?.route.role ?? "read";
+    if (needed === "anyone") return "anyone";
     if (!this.#rate.take(performance.now())) {
       const message = `more than ${this.#rate.perSecond} requests a second; try again in a second`;
       throw new ApiError("ERR_TOO_MANY_REQUESTS", message);
     }
-    if (this.#isGuarded || (this.#openMetrics && route?.path === "/metrics")) return;
-    if (this.#token === undefined) checkSite(request, `http://${hostOf(request)}`);
-    else checkToken(request, this.#token);
+    if (this.#isGuarded) return "admin";
+    if (this.#openMetrics && match?.route.path === "/metrics") return "anyone";
+    if (this.#tokens.length === 0) {
+      checkSite(request, `http://${hostOf(request)}`);
+      return "admin";
+    }
+    const role = roleOf(request, this.#tokens);
+    if (match !== undefined) checkRole(role, needed, match.route, match.params);
+    return role;
   }
 
   #checkHost(request: ApiRequest): void {
@@ -94,10 +116,12 @@ export class Guard {
   }
 }
 
-function checkToken(request: ApiRequest, expected: Buffer): void {
+function roleOf(request: ApiRequest, tokens: readonly Token[]): TokenRole {
   const [, token = ""] = /^bearer +(\S+)$/iu.exec(request.header("authorization") ?? "") ?? [];
+  const given = digest(token);
   // Digests have equal lengths, and their comparison does not leak where two tokens differ.
-  if (timingSafeEqual(digest(token), expected)) return;
+  const known = tokens.find((one) => timingSafeEqual(given, one.digest));
+  if (known !== undefined) return known.role;
   throw new ApiError("ERR_TOKEN", "Authorization: expected Bearer and the token of this agent");
 }
 

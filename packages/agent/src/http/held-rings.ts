@@ -5,10 +5,9 @@
 import type { HearsayNode, Ring, RingOptions, RingPolicy } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
+import { isReservedName } from "./roles.ts";
 
 export type RingNode = Pick<HearsayNode, "name" | "rings" | "openRings">;
-
-export const LOCKS_RING = "hearsay.locks";
 
 const policy = z
   .string()
@@ -51,7 +50,7 @@ export function policyOf(text: string): RingPolicy {
 
 /** The library's own requests and rings change maps and jobs. @throws ApiError `ERR_QUERY` */
 export function checkPublicName(name: string): void {
-  if (!name.startsWith("hearsay.") || name === LOCKS_RING) return;
+  if (!isReservedName(name)) return;
   const got = JSON.stringify(name);
   throw new ApiError("ERR_QUERY", `expected a name that does not begin with hearsay., got ${got}`);
 }

@@ -38,6 +38,7 @@ export function historyRoutes(history: DayHistory): readonly Route[] {
       method: "GET",
       path: "/v1/history",
       operation: "getHistory",
+      role: "read",
       summary: "how many members there were in the last 24 hours, and the latest events",
       answer: historySchema,
       handle: () => {

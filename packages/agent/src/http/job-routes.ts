@@ -19,9 +19,10 @@ import { ClientLeases, leaseEventSchema } from "./client-leases.ts";
 import type { LeaseEventJson } from "./client-leases.ts";
 import { ApiError } from "./errors.ts";
 import { openFeed } from "./feed.ts";
-import { LOCKS_RING, RING_QUERY } from "./held-rings.ts";
+import { RING_QUERY } from "./held-rings.ts";
 import type { HeldRings } from "./held-rings.ts";
 import { haltJson, haltSchema } from "./ring-routes.ts";
+import { LOCKS_RING } from "./roles.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
@@ -65,6 +66,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       method: "GET",
       path: "/v1/jobs",
       operation: "listJobs",
+      role: "read",
       summary: "the jobs that this agent takes part in, and their runners",
       answer: z.object({ jobs: z.array(jobSchema) }),
       handle: () => ({
@@ -79,6 +81,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       method: "POST",
       path: "/v1/jobs/{name}",
       operation: "holdJob",
+      role: "app",
       summary: "take part in a job while connected; one client in the cluster is granted it",
       query: HOLDING_QUERY,
       events: leaseEventSchema,
@@ -97,6 +100,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       method: "POST",
       path: "/v1/leases/{lease}",
       operation: "renewLease",
+      role: "app",
       summary: "how long no other client gets this job or lock, counted from before the request",
       answer: z.object({ validMs: z.number() }),
       errors: ["ERR_LEASE_OVER"],
@@ -106,6 +110,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       method: "DELETE",
       path: "/v1/leases/{lease}",
       operation: "releaseLease",
+      role: "app",
       summary: "give a job or lock back at once, because its work has ended",
       answer: z.object({ wasHeld: z.boolean() }),
       handle: ({ params: { lease } }) => ({ wasHeld: leases.release(lease) }),
@@ -123,6 +128,7 @@ function lockRoute(
     method: "POST",
     path: "/v1/locks/{name}",
     operation: "holdLock",
+    role: "app",
     summary: "wait for a lock, and hold it while connected",
     query: {
       ...HOLDING_QUERY,
@@ -167,6 +173,7 @@ function onceRoute(rings: HeldRings): Route {
     method: "POST",
     path: "/v1/rings/{ring}/once/{key}",
     operation: "claimOnce",
+    role: "app",
     summary: "claim a key; one of all requests with this key, at any agent, is the first",
     query: {
       policy: RING_QUERY.policy,

@@ -29,6 +29,7 @@ export function viewRoutes(node: ViewNode): readonly Route[] {
       method: "POST",
       path: "/v1/members/{name}/view",
       operation: "askView",
+      role: "read",
       summary: "ask another member for its list of members",
       answer: viewSchema,
       errors: ["ERR_NOT_FOUND", "ERR_JOIN", "ERR_QUEUE_FULL"],

@@ -8,6 +8,8 @@ import { eventSchema } from "./event-json.ts";
 import { explanationSchema } from "./explain-json.ts";
 import { keysSchema } from "./key-routes.ts";
 import { memberSchema, reasonSchema } from "./member-json.ts";
+import { rolesFrom, TOKENS } from "./roles.ts";
+import type { TokenRole } from "./roles.ts";
 import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
 import { topicMessageSchema } from "./topic-routes.ts";
 import { nextTurn } from "../turns.ts";
@@ -36,10 +38,18 @@ const COMMON_ERRORS: readonly RouteErrorCode[] = ["ERR_CONDITION", "ERR_HOST", "
 
 /** Routes that need a token have these responses, too. */
 const GUARD_ERRORS: readonly RouteErrorCode[] = [
+  "ERR_FORBIDDEN",
   "ERR_ORIGIN",
   "ERR_TOKEN",
   "ERR_TOO_MANY_REQUESTS",
 ];
+
+/** Generated clients of 0.3 know the admin token as `token`. */
+const SCHEMES: Readonly<Record<TokenRole, string>> = {
+  read: "readToken",
+  app: "appToken",
+  admin: "token",
+};
 
 const DESCRIPTION =
   "A member of a gossip cluster: members and their states, tags, keys, topics, and events. " +
@@ -64,10 +74,13 @@ export async function openApiDocument(routes: readonly Route[]): Promise<Json> {
     paths,
     components: {
       schemas,
-      securitySchemes: { token: { type: "http", scheme: "bearer" } },
+      securitySchemes: Object.fromEntries(
+        rolesFrom("read").map((role) => {
+          const description = `the agent's ${TOKENS[role].name} (${TOKENS[role].flag})`;
+          return [SCHEMES[role], { type: "http", scheme: "bearer", description }];
+        }),
+      ),
     },
-    // An agent on loopback may have no token.
-    security: [{}, { token: [] }],
   };
 }
 
@@ -79,11 +92,11 @@ function operationOf(route: Route): Json {
     body,
     answer,
     errors = [],
-    isOpen = false,
+    role,
     isConditional = false,
     query = {},
   } = route;
-  const guards = isOpen ? [] : GUARD_ERRORS;
+  const guards = role === "anyone" ? [] : GUARD_ERRORS;
   const queryErrors: RouteErrorCode[] = Object.keys(query).length > 0 ? ["ERR_QUERY"] : [];
   const inPath = params.map((name) => {
     return { name, in: "path", required: true, schema: { type: "string" } };
@@ -98,7 +111,9 @@ function operationOf(route: Route): Json {
   return {
     operationId: operation,
     summary,
-    ...(isOpen && { security: [] }),
+    // An agent on loopback may have no token.
+    security:
+      role === "anyone" ? [] : [{}, ...rolesFrom(role).map((one) => ({ [SCHEMES[one]]: [] }))],
     ...(parameters.length > 0 && { parameters }),
     ...(body !== undefined && { requestBody: { required: true, content: bodyContent(body) } }),
     responses: {

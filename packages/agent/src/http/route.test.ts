@@ -9,6 +9,7 @@ const route = readingRoute({
   method: "GET",
   path: "/v1/things/{name}",
   operation: "getThing",
+  role: "read",
   summary: "a thing",
   query: { count: z.coerce.number("a number").default(1), word: z.string().optional() },
   answer: z.object({ name: z.string(), count: z.number(), word: z.string().optional() }),

@@ -18,6 +18,7 @@ import type { Answer, ApiRequest } from "./exchange.ts";
 import type { Listed } from "./json-pieces.ts";
 import { bodyText, parseBody } from "./json-value.ts";
 import { ignoredInBody, withIgnoredHeader, queryOf } from "./parameters.ts";
+import type { Role } from "./roles.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
 /**
@@ -54,10 +55,10 @@ interface RouteHead<P extends string> {
   readonly path: P;
   /** Its name in programs that are made from the OpenAPI document. */
   readonly operation: string;
+  /** The weakest role that may use the route. A route for `anyone` needs no token and has no rate limit. */
+  readonly role: Role;
   readonly summary: string;
   readonly errors?: readonly RouteErrorCode[];
-  /** Whether it needs no token and has no limit on requests. */
-  readonly isOpen?: boolean;
   /** Whether `If-Match` and `If-None-Match` work. If it is a GET, they are compared with the `etag` of its answer. */
   readonly isConditional?: boolean;
   /** The query parameters. Each is a text, or absent. */

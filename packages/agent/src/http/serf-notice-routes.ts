@@ -54,6 +54,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
       method: "GET",
       path: "/v1/serf/events",
       operation: "followSerfEvents",
+      role: "read",
       summary: "new events and queries of Serf",
       query: {
         type: z.enum(["event", "query"], "event or query").optional(),
@@ -82,6 +83,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
       method: "POST",
       path: "/v1/serf/answers/{id}",
       operation: "answerSerfQuery",
+      role: "app",
       summary: "answer a query of Serf; an agent answers each query once",
       bytes: "payload of the answer",
       maxBytes: 16 * 1024,

@@ -2,6 +2,7 @@
  * The secret of an API on a network with untrusted users.
  * @module
  */
+import { parsePasted } from "../files/pasted-text.ts";
 import { exposure, readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 
@@ -30,30 +31,48 @@ export function bearerOf(key: string): string {
   });
 }
 
-/** The token that an agent is given. @throws UsageError */
-export function readOwnToken(settings: TokenSettings): TokenSource {
-  const source = givenToken(settings);
-  if (source.token === undefined || isToken(source.token)) return source;
-  throw new UsageError(`--http-token-file: expected ${TOKEN_RULE}, in ${settings.httpTokenFile}`);
+/**
+ * One of the tokens that an agent is given.
+ * @param flag the option with the token itself; the option with its file ends in `-file`
+ * @throws UsageError
+ */
+export function readOwnToken(
+  flag: string,
+  text: string | undefined,
+  file: string | undefined,
+): TokenSource {
+  return givenToken(flag, text, file, TOKEN_RULE, isToken);
 }
 
 /** What a client sends: a token, or the key of Serf's RPC, which has no rule. @throws UsageError */
-export function readToken(settings: TokenSettings): TokenSource {
-  const { token, warnings } = givenToken(settings);
-  if (token === undefined || !/^$|\n/u.test(token)) {
-    return { token: token && bearerOf(token), warnings };
-  }
+export function readToken({ httpToken, httpTokenFile }: TokenSettings): TokenSource {
   const rule = "one line with a token";
-  throw new UsageError(`--http-token-file: expected ${rule}, in ${settings.httpTokenFile}`);
+  const { token, warnings } = givenToken(
+    "--http-token",
+    httpToken,
+    httpTokenFile,
+    rule,
+    (text) => !text.includes("\n"),
+  );
+  return { token: token && bearerOf(token), warnings };
 }
 
-function givenToken({ httpToken, httpTokenFile }: TokenSettings): TokenSource {
-  if (httpTokenFile === undefined) return { token: httpToken, warnings: [] };
-  if (httpToken !== undefined) {
-    throw new UsageError("--http-token-file: expected no --http-token beside it, got both");
-  }
-  const content = readSmallFile("--http-token-file", httpTokenFile);
-  if (content === undefined)
-    throw new UsageError(`--http-token-file: there is no ${httpTokenFile}`);
-  return { token: content.text.trim(), warnings: exposure(httpTokenFile, "the token", content) };
+function givenToken(
+  flag: string,
+  text: string | undefined,
+  file: string | undefined,
+  rule: string,
+  isValid: (token: string) => boolean,
+): TokenSource {
+  if (file === undefined) return { token: text, warnings: [] };
+  const option = `${flag}-file`;
+  if (text !== undefined)
+    throw new UsageError(`${option}: expected no ${flag} beside it, got both`);
+  const content = readSmallFile(option, file);
+  if (content === undefined) throw new UsageError(`${option}: there is no ${file}`);
+  const token = parsePasted(file, content.text, (all) => {
+    if (isValid(all.trim())) return all.trim();
+    throw new UsageError(`${option}: expected ${rule}, in ${file}`);
+  });
+  return { token, warnings: exposure(file, "the token", content) };
 }

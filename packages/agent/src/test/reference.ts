@@ -103,9 +103,9 @@ async function routeSections(): Promise<string[]> {
   const codes = new Set(JSON.stringify(await openApiDocument(routes)).match(/ERR_[A-Z_]+/gu));
   return [
     table(
-      ["Route", "Does", "Errors"],
-      routes.map(({ method, path, summary, errors = [] }) => {
-        return [code(`${method} ${path}`), summary, errors.map(code).join(" ")];
+      ["Route", "Role", "Does", "Errors"],
+      routes.map(({ method, path, role, summary, errors = [] }) => {
+        return [code(`${method} ${path}`), role, summary, errors.map(code).join(" ")];
       }),
     ),
     'An error has the JSON `{"error": {"code", "message"}}`. These codes have these statuses:',

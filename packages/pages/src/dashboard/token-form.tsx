@@ -19,7 +19,7 @@ export function TokenForm({ onToken }: { onToken(): void }) {
       >
         <h1>This agent has a token.</h1>
         <label for="token">
-          Token, as given to the agent by <code>--http-token</code> or its file
+          Token: the read-only one (<code>--http-read-token</code>) is enough
         </label>
         <input
           id="token"
