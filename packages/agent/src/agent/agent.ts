@@ -22,6 +22,7 @@ import { readinessOf } from "../http/node-readiness.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 import { AgentKeys } from "../http/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
+import { childEnvironment } from "../configuration/child-environment.ts";
 import { ClusterEvents } from "../serf/cluster-events.ts";
 import { EventHandlers, parseEventHandler } from "../serf/event-handlers.ts";
 import { askFiltered } from "../serf/filtered-query.ts";
@@ -136,7 +137,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   if (settings.mapPolicy !== undefined) node.ring("hearsay.maps", { policy: settings.mapPolicy });
   const events = new ClusterEvents();
   const handlerMs = 1000 * settings.eventHandlerTimeout;
-  const eventHandlers = new EventHandlers(node, events, logger, handlerMs);
+  const handlerEnv = childEnvironment(env, settings);
+  const eventHandlers = new EventHandlers(node, events, logger, handlerMs, handlerEnv);
   eventHandlers.use(handlers);
   let nameLost: string | undefined;
   if (settings.yieldName) {
