@@ -3,6 +3,7 @@
  * @module
  */
 import { Command, CommanderError, Option } from "commander";
+import { formsOf, givenSecrets, redact, redactRefusedInput } from "./redaction.ts";
 import { EXIT, hasColour, isReported } from "./terminal.ts";
 import type { Terminal } from "./terminal.ts";
 import { MIN_COLUMNS, wrapLines } from "./wrapping.ts";
@@ -22,6 +23,8 @@ export class ValuedOption extends Option {
 /** Where the output is no terminal. The traditional width. */
 const USUAL_COLUMNS = 80;
 
+const UNKNOWN = /^(unknown (?:command|option)) '(.*)'/su;
+
 /** Sets the exit status of a command that has done its work. */
 export type End = (status: number) => void;
 
@@ -37,7 +40,13 @@ export async function runProgram(
   declare: (program: Command, end: End) => void,
 ): Promise<number> {
   let status: number = EXIT.ok;
-  const program = createProgram(terminal);
+  const report = (message: string, exitStatus: number): void => {
+    const shown = redact(message, formsOf(givenSecrets(args, terminal.env)));
+    terminal.stderr.write(
+      `hearsay: ${exitStatus === EXIT.usage ? redactRefusedInput(shown) : shown}\n`,
+    );
+  };
+  const program = createProgram(terminal, (message) => report(message, EXIT.usage));
   declare(program, (code) => void (status = code));
   if (args.length === 0) {
     program.outputHelp({ error: true });
@@ -48,13 +57,13 @@ export async function runProgram(
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     if (!isReported(error)) throw error;
-    terminal.stderr.write(`hearsay: ${error.message}\n`);
+    report(error.message, error.exitStatus);
     return error.exitStatus;
   }
   return status;
 }
 
-function createProgram(terminal: Terminal): Command {
+function createProgram(terminal: Terminal, report: (message: string) => void): Command {
   const width = terminal.stdout.columns ?? USUAL_COLUMNS;
   return new Command("hearsay")
     .exitOverride()
@@ -66,7 +75,7 @@ function createProgram(terminal: Terminal): Command {
       // Commander wraps descriptions and options, and no texts that are added to them.
       writeOut: (text) => void terminal.stdout.write(wrapLines(text, width)),
       writeErr: (text) => void terminal.stderr.write(wrapLines(text, width)),
-      outputError: (text) => void terminal.stderr.write(`hearsay: ${oneLine(text)}\n`),
+      outputError: (text) => report(oneLine(text)),
       getOutHasColors: () => hasColour(terminal.env, terminal.stdout),
     });
 }
@@ -76,8 +85,17 @@ function oneLine(text: string): string {
   const line = text
     .replace(/^error: /u, "")
     .trim()
-    .replaceAll(/\s*\n\s*/gu, " ");
+    .replaceAll(/\s*\n\s*/gu, " ")
+    .replace(UNKNOWN, (_, what: string, word: string) => `${what} '${nameIn(word)}'`);
   if (/^unknown (?:command|option) '[^']*'$/u.test(line)) return `${line}; --help has them all`;
   if (line.startsWith("too many arguments")) return `${line} Put text with spaces in quotes.`;
   return line;
+}
+
+/** The name in an unknown `--name=value`. The value, or a word that is too long for a name, may be a secret. */
+function nameIn(word: string): string {
+  const [name = ""] = word.split(/[=:\s]/u);
+  const isName = /^[-–—]{0,3}[\p{L}\d_.?-]{0,15}$|^--?[a-z-]{1,26}$|^HEARSAY_[A-Z_]+$/u.test(name);
+  const isProse = /^\p{L}+\s/u.test(word);
+  return isName && !isProse ? name : "[hidden]";
 }
