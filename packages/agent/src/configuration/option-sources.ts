@@ -8,6 +8,7 @@
  * All come as text or lists of text, as flags are; an empty variable counts as not set.
  * @module
  */
+import { misplacedSecret } from "./misplaced-secrets.ts";
 import type { OptionSpec } from "./options.ts";
 import { BrokenRule } from "./rules.ts";
 import type { Field } from "./rules.ts";
@@ -53,6 +54,7 @@ export function parseOptions<F extends Readonly<Record<string, Field<unknown>>>>
     const option = options.find((spec) => spec.key === key);
     if (option === undefined) throw new Error(`BUG: no option is called ${key}`);
     const value = givenValue(option, sources);
+    refuseMisplacedSecret(option, options, sources);
     try {
       settings[key] = field(typeof value === "boolean" ? String(value) : value);
     } catch (error) {
@@ -61,6 +63,26 @@ export function parseOptions<F extends Readonly<Record<string, Field<unknown>>>>
     }
   }
   return settings as Settings<F>;
+}
+
+/** @throws UsageError */
+function refuseMisplacedSecret(
+  option: OptionSpec,
+  options: readonly OptionSpec[],
+  sources: OptionSources,
+): void {
+  // A script may set variables for the commands that it runs.
+  if (option.secret === true || option.key === "eventHandler") return;
+  for (const text of [givenValue(option, sources) ?? []].flat()) {
+    const name = misplacedSecret(String(text), options);
+    if (name === undefined) continue;
+    const isTag = option.isRecord === true;
+    const problem = isTag
+      ? `${name} would be published as a tag, and would not count as an option`
+      : `the value contains the option ${name}, which has no effect there`;
+    const remedy = `Check the indentation, the quotes, and that each flag has a value${isTag ? "; if you mean a tag, rename it" : ""}`;
+    throw new UsageError(`${nameAsGiven(option, sources)}: ${problem}. ${remedy}`);
+  }
 }
 
 /** An invalid option, with the name by which it was given. */
