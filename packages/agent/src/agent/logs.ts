@@ -11,6 +11,7 @@ import { hasColour } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { parseLogLine } from "../serf/log-line.ts";
 import type { LogLine } from "../serf/log-line.ts";
+import type { KnownSecrets } from "./known-secrets.ts";
 
 /** From which level on lines go to stderr. Clients of `serf monitor` can follow all. */
 export interface ShownLevel {
@@ -27,10 +28,12 @@ export function createLogger(
   { stderr, env }: Terminal,
   logs?: LogRing,
   opening?: string,
+  secrets?: KnownSecrets,
 ): Logger {
   const paint = hasColour(env, stderr);
   const destination: DestinationStream = {
-    write: (json) => {
+    write: (raw) => {
+      const json = secrets === undefined ? raw : redactedLine(raw, secrets);
       const line = parseLogLine(json);
       logs?.push(line);
       if (line.level < (pino.levels.values[shown.level] ?? Infinity)) return;
@@ -47,6 +50,15 @@ export function createLogger(
     log.apply(this, words);
   }
   return pino({ ...options, hooks: { logMethod } }, destination);
+}
+
+/** Redacts each string on its own, so that the line stays valid JSON. */
+function redactedLine(json: string, { redact }: KnownSecrets): string {
+  if (redact(json) === json) return json;
+  const fields: unknown = JSON.parse(json, (_, value: unknown) => {
+    return typeof value === "string" ? redact(value) : value;
+  });
+  return `${JSON.stringify(fields)}\n`;
 }
 
 /** An error with a code says what to do. Only one of another kind needs the place in the code. */

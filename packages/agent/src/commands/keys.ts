@@ -19,7 +19,10 @@ To rotate, do each step on every agent before the next:
   hearsay keygen > new.key
   hearsay keys install < new.key
   hearsay keys use < new.key
-  hearsay keys remove FINGERPRINT-OF-THE-OLD`;
+  hearsay keys remove FINGERPRINT-OF-THE-OLD
+
+An agent with a secret refuses these steps. Change its secret instead: deploy HEARSAY_SECRET=new,old everywhere, then
+HEARSAY_SECRET=new.`;
 
 /** Characters that a command reads as a key. The longest key has 44. */
 const MAX_KEY_LINE_CHARS = 256;

@@ -15,17 +15,23 @@ import { setUntried, writeKeyring } from "../secrets/keyring-file.ts";
 /** What the agent needs of a node's keys. */
 export type NodeKeyring = Pick<NodeKeys, "install" | "list" | "remove" | "use">;
 
+const KEYS_OF_SECRET =
+  'the keys come from the secret, so a restart would undo this change. Change the secret instead (HEARSAY_SECRET or --secret-file): deploy "new,old" everywhere, then "new"';
+
 export class AgentKeys {
   readonly #node: NodeKeyring;
   readonly #file: string | undefined;
+  readonly #hasSecret: boolean;
   /** By fingerprint. */
   readonly #texts: Map<string, string>;
 
   /**
    * @param keys those that the node has
    * @param file where to write changes; they are lost at the next start without one
+   * @param hasSecret whether the node derives its keys from a secret
    */
-  constructor(node: NodeKeyring, keys: readonly string[] = [], file?: string) {
+  constructor(node: NodeKeyring, keys: readonly string[] = [], file?: string, hasSecret = false) {
+    this.#hasSecret = hasSecret;
     this.#node = node;
     this.#file = file;
     this.#texts = new Map(keys.map((key) => [fingerprintOf(key), key]));
@@ -59,6 +65,7 @@ export class AgentKeys {
   /** @throws HearsayError `ERR_KEY`, ApiError `ERR_NOT_FOUND` or `ERR_KEYRING_FILE` */
   use(fingerprint: string): void {
     const before = this.#node.list().find(({ primary }) => primary);
+    if (this.#hasSecret && before?.fingerprint === fingerprint) return;
     this.#node.use(this.#text(fingerprint));
     this.#keep(() => this.#node.use(this.#text(before?.fingerprint ?? fingerprint)));
   }
@@ -77,6 +84,7 @@ export class AgentKeys {
   #text(fingerprint: string): string {
     const text = this.#texts.get(fingerprint);
     if (text !== undefined) return text;
+    if (this.#hasSecret) throw new HearsayError("ERR_KEY", KEYS_OF_SECRET, { option: "secret" });
     if (this.#node.list().length === 0) {
       throw new HearsayError("ERR_KEY", "no keyring to modify: the agent runs without --encrypt");
     }
