@@ -71,7 +71,7 @@ export function redactRefusedInput(message: string): string {
 
 /** Hex, or base64 in either alphabet. Paths and names switch between cases and digits less often. */
 function looksRandom(word: string): boolean {
-  if (/^[\da-f]{24,}$/iu.test(word)) return /[a-f]/iu.test(word);
+  if (/[\da-f]{24}/iu.test(word) && /[a-f]/iu.test(word)) return true;
   if (/[+/]/u.test(word) && /[_-]/u.test(word)) return false;
   const runs = word.match(/[A-Z]+|[a-z]+|\d+/gu) ?? [];
   const capitals = word.match(/[A-Z]/gu) ?? [];
