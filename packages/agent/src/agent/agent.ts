@@ -35,6 +35,7 @@ import { readCredentials } from "./credentials.ts";
 import type { Credentials } from "./credentials.ts";
 import { openDatabase, openDurableMaps } from "./database.ts";
 import type { AgentDatabase } from "./database.ts";
+import { KnownSecrets } from "./known-secrets.ts";
 import { nodeOptions } from "./node-options.ts";
 import { EventLog } from "./event-log.ts";
 import { createLogger } from "./logs.ts";
@@ -105,9 +106,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const credentials = readCredentials(settings, file, env);
   const { keys, encryption, warnings } = credentials;
   const opening = `traffic between members is ${encryption}`;
-  const logger = createLogger(settings.name, shown, terminal, logs, opening);
-  const placed = await withAddresses(settings);
+  const secrets = new KnownSecrets(settings, credentials);
+  const logger = createLogger(settings.name, shown, terminal, logs, opening, secrets);
   const takeover = new Takeover(settings, logger);
+  secrets.checkPublicOptions(takeover.tags);
+  const placed = await withAddresses(settings);
   const recordingFile = openRecording(settings, logger);
   let node: HearsayNode;
   let postgres: AgentDatabase | undefined;
@@ -131,7 +134,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const memberLog = new MemberLog(logger);
   memberLog.follow(node);
   takeover.follow(node);
-  const tagged = takeover.tagged(node);
+  const tagged = secrets.guardTags(takeover.tagged(node));
   defineAggregates(node);
   // Maps without a policy of their own follow this ring.
   if (settings.mapPolicy !== undefined) node.ring("hearsay.maps", { policy: settings.mapPolicy });
@@ -147,7 +150,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
       signals.end("nameLost");
     });
   }
-  const agentKeys = new AgentKeys(node.keys, keys, settings.keyring);
+  const hasSecret = typeof credentials.secret === "string";
+  const agentKeys = new AgentKeys(node.keys, keys, settings.keyring, hasSecret);
   const eventLog = new EventLog(logger);
   const hasSerf = areSerfs(settings.applicationVersions);
   if (hasSerf) {
@@ -170,7 +174,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     routes: [
       ...pageRoutes(),
       ...mapBrowserRoutes(node),
-      serfActivityRoute(hasSerf ? node.serf : undefined, eventHandlers),
+      serfActivityRoute(hasSerf ? node.serf : undefined, secrets.redactRuns(eventHandlers)),
     ],
   });
   const isSerfs = file?.node !== undefined;

@@ -26,6 +26,7 @@ import { previewKeys } from "../secrets/key-source.ts";
 import { parseEventHandler } from "../serf/event-handlers.ts";
 import { readCredentials } from "./credentials.ts";
 import { openDatabase, openDurableMaps } from "./database.ts";
+import { KnownSecrets } from "./known-secrets.ts";
 import { nodeOptions } from "./node-options.ts";
 import { checkPorts, plannedPorts, portRemarks } from "./planned-ports.ts";
 import type { PlannedPort } from "./planned-ports.ts";
@@ -48,15 +49,20 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
   for (const handler of settings.eventHandler) parseEventHandler(handler);
   const credentials = readCredentials(settings, file, env, previewKeys);
   const warnings = [...credentials.warnings, ...(file?.warnings ?? [])];
-  const note = (_facts: object, message: string): void => void warnings.push(message);
+  const note = (facts: object, message: string): void => {
+    warnings.push("code" in facts ? `${message} (${String(facts.code)})` : message);
+  };
   const { tags } = new Takeover(settings, { debug: note, info: note, warn: note, error: note });
+  const secrets = new KnownSecrets(settings, credentials);
+  secrets.checkPublicOptions(tags);
   const placed = await withAddresses(settings, (name) => {
     return Promise.resolve([name === "localhost" ? "127.0.0.1" : ANY_ADDRESS]);
   });
   try {
     // A node checks all its options when it is made, and opens nothing until it starts.
     const { database } = (await openDatabase(credentials, settings, { debug: note })) ?? {};
-    const node = createNode({ ...nodeOptions(placed, credentials, file, tags), database });
+    const logger = { debug() {}, info() {}, warn: note, error: note };
+    const node = createNode({ ...nodeOptions(placed, credentials, file, tags), database, logger });
     try {
       openDurableMaps(node, settings);
     } finally {
@@ -77,7 +83,7 @@ export async function checkAgent(flags: Flags, { env, stdout }: Terminal): Promi
     ...section("Differences from serf agent", differences),
     `The agent ${settings.name} would start, if its ports are free and its host names resolve.`,
   ];
-  stdout.write(`${lines.map((line) => printable(line)).join("\n")}\n`);
+  stdout.write(`${lines.map((line) => printable(secrets.redact(line))).join("\n")}\n`);
   return EXIT.ok;
 }
 
