@@ -67,7 +67,7 @@ async function compare(args) {
       const { rows } = await pool.query("SELECT pid FROM pg_stat_activity");
       return [...rows, ...pids].map(({ pid }) => pid);
     });
-    await measureLoad(node, connection, rounds);
+    await measureLoad(node, pool, connection, rounds);
   } finally {
     for (const other of others) other.end("SIGKILL");
     await node?.stop();
@@ -207,7 +207,7 @@ function columns(samples, fields) {
 }
 
 /** No other instance has the map open, so each new process loads it from the database. */
-async function measureLoad(node, connection, rounds) {
+async function measureLoad(node, pool, connection, rounds) {
   const map = node.map("large", { durable: true });
   await map.ready();
   for (let first = 0; first < LOADED_KEYS; first += KEYS.length) {
@@ -215,6 +215,8 @@ async function measureLoad(node, connection, rounds) {
     await Promise.all(KEYS.map(write));
   }
   await map.close();
+  // Otherwise the server does this in the background, and the cores are not idle.
+  for (const text of ["VACUUM ANALYZE", "CHECKPOINT"]) await pool.query(text);
   const samples = [];
   for (let round = 0; round < rounds; round++) {
     const loader = new Child(import.meta.filename);

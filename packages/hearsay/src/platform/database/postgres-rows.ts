@@ -162,11 +162,16 @@ function ownBytes(base64: string): Uint8Array {
   return new Uint8Array(Buffer.from(base64, "base64"));
 }
 
+/** V8 keeps a part of a string as a view, so each key would retain its whole page. */
+function detached(part: string): string {
+  return ` ${part}`.slice(1);
+}
+
 function decodeRow(record: string, bytesOf: (base64: string) => Uint8Array): DatabaseRow {
   const [map = "", key = "", stamp, writer = "", expiry, value = ""] = record.split(FIELD);
   return {
     map: unescapeText(map),
-    key: unescapeText(key),
+    key: detached(unescapeText(key)),
     stamp: Number(stamp),
     writer: unescapeText(writer),
     value: value === "" ? undefined : bytesOf(value.slice(1)),
