@@ -35,7 +35,13 @@ async function holdWithSteps(ready: Ready, steps = STEPS, count = 3) {
   await command.shows(new RegExp(`(?:step \\d+\\n){${count}}`, "u"));
   const [guard = 0, main = 0, ...pids] = command.stdout.match(/\d+/gu)!.map(Number);
   const next = () => lock(ready, "--", "sh", "-c", `${FILE_LOCK}; echo next`, file);
-  return { command, guard, main, next, running: () => pids.filter(isRunning) };
+  const running = () => pids.filter(isRunning);
+  onTestFinished(() => running().forEach((pid) => process.kill(pid, "SIGKILL")));
+  // `command.ended` also waits for the steps, which share the command's output.
+  const exited = new Promise((resolve) =>
+    command.child.on("exit", (status) => resolve({ status })),
+  );
+  return { command, guard, main, next, running, exited };
 }
 
 type Held = Awaited<ReturnType<typeof holdWithSteps>>;
@@ -64,7 +70,7 @@ describe.skipIf(["flock", "setsid", "timeout"].some((name) => lacksProgram(name)
       expect(await next.ended, next.stderr).toMatchObject({ status: 0 });
       expect(next.stdout).toBe("next\n");
       expect(held.running()).toEqual([]);
-      expect(await held.command.ended).toMatchObject({ status });
+      expect(await held.exited).toMatchObject({ status });
     });
 
     test("before the next caller has the lock, when the main process exits and leaves children", async () => {
@@ -72,7 +78,7 @@ describe.skipIf(["flock", "setsid", "timeout"].some((name) => lacksProgram(name)
       const held = await holdWithSteps(ready, STEPS.replace(`setsid ${STEP} &`, ""), 2);
       const next = held.next();
       process.kill(held.main, "SIGUSR2");
-      expect(await held.command.ended).toMatchObject({ status: 7 });
+      expect(await held.exited).toMatchObject({ status: 7 });
       expect(held.running()).toEqual([]);
       await next.ended;
       expect(next.stdout).toBe("next\n");
@@ -82,7 +88,7 @@ describe.skipIf(["flock", "setsid", "timeout"].some((name) => lacksProgram(name)
       const { agent, ready } = await startAgent("a", ...PATIENT);
       const held = await holdWithSteps(ready);
       agent.child.kill("SIGKILL");
-      expect(await held.command.ended).toMatchObject({ status: 1 });
+      expect(await held.exited).toMatchObject({ status: 1 });
       expect(held.running()).toEqual([]);
     });
   },
