@@ -163,6 +163,14 @@ it("an empty folder of --serf-config starts no agent without a key", async () =>
   ]);
 });
 
+it("--require-handshake needs encryption in both directions", async () => {
+  const [flag, env] = ["--require-handshake", { HEARSAY_ENCRYPT: KEY }];
+  const refusal = refused(/--require-handshake: expected a secret or keys/u);
+  expect(await check([flag], env)).toEqual([0, expect.stringContaining("needs the handshake")]);
+  expect(await check([flag])).toEqual(refusal);
+  expect(await check([flag, "--verify-incoming", "false"], env)).toEqual(refusal);
+});
+
 describe("tokens with fewer rights", () => {
   const admin = { HEARSAY_HTTP_TOKEN: ADMIN };
 

@@ -83,6 +83,7 @@ function encryptionOf(settings: AgentSettings, hasKey: boolean): string {
   const { verifyIncoming = true, verifyOutgoing = true } = settings;
   if (!hasKey) return "not encrypted";
   if (!verifyOutgoing) return "not encrypted by this agent (--verify-outgoing false)";
+  if (settings.requireHandshake) return "encrypted, and every connection needs the handshake";
   if (verifyIncoming) return "encrypted";
   return "encrypted, but also accepted without encryption (--verify-incoming false)";
 }

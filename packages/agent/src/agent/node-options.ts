@@ -52,6 +52,7 @@ export function nodeOptions(
     },
     membership: file?.node?.membership ?? {},
     secret,
+    requireHandshake: settings.requireHandshake,
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
     ...(cluster !== undefined && { cluster }),
     ...(label !== undefined && { label }),

@@ -167,6 +167,13 @@ export const AGENT_OPTIONS = [
       "encrypt what is sent; false only while a cluster changes to encryption (default: true)",
   },
   {
+    key: "requireHandshake",
+    flags: "--require-handshake",
+    variable: "HEARSAY_REQUIRE_HANDSHAKE",
+    description:
+      "refuse connections in the format of Serf, memberlist and hearsay 0.3, which can be replayed; needs a secret or keys",
+  },
+  {
     key: "cluster",
     flags: "--cluster <name>",
     variable: "HEARSAY_CLUSTER",

@@ -114,6 +114,7 @@ const AGENT_FIELDS = {
   /** These two need keys. They have no default here, so that one without keys can be refused. */
   verifyIncoming: atMostOne(ON_OFF),
   verifyOutgoing: atMostOne(ON_OFF),
+  requireHandshake: off,
   cluster: atMostOne(CLUSTER),
   label: atMostOne(LABEL),
   allow: several(ANY_TEXT),
@@ -351,6 +352,11 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   if (own === "maxPacketBytes") {
     const rule = "more room beside the label and the encryption";
     return invalidOption(option, sources, rule, givenValue(option, sources));
+  }
+  if (own === "requireHandshake") {
+    const rule =
+      "a secret or keys beside it, and neither --verify-incoming false nor --verify-outgoing false";
+    return invalidOption(option, sources, rule, error.received);
   }
   const rule = error.expected ?? error.message;
   return invalidOption(option, sources, rule, error.received);

@@ -33,6 +33,7 @@ describe("settings of an agent", () => {
       leaveOnTerminate: true,
       yieldName: false,
       hideSecrets: false,
+      requireHandshake: false,
       eventHandler: [],
       eventHandlerTimeout: 3600,
       readyMembers: 1,
@@ -92,6 +93,7 @@ describe("settings of an agent", () => {
       database: "postgres://db/shop",
       durableMap: ["flags"],
       hideSecrets: true,
+      requireHandshake: true,
     };
     expect(agentSettings(flags, {})).toEqual({
       ...flags,

@@ -49,6 +49,9 @@ const NO_ENVELOPE_DROPS = zeros(
   "wrongLabel",
   "missingLabel",
   "unexpectedLabel",
+  "noHandshake",
+  "forged",
+  "tooManyHandshakes",
   "badChecksum",
 );
 
