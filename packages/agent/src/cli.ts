@@ -7,12 +7,13 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { EXIT_HELP } from "@hearsay/terminal";
+import { EXIT, EXIT_HELP } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { runProgram } from "@hearsay/terminal/program";
 import { CommandContext } from "./commands/command.ts";
 import { takeSerfFlags } from "./configuration/serf-flags.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
+import { invisibleAdvice } from "./files/invisible.ts";
 import { PACKAGE_FOLDER } from "./package-folder.ts";
 
 /**
@@ -25,7 +26,7 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
   const { ours: line, serf } =
     given[0] === "agent" ? takeSerfFlags(given) : { ours: given, serf: [] };
   const commands = await loadCommands(line);
-  return runProgram(line, terminal, (program, end) => {
+  const status = await runProgram(line, terminal, (program, end) => {
     program
       .description("Run, watch and debug a gossip cluster.")
       .version(packageVersion(), "-V, --version")
@@ -33,6 +34,15 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
     const context = new CommandContext(terminal, end, serf);
     for (const add of commands) add(program, context);
   });
+  if (status === EXIT.usage) reportInvisible(args, terminal);
+  return status;
+}
+
+/** A shell does not split words at a non-breaking space, so a pasted command can fail in many ways. */
+function reportInvisible(args: readonly string[], { stderr }: Terminal): void {
+  const advices = args.map((arg) => invisibleAdvice(arg));
+  const at = advices.findIndex((advice) => advice !== undefined);
+  if (at >= 0) stderr.write(`hearsay: argument ${at + 1} has ${advices[at]}\n`);
 }
 
 function packageVersion(): string {

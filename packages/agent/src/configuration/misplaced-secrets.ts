@@ -5,6 +5,7 @@
  *     tag:                                        a line that is indented too far
  *       secret: …
  *     --name $EMPTY --secret=…                    a flag that takes the next flag as its value
+ *     --name "a --secret …"                       words that a non-breaking space has joined
  *     HEARSAY_TAG="role=web HEARSAY_SECRET=…"     misplaced quotes
  *
  * @module
@@ -12,7 +13,8 @@
 import { MIN_SECRET_CHARS } from "@hearsay/terminal/redaction";
 import type { OptionSpec } from "./options.ts";
 
-const ASSIGNMENT = /(?:^|[\s,])["']?(?<name>[\w-]+)["']?\s*[:=](?=\s*(?<value>.*))/gsu;
+const ASSIGNMENT =
+  /(?:^|[\s,])["']?(?<name>[\w-]+)(?:["']?\s*[:=]|(?<=--[\w-]+)(?=\s))(?=\s*(?<value>.*))/gsu;
 
 /** Serf's names for our options. */
 const ALIASES: Readonly<Record<string, string>> = { encryptkey: "encrypt", keyringfile: "keyring" };

@@ -8,6 +8,7 @@
  * All come as text or lists of text, as flags are; an empty variable counts as not set.
  * @module
  */
+import { invisibleAdvice } from "../files/invisible.ts";
 import { misplacedSecret } from "./misplaced-secrets.ts";
 import type { OptionSpec } from "./options.ts";
 import { BrokenRule } from "./rules.ts";
@@ -94,7 +95,13 @@ export function invalidOption(
 ): UsageError {
   const name = nameAsGiven(option, sources);
   const got = option.secret === true ? "" : `, got ${JSON.stringify(received)}`;
-  return new UsageError(`${name}: expected ${rule}${got}`);
+  // The command line reports invisible characters in its own arguments.
+  const isFlag = sources.flags[option.key] !== undefined;
+  const advice = isFlag
+    ? undefined
+    : invisibleAdvice(String(received ?? givenValue(option, sources)));
+  const cause = advice === undefined ? "" : `. The value has ${advice}`;
+  return new UsageError(`${name}: expected ${rule}${got}${cause}`);
 }
 
 /** One option's value before it is checked, such as the path of the configuration itself. */
