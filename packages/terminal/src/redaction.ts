@@ -14,7 +14,7 @@ const SECRET_NAME = /secret|token|encrypt|auth|passw|key/iu;
 const FILE_NAME = /file$|keyring$/iu;
 
 /** The example `user:password@` in our own messages stays. */
-const URL_PASSWORD = /(:\/\/(?!user:password@)[^\s:/]*:)\S+(?=@)/gu;
+const URL_PASSWORD = /(:\/\/(?!user:password@)[^\s:/]*:)\S{1,512}(?=@)/gu;
 const ASSIGNMENT =
   /((?:secret|token|encrypt(?:[_-]?key)?|auth|password)(?:=|:(?=[^\s"']{8})))[^\s"']+/giu;
 const QUOTED_OPTION =

@@ -14,7 +14,7 @@ import { MIN_SECRET_CHARS } from "@hearsay/terminal/redaction";
 import type { OptionSpec } from "./options.ts";
 
 const ASSIGNMENT =
-  /(?:^|[\s,])["']?(?<name>[\w-]+)(?:["']?\s*[:=]|(?<=--[\w-]+)(?=\s))(?=\s*(?<value>.*))/gsu;
+  /(?:^|[\s,])["']?(?<name>[\w-]+)(?:["']?\s*[:=]|(?<=--[\w-]+)(?=\s))(?=\s*(?<value>.{0,512}))/gsu;
 
 /** Serf's names for our options. */
 const ALIASES: Readonly<Record<string, string>> = { encryptkey: "encrypt", keyringfile: "keyring" };
