@@ -79,7 +79,7 @@ async function compare(args) {
 }
 
 async function startNode(pool) {
-  const secret = "a secret for the benchmark of the database";
+  const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
   const name = `bench-${process.pid}`;
   const node = createNode({ name, bind: "127.0.0.1:0", secret, database: postgres(pool) });
   await node.start();

@@ -136,7 +136,7 @@ test("the shared node may be closed at once, and one that never starts is named"
 });
 
 test("an agent finds a node by a file, with the same secret", async () => {
-  const secret = "a secret for an agent and a node";
+  const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
   const node = createNode({ ...LOOPBACK, name: "node", secret });
   onTestFinished(() => node.stop());
   await node.start();

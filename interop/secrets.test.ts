@@ -55,7 +55,9 @@ function leaksIn(output: string): string[] {
       part.toString("hex"),
       part.join(","),
       // Inside a longer string of base64, the same bytes have three spellings.
-      ...[0, 1, 2].map((shift) => part.subarray(shift, shift + 9).toString("base64")),
+      part.toString("base64", 0, 9),
+      part.toString("base64", 1, 10),
+      part.toString("base64", 2, 11),
     ]);
     return forms.some((form) => output.includes(form));
   });
@@ -294,8 +296,14 @@ describe.each<[string, Variables]>([
     ];
     const config = file("day.yaml", "tag:\n  role: web\n");
     const a = await start("a", [
-      ...["--config", config, "--record", recording, "--record-payloads", "--hide-secrets"],
-      ...["--event-handler", `user:deploy=env > '${environment}'; echo 'Bearer ${TOKEN}'; exit 1`],
+      "--config",
+      config,
+      "--record",
+      recording,
+      "--record-payloads",
+      "--hide-secrets",
+      "--event-handler",
+      `user:deploy=env > '${environment}'; echo 'Bearer ${TOKEN}'; exit 1`,
     ]);
     const b = await start("b", ["--join", a.address]);
     // Has another secret, and a database that does not answer.
@@ -355,12 +363,12 @@ describe.each<[string, Variables]>([
     );
     expect(readable).toEqual(expect.arrayContaining(["/metrics", "/v1/members", "/v1/keys"]));
     expect(await get(a.http, "/v1/dashboard/serf")).toContain("Bearer [hidden]");
-    await Promise.all(
-      [a, stranger].flatMap(({ http }) => [
-        ...["/", ...readable].map((path) => get(http, path)),
-        ...["doctor", "info", "members", "tags"].map((name) => ask(http, name, "--json")),
-      ]),
-    );
+    for (const { http } of [a, stranger]) {
+      await Promise.all(["/", ...readable].map((path) => get(http, path)));
+      await Promise.all(
+        ["doctor", "info", "members", "tags"].map((name) => ask(http, name, "--json")),
+      );
+    }
 
     const agents = [a, b, stranger].map(({ agent }) => agent);
     for (const agent of agents) agent.child.kill("SIGTERM");

@@ -21,7 +21,7 @@ import type { CommandLine } from "./within.ts";
 export const CHAT: string = fileURLToPath(new URL("../../examples/chat/chat.mjs", import.meta.url));
 const DESCRIBED_CHAT = join(import.meta.dirname, "described-chat.mjs");
 export const CHAT_ENV = { SCHEDULE: "* * * * * *", LIMIT: "1000000" } as const;
-export const HEARSAY_SECRET = "a secret for the tests of the chat";
+export const HEARSAY_SECRET = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
 /** A process takes long to start on a busy machine. */
 export const START_MS = 120_000;
 
