@@ -24,7 +24,7 @@ export function warnOfWeakSecret({ secret, logger }: Pick<NodeOptions, "secret" 
   else process.emitWarning(message, { type: "HearsayWarning", code: CODE });
 }
 
-/** Why a secret is weak. Fewer than one in a million random hex or base64 secrets get a reason. */
+/** Why a secret is weak. Of the shortest random secrets in base64, about one in 100,000 gets a reason. */
 export function weaknessOf(secret: string): string | undefined {
   if (new Set(secret).size <= 4 || unpredictableCharacters(secret) <= 12) {
     return "it repeats characters or follows a sequence";
