@@ -21,7 +21,7 @@
  * @module
  */
 import { channelBit, HAS_HANDSHAKE, includesChannels } from "../kernel/index.ts";
-import { DecodeError, later, NEVER, NO_CHANNELS, RESPONSE_MS } from "../kernel/index.ts";
+import { DecodeError, later, NEVER, NO_CHANNELS, NO_PEER, RESPONSE_MS } from "../kernel/index.ts";
 import type { ProcessIdentity } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
 import type { StreamFailure, StreamId, TenantInput } from "../kernel/index.ts";
@@ -335,11 +335,26 @@ export class Links implements StreamOwner {
     link.identity = hello.identity;
     if (includesChannels(hello.channels, channelBit(HAS_HANDSHAKE))) {
       this.#call.host.requireHandshake?.(link.stream);
+    } else if (this.#expectsHandshake(hello)) {
+      throw new DecodeError("noHandshake", `an outdated hello of ${hello.name}`);
     }
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
     const isRead = link.up && hello.opening !== undefined && hello.opening.length > 0;
     if (isRead) this.#events.message(link.peer as PeerId, hello.opening);
+  }
+
+  /**
+   * Whether this node and the named peer both advertise the handshake. A hello without it was then
+   * recorded before the peer's upgrade, and must not bring the old format back.
+   */
+  #expectsHandshake({ name, address }: Hello): boolean {
+    if (!includesChannels(this.#self.channels, channelBit(HAS_HANDSHAKE))) return false;
+    const peers = this.#peers;
+    for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
+      if (peers.addressOf(peer) === address) return peers.understands(peer, HAS_HANDSHAKE);
+    }
+    return false;
   }
 
   /** The dialed peer answers. */
