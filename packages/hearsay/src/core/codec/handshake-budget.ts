@@ -12,8 +12,11 @@ export const MAX_UNFINISHED_HANDSHAKES = 1024;
 /** Unfinished handshakes of one IP address that are forgiven each second. Each has cost about 0.3 ms. */
 const FORGIVEN_PER_SECOND = 20;
 
-/** IP addresses with their own count of unfinished handshakes. All further ones share one count. */
+/** Unknown IP addresses with their own count of unfinished handshakes. All further ones share one count. */
 const MAX_HANDSHAKE_SOURCES = 16;
+
+/** IP addresses that have completed a handshake, and so always have their own count. The least recent one is forgotten. */
+const MAX_PROVEN_SOURCES = 1024;
 
 interface Debt {
   count: number;
@@ -22,6 +25,8 @@ interface Debt {
 
 export class HandshakeBudget {
   readonly #debts = new Map<string, Debt>();
+  /** Without them, replays from many addresses would exhaust the count that members share. */
+  readonly #proven = new Set<string>();
 
   /** Returns the refund for a completed handshake, or `undefined` if the source must be refused. */
   charge(from: Address, now: number): (() => void) | undefined {
@@ -32,11 +37,22 @@ export class HandshakeBudget {
       if (debt.count <= 0) debts.delete(host);
     }
     const host = addressHost(from);
-    const source = debts.has(host) || debts.size < MAX_HANDSHAKE_SOURCES ? host : "";
+    const hasOwn = debts.has(host) || this.#proven.has(host) || debts.size < MAX_HANDSHAKE_SOURCES;
+    const source = hasOwn ? host : "";
     const debt = debts.get(source) ?? { count: 0, at: now };
     if (debt.count + 1 > MAX_UNFINISHED_HANDSHAKES) return undefined;
     debt.count++;
     debts.set(source, debt);
-    return () => void debt.count--;
+    return () => {
+      debt.count--;
+      this.#prove(host);
+    };
+  }
+
+  #prove(host: string): void {
+    const proven = this.#proven;
+    proven.delete(host);
+    proven.add(host);
+    if (proven.size > MAX_PROVEN_SOURCES) proven.delete(proven.values().next().value as string);
   }
 }

@@ -93,6 +93,16 @@ describe("a network without the key", () => {
     }
     expect(refusal(() => accept(b, "10.0.0.1:1", 50).open(offer))).toBe("tooManyHandshakes");
   });
+
+  test("cannot lock a member out with replays from many addresses", () => {
+    const b = node();
+    const { dialer, acceptor, offer } = connect(node(), b);
+    acceptor.open(dialer.seal(HELLO)!);
+    const stranger = (i: number) => accept(b, `10.1.${i >> 8}.${i & 255}:1`);
+    for (let i = 0; i < 16 + MAX_UNFINISHED_HANDSHAKES; i++) stranger(i).open(offer);
+    expect(refusal(() => stranger(2000).open(offer))).toBe("tooManyHandshakes");
+    connect(node(), b);
+  });
 });
 
 describe("a node without the handshake", () => {
