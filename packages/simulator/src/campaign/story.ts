@@ -5,6 +5,7 @@
 import { Codec } from "../checkers/codec.ts";
 import { Incarnations, Metadata } from "../checkers/identities.ts";
 import { Keys } from "../checkers/keys.ts";
+import { Nonces } from "../checkers/nonces.ts";
 import { Traffic } from "../checkers/traffic.ts";
 import { allCheckers, Violated, Watch } from "../checkers/watch.ts";
 import type { Checker, Violation } from "../checkers/checker.ts";
@@ -83,6 +84,7 @@ function checkersOf(text: string, wire: StoryWire): Checker[] {
     if (one instanceof Incarnations || one instanceof Metadata) return !isDamaged;
     // This checker only knows the traffic of membership.
     if (one instanceof Traffic) return !hasParts;
+    if (one instanceof Nonces) return isSealed;
     if (one instanceof Keys) return isSealed || / label=/.test(head);
     return isEncoded || !(one instanceof Codec);
   });

@@ -97,7 +97,7 @@ const is = (event: WorldEvent, type: MembershipEvent["type"], name: string): boo
 test("of a cluster that is well, checkers say nothing, and all have looked", () => {
   const { looks } = story();
   expect(Object.keys(looks).toSorted().join(" ")).toBe(
-    "codec incarnations keys limits metadata replay selves stories traffic",
+    "codec incarnations keys limits metadata nonces replay selves stories traffic",
   );
   for (const count of Object.values(looks)) expect(count).toBeGreaterThan(20);
 });

@@ -11,6 +11,7 @@ import { Codec } from "./codec.ts";
 import { Incarnations, Metadata, Selves } from "./identities.ts";
 import { Keys } from "./keys.ts";
 import { Limits } from "./limits.ts";
+import { Nonces } from "./nonces.ts";
 import { Replay, Stories } from "./stories.ts";
 import { Traffic } from "./traffic.ts";
 
@@ -26,6 +27,7 @@ export function allCheckers(): Checker[] {
     new Traffic(),
     new Codec(),
     new Keys(),
+    new Nonces(),
   ];
 }
 

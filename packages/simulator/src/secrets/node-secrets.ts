@@ -20,8 +20,10 @@ import {
   TYPE_BYTE,
 } from "../../../hearsay/src/core/codec/index.ts";
 import type {
+  Aead,
   Envelope,
   LabelRule,
+  NoisePrimitives,
   Sealing,
   StreamPeer,
   StreamRole,
@@ -32,6 +34,8 @@ import { refusedChecksum } from "../network/udp.ts";
 import type { PacketEnvelope } from "../network/udp.ts";
 import { CountedNonces, virtualAead } from "./virtual-aead.ts";
 import { virtualNoise } from "./virtual-noise.ts";
+import { watchedAead, watchedNoise } from "./watched-ciphers.ts";
+import type { OnEncrypted } from "./watched-ciphers.ts";
 
 /** The keys of one node, by name, and its label. */
 export interface HeldSecrets {
@@ -55,15 +59,25 @@ export class NodeSecrets implements HeldSecrets {
   readonly packets: SwitchedEnvelope;
   readonly streams: SwitchedStreams;
   readonly #nonces: CountedNonces;
+  readonly #aead: Aead;
+  readonly #noise: NoisePrimitives;
   #keys: Set<string>;
   #keyring: Keyring | undefined;
   #label: string;
   #protocol = READS_CHECKSUMS;
 
-  constructor(index: number, { keys, label }: HeldSecrets, isOn: boolean, report: Report) {
+  constructor(
+    index: number,
+    { keys, label }: HeldSecrets,
+    isOn: boolean,
+    report: Report,
+    onEncrypted: OnEncrypted,
+  ) {
     this.#nonces = new CountedNonces(index);
+    this.#aead = watchedAead(virtualAead, onEncrypted);
+    this.#noise = watchedNoise(virtualNoise(this.#nonces), onEncrypted);
     this.#keys = new Set(keys);
-    this.#keyring = ringOf([...keys]);
+    this.#keyring = ringOf(this.#aead, [...keys]);
     this.#label = label;
     this.packets = new SwitchedEnvelope(isOn, report);
     this.streams = new SwitchedStreams(isOn);
@@ -101,7 +115,7 @@ export class NodeSecrets implements HeldSecrets {
   }
 
   only(keys: readonly string[]): void {
-    this.#keyring = ringOf(keys);
+    this.#keyring = ringOf(this.#aead, keys);
     this.#keys = new Set(keys);
     this.#wrap();
   }
@@ -121,7 +135,7 @@ export class NodeSecrets implements HeldSecrets {
         : {
             keyring,
             nonces: this.#nonces,
-            noise: virtualNoise(this.#nonces),
+            noise: this.#noise,
             version: 1,
             verifyIncoming: true,
             verifyOutgoing: true,
@@ -218,15 +232,15 @@ class SwitchedStreams extends StreamEnvelope {
 
 function largestEnvelope(): Envelope {
   const label = labelBytes("x".repeat(MAX_VIRTUAL_LABEL_BYTES));
-  const keyring = ringOf(["any"]) as Keyring;
+  const keyring = ringOf(virtualAead, ["any"]) as Keyring;
   const nonces = new CountedNonces(0);
   const how = { keyring, nonces, version: 1, verifyIncoming: true, verifyOutgoing: true } as const;
   const inner = new SealedEnvelope(how, label, new PlainEnvelope(crc32));
   return new LabelledEnvelope({ label, skipInboundCheck: false }, inner);
 }
 
-function ringOf(keys: readonly string[]): Keyring | undefined {
-  return keys.length === 0 ? undefined : new Keyring(virtualAead, keys.map(keyNamed));
+function ringOf(aead: Aead, keys: readonly string[]): Keyring | undefined {
+  return keys.length === 0 ? undefined : new Keyring(aead, keys.map(keyNamed));
 }
 
 /** The bytes of the key with this name. @throws HearsayError `ERR_OPTION` */

@@ -33,6 +33,8 @@ export class Secrets {
   readonly #nodes = new Map<string, NodeSecrets>();
   readonly #counts = { rekeyed: 0, relabelled: 0 };
   onOpened: OnOpened | undefined;
+  /** Called for everything that a node encrypts. @internal */
+  onEncrypted: ((node: string, key: string, nonce: Uint8Array) => void) | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(key: string, label: string) {
@@ -60,7 +62,13 @@ export class Secrets {
     const report = (datagram: Uint8Array, isOpened: boolean): void => {
       this.onOpened?.(node, datagram, isOpened);
     };
-    const secrets = new NodeSecrets(this.#nodes.size, this.#first, this.isOn, report);
+    const secrets = new NodeSecrets(
+      this.#nodes.size,
+      this.#first,
+      this.isOn,
+      report,
+      (key, nonce) => this.onEncrypted?.(node, key, nonce),
+    );
     this.#nodes.set(node, secrets);
     return { packets: secrets.packets, streams: secrets.streams };
   }
