@@ -8,6 +8,7 @@ import { AGREEMENT_TARGETS } from "./agreement-targets.ts";
 import { ANTI_ENTROPY_TARGETS } from "./anti-entropy-targets.ts";
 import { CODEC_TARGETS } from "./codec-targets.ts";
 import { ENVELOPE_TARGETS } from "./envelope-targets.ts";
+import { HANDSHAKE_TARGETS } from "./handshake-targets.ts";
 import { NODE_TARGETS } from "./node-targets.ts";
 import { SNAPSHOT_TARGETS } from "./snapshot-targets.ts";
 import { TEXT_TARGETS } from "./text-targets.ts";
@@ -17,6 +18,7 @@ export const TARGETS: readonly Target[] = [
   ...ANTI_ENTROPY_TARGETS,
   ...AGREEMENT_TARGETS,
   ...ENVELOPE_TARGETS,
+  ...HANDSHAKE_TARGETS,
   ...NODE_TARGETS,
   ...SNAPSHOT_TARGETS,
   ...TEXT_TARGETS,
