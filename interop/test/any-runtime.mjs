@@ -4,7 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createNode } from "hearsay";
 
 const count = Number(process.argv[2]);
-const node = createNode();
+// No connection may fall back to the old format, so each pair of runtimes proves the handshake.
+const node = createNode({ requireHandshake: true });
 const [answered, heard] = [new Set(), new Set()];
 node.handle("name", () => node.name);
 await node.start();

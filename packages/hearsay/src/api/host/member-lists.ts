@@ -8,7 +8,7 @@
  * The row makes another node at that address refuse, and a member with a new cluster name too. memberlist and Serf answer as well.
  * @module
  */
-import { StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../core/codec/index.ts";
+import { joined, StreamEnvelope, StreamInflater, TYPE_BYTE } from "../../core/codec/index.ts";
 import {
   addressParts,
   channelBit,
@@ -117,7 +117,11 @@ export class MemberLists {
           state: "alive",
         } as const;
         const state = new StateWriter([row], 1, false).next().encode();
-        dial.whenReady(() => dial.stream.write(dial.wrapped.seal(state) as Uint8Array));
+        // Without the last message, the peer would count the closed connection as cut off.
+        dial.whenReady(() => {
+          const { stream, wrapped } = dial;
+          stream.write(joined([wrapped.seal(state) as Uint8Array, wrapped.finish()]));
+        });
         return () => {
           this.#open.delete(fail);
           dial.wrapped.close();
