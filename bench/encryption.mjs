@@ -1,7 +1,7 @@
 /**
  * What the handshake and its transport messages cost, compared with the encryption of hearsay 0.3.
  *
- *     npm run build && node bench/encryption.mjs [rounds=3]
+ *     npm run build && node bench/encryption.mjs [formations=5]
  *
  * Real sockets on loopback. Requests and topics have 100 bytes, between two nodes in one process, so the time is the
  * work of both ends. Formation: 99 nodes in three processes join one seed at once, until each has all others as
@@ -14,8 +14,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { baselinesFolder, installOld } from "../checks/promises/baseline.mjs";
-import { askAll, Child, isChild, serve, sum } from "./children.mjs";
-import { digits, median, printMachine, table } from "./measure.mjs";
+import { askAll, Child, isChild, milliseconds, serve, sum } from "./children.mjs";
+import { digits, printMachine, quantile, table } from "./measure.mjs";
 
 const NODES = 100;
 /** Processes that share the nodes of the formation. The seed has one more. */
@@ -23,7 +23,7 @@ const WORKERS = 3;
 const PAYLOAD = "x".repeat(100);
 const OPTIONS = { bind: "127.0.0.1:0", secret: "YmVuY2htYXJrLW9mLWVuY3J5cHRpb24tMDEyMzQ1Njc" };
 /** The versions take turns in short batches, so that other work on the machine slows both. */
-const BATCHES = 5;
+const BATCHES = 11;
 
 /** Title, goal in percent, unit, and the question for the process. */
 const CASES = [
@@ -32,29 +32,38 @@ const CASES = [
   ["topic, one at a time", 5, "µs", { type: "topic", count: 500, inFlight: 1 }],
   ["topic, 64 in flight", 5, "µs", { type: "topic", count: 6400, inFlight: 64 }],
 ];
-const FORMATION = [`formation of ${NODES} nodes`, 20, "ms"];
+/** A node that gossip has missed waits for a state exchange, so the last node varies much more than the median. */
+const FORMATIONS = ["median", "last"].map((node) => [`formation, ${node} node`, 20, "ms"]);
 
 if (isChild()) serveNodes();
-else await compare(Number(process.argv[2] ?? 3));
+else await compare(Number(process.argv[2] ?? 5));
 
 async function compare(rounds) {
   printMachine();
   const work = mkdtempSync(join(tmpdir(), "hearsay-encryption-"));
-  const figures = [...CASES, FORMATION].map(() => [[], []]);
+  const figures = [...CASES, ...FORMATIONS].map(() => [[], []]);
   try {
     await installOld(join(baselinesFolder, "0.3"), work);
     const old = pathToFileURL(join(work, "node_modules", "hearsay", "dist", "index.js")).href;
     const modules = [old, "hearsay"];
+    await measurePairs(modules, figures);
     for (let round = 0; round < rounds; round++) {
-      await measurePairs(modules, figures);
-      for (const [i, from] of modules.entries()) figures.at(-1)[i].push(await form(from));
+      for (const [i, from] of modules.entries()) {
+        for (const [row, figure] of (await form(from)).entries())
+          figures[CASES.length + row][i].push(figure);
+      }
     }
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
-  const rows = [...CASES, FORMATION].map(([title, goal, unit], i) => {
+  const rows = [...CASES, ...FORMATIONS].map(([title, goal, unit], i) => {
     const cells = ["wall", "cpu"].flatMap((field) => {
-      const [old, today] = figures[i].map((runs) => median(runs.map((run) => run[field])));
+      const [old, today] = figures[i].map((runs) =>
+        quantile(
+          runs.map((run) => run[field]),
+          0.5,
+        ),
+      );
       const change = 100 * (today / old - 1);
       return [digits(old), digits(today), `${change > 0 ? "+" : ""}${change.toFixed(1)} %`];
     });
@@ -89,16 +98,20 @@ async function form(from) {
   try {
     await askAll(children, { type: "load", from });
     const seeds = await seed.ask({ type: "start", names: ["seed"], seeds: [] });
-    const began = performance.now();
+    const began = milliseconds();
     const starts = workers.map((worker, i) => {
       const names = Array.from({ length: (NODES - 1) / WORKERS }, (_, j) => `n${i}-${j}`);
       return worker.ask({ type: "start", names, seeds });
     });
     await Promise.all(starts);
-    await askAll(children, { type: "formed" });
-    const wall = performance.now() - began;
+    const formed = await askAll(children, { type: "formed" });
     const used = await askAll(children, { type: "cpu" });
-    return { wall, cpu: (sum(used, "user") + sum(used, "system")) / 1000 };
+    const times = formed.flat().map(({ at }) => at - began);
+    const halfway = formed.map((rows) => rows[rows.length >> 1]);
+    return [
+      { wall: quantile(times, 0.5), cpu: sum(halfway, "cpu") },
+      { wall: quantile(times, 1), cpu: sum(used, "cpu") },
+    ];
   } finally {
     for (const child of children) child.end("SIGKILL");
   }
@@ -114,6 +127,10 @@ async function timed(per, work) {
 
 function serveNodes() {
   let createNode, a, b, topic, onHeard, nodes, used;
+  const cpuMs = () => {
+    const { user, system } = process.cpuUsage(used);
+    return (user + system) / 1000;
+  };
   serve({
     async pair() {
       a = createNode({ ...OPTIONS, name: "a" });
@@ -153,8 +170,16 @@ function serveNodes() {
       return nodes.map(({ address }) => address);
     },
     async formed() {
-      for (const node of nodes) while (node.members().length < NODES) await sleep(10);
+      const rows = [];
+      for (const waiting = new Set(nodes); waiting.size > 0; await sleep(20)) {
+        for (const node of waiting) {
+          if (node.members().length < NODES) continue;
+          waiting.delete(node);
+          rows.push({ at: milliseconds(), cpu: cpuMs() });
+        }
+      }
+      return rows;
     },
-    cpu: () => process.cpuUsage(used),
+    cpu: () => ({ cpu: cpuMs() }),
   });
 }
