@@ -81,15 +81,22 @@ const repeated = (calls: readonly string[]) => calls.filter((call, i) => calls.i
 const exposed = (streams: readonly TappedStream[]) =>
   streams.filter((one) => !hasHandshake(one) && bytesOf(one.sent) > PADDING.length);
 
+/** Only a link carries more than one padding. */
+const linksOf = (name: string, streams: readonly TappedStream[]) =>
+  streams.filter(
+    ({ node, isDialed, sent }) => node === name && isDialed && bytesOf(sent) > 2 * PADDING.length,
+  );
+const closedPort = (address: Address) => address.replace(/:\d+$/u, ":1") as Address;
+
 afterEach(() => void vi.restoreAllMocks());
 
 describe("a network that replays whole streams", () => {
-  async function story(old: readonly string[]) {
+  async function story(old: readonly string[], steps = ["later", "a", "b", "both"]) {
     const { cluster, ran, talk, form, replayAll } = site(new Set(old));
     await cluster.run(
       async () => {
         await form(["a", "b"]);
-        for (const step of ["later", "a", "b", "both"]) {
+        for (const step of steps) {
           await talk("a", "b");
           await talk("b", "a");
           if (step === "later") {
@@ -125,7 +132,7 @@ describe("a network that replays whole streams", () => {
 
   test("runs handlers twice without the handshake", async () => {
     // Requests, channels and topics also have sequence numbers of their own.
-    expect(kindsOf(repeated(await story(["a", "b"])))).toEqual(["message"]);
+    expect(kindsOf(repeated(await story(["a", "b"], ["later"])))).toEqual(["message"]);
   });
 });
 
@@ -152,8 +159,8 @@ describe("no downgrade", () => {
       await cluster.run(async () => {
         await here.form(["a", "b"]);
         const old = await cluster.launch({ name: "old", secret: SECRET });
-        const target = how === "refused" ? old.address.replace(/:\d+$/u, ":1") : old.address;
-        const dials = redirectOffers(here, target as Address, share);
+        const target = how === "refused" ? closedPort(old.address) : old.address;
+        const dials = redirectOffers(here, target, share);
         await cluster.restart("b");
         await cluster.sleep("3s");
         for (let i = 0; i < 6; i++) await talk("a", "b");
@@ -229,11 +236,7 @@ describe("no downgrade", () => {
       await cluster.restart("a");
       await cluster.sleep("3s");
       await talk("a", "b");
-      // Only links have data that is larger than one padding.
-      const links = tap.streams.filter(
-        ({ node, isDialed, sent }) =>
-          node === "a" && isDialed && bytesOf(sent) > 2 * PADDING.length,
-      );
+      const links = linksOf("a", tap.streams);
       expect(links).toHaveLength(1);
       old.clear();
       await cluster.restart("a");
@@ -246,6 +249,40 @@ describe("no downgrade", () => {
       expect(await answers).toEqual([0]);
       expect(exposed(tap.streams)).toEqual([]);
       expect(repeated(ran)).toEqual([]);
+    });
+  });
+
+  test("a recorded link carries nothing once its dialer's advertisement is known", async () => {
+    const old = new Set(["a"]);
+    const { cluster, tap, ran, made, program, talk, form } = site(old);
+    await cluster.run(async () => {
+      await form(["a", "b"]);
+      await cluster.restart("a");
+      await cluster.sleep("3s");
+      await talk("a", "b");
+      const [link] = linksOf("a", tap.streams);
+      old.clear();
+      await cluster.kill("b");
+      // Only the replay gives `b` a link, and `b` does not know `a` yet.
+      tap.route = (node, to) => (node === "a" ? closedPort(to) : to);
+      const { address } = await cluster.restart("a");
+      const b = await cluster.launch({ name: "b", secret: SECRET }, program);
+      tap.streams.length = 0;
+      const pauses = [10, 8000, 10];
+      const answer = replay(link!, made.outsider!, () => cluster.sleep(pauses.shift()!));
+      await cluster.sleep(100);
+      await b.join(address);
+      const replayed = tap.streams.find(({ node, isDialed }) => node === "b" && !isDialed)!;
+      const before = bytesOf(replayed.sent);
+      await cluster.sleep("1s");
+      await talk("b", "a");
+      expect(before).toBeGreaterThan(0);
+      expect(await answer).toBe(before);
+      tap.route = (_, to) => to;
+      await cluster.sleep("30s");
+      await talk("b", "a");
+      expect(kindsOf(ran.filter((call) => call.endsWith(" a 3")))).toEqual(KINDS);
+      expect(exposed(tap.streams)).toEqual([]);
     });
   });
 

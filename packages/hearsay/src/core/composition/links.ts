@@ -333,7 +333,7 @@ export class Links implements StreamOwner {
     link.channels = hello.channels;
     link.hasSessions = hello.hasSessions === true;
     link.identity = hello.identity;
-    if (includesChannels(hello.channels, channelBit(HAS_HANDSHAKE))) {
+    if (hasHandshake(hello.channels)) {
       this.#call.host.requireHandshake?.(link.stream);
     } else if (this.#expectsHandshake(hello)) {
       throw new DecodeError("noHandshake", `an outdated hello of ${hello.name}`);
@@ -349,12 +349,15 @@ export class Links implements StreamOwner {
    * recorded before the peer's upgrade, and must not bring the old format back.
    */
   #expectsHandshake({ name, address }: Hello): boolean {
-    if (!includesChannels(this.#self.channels, channelBit(HAS_HANDSHAKE))) return false;
     const peers = this.#peers;
     for (let peer = peers.firstNamed(name); peer !== NO_PEER; peer = peers.nextNamed(peer)) {
-      if (peers.addressOf(peer) === address) return peers.understands(peer, HAS_HANDSHAKE);
+      if (peers.addressOf(peer) === address) return this.#bothHaveHandshake(peer);
     }
     return false;
+  }
+
+  #bothHaveHandshake(peer: PeerId): boolean {
+    return hasHandshake(this.#self.channels) && this.#peers.understands(peer, HAS_HANDSHAKE);
   }
 
   /** The dialed peer answers. */
@@ -474,6 +477,10 @@ export class Links implements StreamOwner {
   #roomFor(peer: PeerId, size: number, isPaced: boolean): Link | undefined {
     const link = this.byPeer.get(peer);
     const isUp = link?.up === true;
+    // A hello from before the peer's upgrade may have been replayed before its advertisement was known.
+    if (isUp && !hasHandshake(link.channels) && this.#bothHaveHandshake(peer)) {
+      this.#call.host.requireHandshake?.(link.stream);
+    }
     const fits = isPaced || (isUp && link.backlogBytes + size <= this.#config.maxLinkBacklogBytes);
     if (isUp && size <= this.#config.maxFrameBytes && fits) {
       this.#setBacklog(link, link.backlogBytes + size);
@@ -497,4 +504,8 @@ export class Links implements StreamOwner {
       this.#call.host.notify(LINKS_DRAINED);
     }
   }
+}
+
+function hasHandshake(channels: ChannelSet): boolean {
+  return includesChannels(channels, channelBit(HAS_HANDSHAKE));
 }
