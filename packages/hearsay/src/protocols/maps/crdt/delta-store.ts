@@ -99,6 +99,16 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     return this.#refusals;
   }
 
+  /** @internal The greatest `order` that was forgotten. */
+  get forgottenOrder(): number {
+    return this.floor;
+  }
+
+  /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the state changes. */
+  *scan(): IterableIterator<readonly Row<V>[]> {
+    for (const row of this.rows()) yield [row];
+  }
+
   context(): DotRuns {
     return this.seen.toRuns();
   }

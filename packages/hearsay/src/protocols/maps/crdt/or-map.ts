@@ -91,6 +91,11 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     for (const [key, siblings] of this.#table.rows) if (!isGone(siblings)) yield key;
   }
 
+  /** @internal */
+  override scan(): IterableIterator<readonly SiblingRow<V>[]> {
+    return this.#table.rows.values();
+  }
+
   /** Keys with more than one value. */
   contested(): IterableIterator<string> {
     return this.#table.contested.values();

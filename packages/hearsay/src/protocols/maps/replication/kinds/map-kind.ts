@@ -30,6 +30,10 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly refusals: Refusals;
   /** Deleted keys that are not forgotten yet. */
   readonly tombstones: number;
+  /** @internal The greatest `order` that was forgotten. */
+  readonly forgottenOrder: number;
+  /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the map changes. */
+  scan(): IterableIterator<readonly Row<V>[]>;
   /** Merges rows, each of which stands for itself. `context` is what their sender has seen, if it says so. */
   mergeRows(rows: readonly Row<V>[], wallMs: number, context?: DotRuns): RowsOutcome<V>;
   /** The rows of a key, also of a deleted one that is remembered. */
