@@ -50,13 +50,22 @@ const TAGS_FIELDS = {
 
 /** @throws UsageError */
 export function clientSettings(flags: Flags, env: Environment): Settings<typeof CLIENT_FIELDS> {
-  return withRpcKey(parseOptions(CLIENT_FIELDS, CLIENT_OPTIONS, { flags, env }), env);
+  return withRpcKey(parseOptions(CLIENT_FIELDS, CLIENT_OPTIONS, sourcesOf(flags, env)), env);
 }
 
 /** @throws UsageError */
 export function doctorSettings(flags: Flags, env: Environment): Settings<typeof DOCTOR_FIELDS> {
-  const { http, ...token } = parseOptions(DOCTOR_FIELDS, DOCTOR_OPTIONS, { flags, env });
+  const { http, ...token } = parseOptions(DOCTOR_FIELDS, DOCTOR_OPTIONS, sourcesOf(flags, env));
   return { http: http.length === 0 ? [DEFAULT_HTTP] : http, ...withRpcKey(token, env) };
+}
+
+/** Either flag for the token overrides both variables. */
+function sourcesOf(flags: Flags, env: Environment): { flags: Flags; env: Environment } {
+  if ((flags["httpToken"] ?? flags["httpTokenFile"]) === undefined) return { flags, env };
+  return {
+    flags,
+    env: { ...env, HEARSAY_HTTP_TOKEN: undefined, HEARSAY_HTTP_TOKEN_FILE: undefined },
+  };
 }
 
 /** An agent without a token of its own wants the key of its RPC, which scripts for Serf have in a variable. */

@@ -34,6 +34,7 @@ import {
   WRITE_ERRORS,
 } from "./map-queries.ts";
 import { mapOf, readyMap } from "./opened-maps.ts";
+import { checkMayWrite } from "./roles.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, bytesRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -86,8 +87,11 @@ function readingKeyRoute(node: MapNode): Route {
     errors: ["ERR_NOT_FOUND", "ERR_NOT_JSON", ...OPEN_ERRORS, ...OWNER_ERRORS],
     query: { ...kindQuery, ...latestQuery, ...policyQuery },
     isConditional: true,
-    handle: async ({ params: { map, key }, query, answerHeaders }) => {
+    handle: async ({ params: { map, key }, query, answerHeaders, request }) => {
       const { conflict, latest, policy } = query;
+      // Both fix the map's policy at this agent.
+      if (policy !== undefined) checkMayWrite(request.role, "policy");
+      if (latest === "true") checkMayWrite(request.role, "latest");
       checkPolicy(policy, latest === "true", "latest=true");
       const open = await readyMap(node, map, conflict);
       if (open !== undefined && policy !== undefined) mapOf(node, map, conflict, policy);

@@ -151,6 +151,14 @@ it("only the admin token reaches the library's own names", async () => {
   expect((await ask(TOKENS.admin, "GET", "/v1/maps/hearsay.sessions%20login")).status).toBe(200);
 });
 
+it("the read-only token cannot choose a map's policy", async () => {
+  for (const query of ["latest=true", "latest=true&policy=quorum:3"]) {
+    const path = `/v1/maps/missing/keys/k?${query}`;
+    expect((await ask(TOKENS.read, "GET", path)).status).toBe(403);
+    expect((await ask(TOKENS.app, "GET", path)).status).toBe(404);
+  }
+});
+
 it("no token lists the keys through Serf's internal queries", async () => {
   const path = "/v1/serf/queries/_serf_list-keys";
   expect((await ask(TOKENS.app, "POST", path, "{}")).status).toBe(403);

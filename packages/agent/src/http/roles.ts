@@ -57,6 +57,11 @@ export function checkRole(
   }
 }
 
+/** For a parameter that lets a reading route change something. @throws ApiError `ERR_FORBIDDEN` */
+export function checkMayWrite(role: Role | undefined, parameter: string): void {
+  if (role === "read") throw forbidden(`the parameter ${parameter}`, "app", role);
+}
+
 function forbidden(what: string, needed: TokenRole, role: TokenRole): ApiError {
   const { name, flag } = TOKENS[needed];
   const message = `${what} needs the agent's ${name} (${flag}), but the request has its ${TOKENS[role].name}`;

@@ -27,6 +27,14 @@ test.each([
   expect(weaknessOf(secret)).toBeDefined();
 });
 
+test("a comment above a secret is reported, and never becomes a secret of its own", () => {
+  expect(weaknessOf(`# prod\n${STRONG}`)).toContain("comment");
+  const secret = `# Secret of the production cluster, ask before you change it\n${STRONG}\n`;
+  expect(() => createNode({ name: "a", secret })).toThrow(
+    expect.objectContaining({ code: "ERR_KEY", message: expect.stringContaining("comment") }),
+  );
+});
+
 test.each(["hex", "base64", "base64url"] as const)("random secrets in %s are not weak", (form) => {
   const weak: string[] = [];
   for (let seed = 0; seed < 10_000; seed++) {

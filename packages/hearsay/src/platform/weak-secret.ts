@@ -29,6 +29,9 @@ export function weaknessOf(secret: string): string | undefined {
   if (new Set(secret).size <= 4 || unpredictableCharacters(secret) <= 12) {
     return "it repeats characters or follows a sequence";
   }
+  if (secret.includes("\n") && /^\s*#/mu.test(secret)) {
+    return "it has a comment line, which counts as a part of the secret";
+  }
   return isWords(secret) ? "it consists of words" : undefined;
 }
 

@@ -29,7 +29,13 @@ export function secretsIn(text: unknown, option = "secret"): string[] {
   const whole = text.trim();
   const parts = whole.split(",").map((part) => part.trim());
   const short = parts.find((part) => part.length < MIN_SECRET_LENGTH);
-  if (short === undefined && parts.length <= MAX_SECRETS) return parts;
+  if (short === undefined && parts.length <= MAX_SECRETS) {
+    // A part of the comment would be a secret of its own, which admits anyone who has read the comment.
+    if (whole.includes("\n") && /^\s*#.*,/mu.test(whole)) {
+      throw secretError(option, "a comment line with a comma, which must be removed");
+    }
+    return parts;
+  }
   const isSentence = parts.some((part) => /\s/u.test(part));
   if (isSentence && whole.length >= MIN_SECRET_LENGTH) return [whole];
   if (short === undefined) throw secretError(option, `more than ${MAX_SECRETS} of them`);
