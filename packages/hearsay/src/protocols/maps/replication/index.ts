@@ -26,6 +26,7 @@ export type {
   MapMutation,
   MapRowChange,
   MapWrite,
+  SavedContents,
 } from "./map-events.ts";
 export { ASK_MS, HostedMap } from "./hosted-map.ts";
 export type { HostedMapOptions } from "./hosted-map.ts";
@@ -46,3 +47,4 @@ export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./api-0.2.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
+export { SnapshotLoading } from "./snapshot-loading.ts";

@@ -7,6 +7,7 @@
  */
 import type { SearchGap } from "../anti-entropy/index.ts";
 import type { Delta } from "../crdt/index.ts";
+import type { SnapshotPage } from "../crdt/snapshot-reader.ts";
 import type { Shortage } from "./shortage.ts";
 
 /** A write of the application. */
@@ -51,6 +52,16 @@ export interface CommittedRow {
   readonly expires: number | undefined;
 }
 
+/** The contents of a snapshot. A store merges `encoded` rows in steps: see `SnapshotLoading`. */
+export interface SavedContents extends Delta<unknown> {
+  /** Further rows, with their number and the memory that they will take. */
+  readonly encoded?: {
+    readonly pages: readonly SnapshotPage[];
+    readonly rowCount: number;
+    readonly weight: number;
+  };
+}
+
 /** What a store can be asked to do. */
 export type MapMutation =
   | MapWrite
@@ -61,9 +72,12 @@ export type MapMutation =
    * The rows of a snapshot. The store takes them up after a comparison with another node, so that it knows which of them
    * were deleted meanwhile; or after `patienceMs` without a comparison.
    */
-  | { readonly type: "load"; readonly saved: Delta<unknown>; readonly patienceMs: number }
-  /** Takes up the loaded snapshot now, without waiting for a comparison. It ends the search, unless `keepsSearching` is set. */
-  | { readonly type: "takeUp"; readonly keepsSearching?: boolean }
+  | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
+  /**
+   * Takes up the loaded snapshot now, without waiting for a comparison. It ends the search, unless `keepsSearching` is set. With
+   * `isNextStep`, it only answers `mapLoading`.
+   */
+  | { readonly type: "takeUp"; readonly keepsSearching?: boolean; readonly isNextStep?: boolean }
   /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
@@ -125,6 +139,8 @@ export type MapEvent =
     }
   /** The hand-over that the mutation `handOn` started has ended. */
   | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
+  /** The store has taken up a part of its snapshot, and waits for the host to ask for the next step. */
+  | { readonly type: "mapLoading"; readonly map: string }
   /** The store has taken up its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }
   /** For the first time, this node lacks nothing that another replica has. */

@@ -9,9 +9,8 @@
  * @module
  */
 import type { AntiEntropyCommand } from "../anti-entropy/index.ts";
-import type { Delta } from "../crdt/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import type { MapMutation } from "./map-events.ts";
+import type { MapMutation, SavedContents } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 
 export interface MapHost {
@@ -54,7 +53,7 @@ export function numbered(command: Unnumbered<NumberedCommand>, id: number): Numb
 }
 
 /** The rows of a map's snapshot; `none`; or `unreadable`, when it is there and may be read later. */
-export type SnapshotRead = Delta<unknown> | "none" | "unreadable";
+export type SnapshotRead = SavedContents | "none" | "unreadable";
 
 /** The snapshots of a node's maps. */
 export interface MapSnapshots {
