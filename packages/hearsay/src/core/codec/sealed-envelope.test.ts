@@ -224,6 +224,14 @@ describe("options of memberlist", () => {
   });
 });
 
+test("a recorded datagram opens again, with nothing but the key", () => {
+  const envelope = () => packetEnvelope(sealing(), labelRule(""));
+  const packet = Uint8Array.of(8, 1, 2, 3);
+  const recorded = sealPacket(envelope(), packet, false);
+  const receiver = envelope();
+  for (let i = 0; i < 2; i++) expect([...receiver.open(recorded)]).toEqual([...packet]);
+});
+
 test("a packet is compressed when that makes it shorter, and not otherwise", () => {
   const envelope = new CompressingEnvelope(new PlainEnvelope(crc32));
   const repetitive = Uint8Array.from([8, ...new Uint8Array(500)]);
