@@ -116,9 +116,8 @@ export class MapRoom {
     this.#node[part] += bytes;
   }
 
-  /** These rows of a snapshot wait beside the map, in the place of earlier ones. */
-  hold(rows: readonly Row<unknown>[]): void {
-    const bytes = rows.reduce((sum, row) => sum + this.weightOf(row), 0);
+  /** The rows of a snapshot that wait beside the map take this many bytes now. */
+  hold(bytes: number): void {
     this.#node.loaded += bytes - this.#own.loaded;
     this.#own.loaded = bytes;
   }

@@ -18,12 +18,11 @@
 import { writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { Reader } from "../../../core/codec/index.ts";
-import { DotSet, HybridClock } from "../crdt/index.ts";
+import { HybridClock } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
 import {
   DAY_MS,
   DecodeError,
-  later,
   MINUTE_MS,
   restoreState,
   saveState,
@@ -41,6 +40,7 @@ import type { ByteLimits } from "./map-room.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { RowIndex } from "./row-index.ts";
 import { Search } from "./search.ts";
+import { SnapshotLoading } from "./snapshot-loading.ts";
 import { Transfer } from "./transfer.ts";
 import { MapCodec, wallOf } from "./wire.ts";
 
@@ -60,13 +60,6 @@ export interface MapStoreOptions extends MapStoreConfig {
   readonly replica: string;
   /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
   readonly searches?: boolean;
-}
-
-interface LoadedSnapshot {
-  readonly saved: Delta<unknown>;
-  /** The writes that the snapshot has seen and no longer has. Kept apart, because `saved` loses the rows that others send. */
-  readonly gone: DotRuns;
-  readonly until: Instant;
 }
 
 /**
@@ -109,8 +102,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   private readonly time: ClusterTime;
   /** When each other replica last sent a message, the latest last. */
   private readonly replicas = new Map<string, Instant>();
-  /** A snapshot that waits for the first comparison. */
-  private loaded: LoadedSnapshot | undefined;
+  /** @internal */
+  readonly loading: SnapshotLoading;
+  #onKeyChange: ((key: string) => void) | undefined;
   /** Whether the application knows that the map is full. */
   isReportedFull = false;
   private offMs = 0;
@@ -136,11 +130,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const observer = {
       added: (row: Row<unknown>): void => {
         this.index.added(row);
+        this.#onKeyChange?.(row.key);
         this.#expiries.added(row);
         room.count(row, 1);
       },
       removed: (row: Row<unknown>): void => {
         this.index.removed(row);
+        this.#onKeyChange?.(row.key);
         room.count(row, -1);
       },
       forgot: (row: Row<unknown>): void => {
@@ -149,6 +145,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       },
       replaced: (old: Row<unknown>, row: Row<unknown>): void => {
         this.index.replaced(old, row);
+        this.#onKeyChange?.(row.key);
         this.#expiries.added(row);
         room.count(old, -1);
         room.count(row, 1);
@@ -177,6 +174,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       },
       holder,
     );
+    this.loading = new SnapshotLoading({
+      ...parts,
+      search,
+      clock: this.clock,
+      custody: this.copies.custody,
+      hold: (bytes) => room.hold(bytes),
+      changes: () => this.changes,
+      merge: (rows, context, turn) => {
+        return this.#merge(this.#withoutExpired(rows, clusterMs(turn)), context, turn);
+      },
+      changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
+    });
   }
 
   /** @deprecated Only comparisons with 0.1 asked for contexts. Use `isInStep`. */
@@ -199,22 +208,22 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Whether a snapshot was loaded that is not taken up yet. */
   get isLoading(): boolean {
-    return this.loaded !== undefined;
+    return this.loading.isOn;
   }
 
   /** Rows of that snapshot. */
   get loadedRows(): number {
-    return this.loaded?.saved.rows.length ?? 0;
+    return this.loading.rows;
   }
 
   /** @internal Writes that the snapshot has seen and no longer has, because they were deleted or replaced. */
   get loadedGone(): number {
-    let count = 0;
-    for (const [, runs] of this.loaded?.gone ?? []) {
-      for (let i = 0; i < runs.length; i += 2)
-        count += (runs[i + 1] as number) - (runs[i] as number) + 1;
-    }
-    return count;
+    return this.loading.gone;
+  }
+
+  /** @internal Reports the key of each row that is added, replaced or removed, until the next call. */
+  watchKeys(listener: ((key: string) => void) | undefined): void {
+    this.#onKeyChange = listener;
   }
 
   /** Other nodes that have sent a message about the map within a day. */
@@ -250,16 +259,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     switch (asked.type) {
-      case "load": {
-        const { saved, patienceMs } = asked;
-        const gone = DotSet.from(saved.context).minus(DotSet.of(saved.rows)).toRuns();
-        this.#hold({ saved, gone, until: later(turn.now, patienceMs) });
-        if (this.isInStep) this.#takeUp(turn);
+      case "load":
+        this.loading.load(asked.saved, asked.patienceMs, turn);
+        if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
-      }
       case "takeUp":
-        if (asked.keepsSearching !== true) this.search.end();
-        this.#takeUp(turn);
+        if (asked.isNextStep === true) this.loading.step(turn);
+        else this.loading.takeUp(turn, asked.keepsSearching !== true);
         return undefined;
       case "agreed":
         this.#takeAgreed(asked.records, turn);
@@ -317,7 +323,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const fitting = room.admit(alive, map);
     const isWhole = fitting.length === alive.length;
     const gained = this.#merge(fitting, isWhole ? context : [], turn);
-    if (!isWhole && this.#pruneSnapshot()) {
+    if (!isWhole && this.loading.prune()) {
       room.lacked = 0;
       return this.takeRows(given, turn, context) || gained;
     }
@@ -383,7 +389,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.inStepWith = holder;
     this.search.end();
     notify(turn, { type: "mapInStep", map: this.name, holder });
-    this.#takeUp(turn);
+    this.loading.takeUp(turn);
   }
 
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
@@ -392,7 +398,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   tend(turn: StoreTurn): void {
     const { now } = turn;
-    if (this.loaded !== undefined && now >= this.loaded.until) this.#takeUp(turn);
+    this.loading.tend(turn);
     if (!this.#lacksRoom()) this.room.lacked = 0;
     if (this.isReportedFull) this.#reportFull(turn);
     for (const [node, at] of this.replicas) {
@@ -439,7 +445,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const [rows, state] = saved as [Delta<unknown>, Saved];
     this.map.restore(rows);
     restoreState(this, state);
-    this.#hold(this.loaded);
+    this.loading.reserve();
   }
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
@@ -458,52 +464,6 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const hasGained = this.takeRows(rows, turn);
     // The ring may end with this node, so a hand-over that began earlier must be repeated.
     if (hasGained && this.copies.isEnding) this.copies.custody.accept(turn.now);
-  }
-
-  /** Merges all rows of the snapshot, whatever their bytes: they have had their room since they were loaded. */
-  #takeUp(turn: StoreTurn): void {
-    if (this.loaded === undefined) return;
-    const { name, map, folding, forgetting } = this;
-    const { saved, gone } = this.loaded;
-    this.#hold(undefined);
-    const { horizonMs } = forgetting;
-    const nowMs = this.#clusterMs(turn);
-    const rows = folding?.admit(saved.rows, "snapshot", turn) ?? saved.rows;
-    const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
-    const gained = this.#merge(this.#withoutExpired(alive, nowMs), saved.context, turn);
-    const deleted = folding === undefined ? this.#deleteRevived(DotSet.from(gone), nowMs, turn) : 0;
-    if (gained || deleted > 0) this.copies.custody.accept(turn.now);
-    turn.notify<MapEvent>({ type: "mapLoaded", map: name });
-  }
-
-  /** Frees the room of the snapshot's rows that other nodes have sent or replaced meanwhile. Returns whether there were any. */
-  #pruneSnapshot(): boolean {
-    if (this.loaded === undefined) return false;
-    const { saved } = this.loaded;
-    const rows = saved.rows.filter((row) => !this.map.covers(row));
-    this.#hold({ ...this.loaded, saved: { ...saved, rows } });
-    return rows.length < saved.rows.length;
-  }
-
-  /**
-   * Deletes the rows that the snapshot has seen and no longer has. They come from an older snapshot, which another replica has taken up
-   * first. Returns their number.
-   */
-  #deleteRevived(gone: DotSet, nowMs: number, turn: StoreTurn): number {
-    const { map, clock, forgetting } = this;
-    const revived = map.save().rows.filter((row) => {
-      const isOld = !clock.isRecent(row.order, forgetting.horizonMs, nowMs);
-      return isOld && gone.has(row.replica, row.number);
-    });
-    if (revived.length === 0) return 0;
-    for (const row of revived) map.deleteAgain(row, nowMs);
-    this.#notifyChanges([...new Set(revived.map(({ key }) => key))], false, turn);
-    return revived.length;
-  }
-
-  #hold(loaded: LoadedSnapshot | undefined): void {
-    this.loaded = loaded;
-    this.room.hold(loaded?.saved.rows ?? []);
   }
 
   #reportFull(turn: StoreTurn): void {
