@@ -46,6 +46,7 @@ export class VirtualTcp implements SegmentReceiver {
   readonly #timeline: Timeline;
   readonly #network: Network;
   readonly #hostAt: (address: Address) => TcpHost | undefined;
+  readonly #formerHostAt: (address: Address) => TcpHost | undefined;
   /** Sockets with waiting data, in the order in which it began to wait. */
   readonly #held = new Set<Socket>();
   #dials = 0;
@@ -54,16 +55,18 @@ export class VirtualTcp implements SegmentReceiver {
     timeline: Timeline,
     network: Network,
     hostAt: (address: Address) => TcpHost | undefined,
+    formerHostAt: (address: Address) => TcpHost | undefined = () => undefined,
   ) {
     this.#timeline = timeline;
     this.#network = network;
     this.#hostAt = hostAt;
+    this.#formerHostAt = formerHostAt;
   }
 
   open(host: TcpHost, id: StreamId, to: Address): void {
     const socket = new Socket(host, id, to);
     // An address that no host ever had has no index, and is never reached.
-    socket.otherIndex = this.#hostAt(to)?.index ?? -1;
+    socket.otherIndex = (this.#hostAt(to) ?? this.#formerHostAt(to))?.index ?? -1;
     host.sockets.set(id, socket);
     this.#send(socket, "syn");
   }
@@ -245,17 +248,19 @@ export class VirtualTcp implements SegmentReceiver {
   }
 
   #onSyn(dialer: Socket): void {
-    const host = this.#hostAt(dialer.to);
+    const owner = this.#hostAt(dialer.to);
+    const host = owner ?? this.#formerHostAt(dialer.to);
     if (host === undefined) return;
+    const listens = owner?.alive === true;
     const from = this.#ephemeral(dialer.host);
-    const id = host.alive ? host.nextAccepted() : (0 as StreamId);
+    const id = listens ? host.nextAccepted() : (0 as StreamId);
     const acceptor = new Socket(host, id, from);
     acceptor.other = dialer;
     acceptor.otherIndex = dialer.host.index;
     dialer.other = acceptor;
-    if (host.alive) host.sockets.set(id, acceptor);
+    if (listens) host.sockets.set(id, acceptor);
     else acceptor.isClosed = true;
-    this.#send(acceptor, host.alive ? "synAck" : "refuse");
+    this.#send(acceptor, listens ? "synAck" : "refuse");
   }
 
   #onSynAck(dialer: Socket): void {

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
+import { addressHost, HearsayError, later } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { AddressBook, addressOfIndex } from "../network/address-book.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
@@ -52,6 +52,8 @@ export class Fleet implements HostSurroundings {
   readonly #unknownName: (name: string) => HearsayError;
   readonly #byName = new Map<string, VirtualHost>();
   readonly #addresses = new AddressBook<VirtualHost>();
+  /** Ports that a host has left for another port of its IP address. It refuses connections there. */
+  readonly #closedPorts = new Map<Address, VirtualHost>();
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: FleetOptions) {
@@ -64,7 +66,7 @@ export class Fleet implements HostSurroundings {
     this.originMs = options.originMs ?? ORIGIN_MS;
     this.network = new Network(this.#rng.fork(), options.network, timeline);
     this.udp = new VirtualUdp(timeline, this.network, hostAt, options.wire ?? "bytes");
-    this.tcp = new VirtualTcp(timeline, this.network, hostAt);
+    this.tcp = new VirtualTcp(timeline, this.network, hostAt, (at) => this.#closedPorts.get(at));
     this.links = new WorldLinks(this.network, {
       indexOf: (name) => this.get(name).index,
       after: (ms, act) => timeline.schedule(later(timeline.now, ms), { due: act }),
@@ -127,6 +129,8 @@ export class Fleet implements HostSurroundings {
     if (this.at(address) === host) return;
     this.claim(address);
     this.#addresses.leave(host.address, host);
+    if (addressHost(host.address) === addressHost(address))
+      this.#closedPorts.set(host.address, host);
     this.#addresses.enter(address, host);
   }
 
