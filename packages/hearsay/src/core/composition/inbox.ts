@@ -12,7 +12,7 @@
 import { DEFAULT_LAYER_LIMITS, readLayers } from "../codec/index.ts";
 import type { LayerSink } from "../codec/index.ts";
 import { DecodeError, NO_PEER } from "../kernel/index.ts";
-import type { Address, Message, PeerId, Tenant } from "../kernel/index.ts";
+import type { Address, Message, PeerId, SessionUse, Tenant } from "../kernel/index.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { Outgoing, Packet } from "./packet.ts";
 import type { PeerTable } from "./peer-table.ts";
@@ -84,8 +84,11 @@ export class Inbox {
     this.#linkSender = NO_PEER;
   }
 
-  /** A message of a session. An unreadable one is dropped, and the session continues. */
-  posted(peer: PeerId, bytes: Uint8Array): void {
+  /**
+   * A message of a session. An unreadable one is dropped, and the session continues.
+   * @returns how the tenant that has read it uses sessions
+   */
+  posted(peer: PeerId, bytes: Uint8Array): SessionUse | undefined {
     let tenant: number;
     let message: Message;
     try {
@@ -94,13 +97,15 @@ export class Inbox {
       message = claim.type.decode(bytes, claim.type.prefix.length, bytes.length);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      return this.#call.drop(error.reason);
+      return void this.#call.drop(error.reason);
     }
-    if (this.#tenants[tenant]?.wire.sessions === undefined) return this.#call.drop("misplacedType");
+    const use = this.#tenants[tenant]?.wire.sessions;
+    if (use === undefined) return void this.#call.drop("misplacedType");
     const from = this.#peers.addressOf(peer);
     this.messagesReceived++;
     const carrier = "link";
     this.#call.deliver(tenant, { type: "message", message, from, peer, carrier, isPosted: true });
+    return use;
   }
 
   /** Decodes one message of a datagram, or counts it as dropped. */

@@ -120,7 +120,7 @@ export class NodeMachine {
     const queueing = { packetBytes, queue: config.queue };
     const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
     const inbox = new Inbox(tenants, peers, registry, fallback, call);
-    const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes);
+    const sessions = new Sessions(tenants, peers, links, inbox, call, maxFrameBytes, streams);
     const parts = { tenants, peers, registry, outbox, exchanges, links, fallback, sessions, call };
     for (const i of tenants.keys()) call.effects.push(new BoundEffects(i, parts));
     this.name = name;

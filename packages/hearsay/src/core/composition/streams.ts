@@ -109,6 +109,8 @@ class AcceptedStreams {
 export class Streams {
   bytesSent = 0;
   bytesReceived = 0;
+  /** The shortest time that a dial has taken; `undefined` until one has opened. */
+  roundTripMs: number | undefined = undefined;
   /** Set by the node, because the acceptors are created after the streams. */
   acceptors!: StreamAcceptors;
   readonly #config: CompositionConfig;
@@ -199,6 +201,7 @@ export class Streams {
       case "writable":
         return stream.owner?.writable(stream.id);
       case "opened":
+        this.#measureDial(stream);
         return stream.owner?.opened(stream.id);
       case "ended":
         return this.#onEnded(stream);
@@ -217,6 +220,11 @@ export class Streams {
       this.#call.host.abort(id);
       this.#fail(this.rows.get(id) as Stream, "timedOut");
     }
+  }
+
+  #measureDial({ endsAt }: Stream): void {
+    const ms = this.#call.now - (endsAt - this.#config.streamLifeMs);
+    this.roundTripMs = Math.min(this.roundTripMs ?? ms, ms);
   }
 
   #onAccepted(id: StreamId, from: Address): void {

@@ -33,6 +33,11 @@ export interface SessionUse {
    * @internal
    */
   readonly lingerMs?: number;
+  /**
+   * The sender waits for no acknowledgement unless it flushes, so more messages may share one.
+   * @internal
+   */
+  readonly acksLate?: boolean;
 }
 
 /** Why a session has ended. */

@@ -15,7 +15,7 @@
  * @see RFC 4015, The Eifel response algorithm for TCP, which also lengthens a spurious timeout
  * @module
  */
-import { Deadlines, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
+import { Deadlines, earlier, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
@@ -44,6 +44,11 @@ const MAX_ROUND_MS = 4 * STALL_MS;
  * costs at most 50 dials a second.
  */
 const REDIAL_MS = 20;
+/**
+ * Round trips before `hurry` asks relays. An answer needs one, and three if the link must be dialed
+ * first. One more is the margin.
+ */
+const HURRY_ROUND_TRIPS = { linked: 2, dialing: 4 } as const;
 /** Relays that are asked in each round: memberlist's `IndirectChecks`. */
 const RELAYS = 3;
 /**
@@ -75,6 +80,8 @@ export interface RouteEvents {
   /** The session may be able to send, or may need a route. */
   wake(session: Session): void;
   end(session: Session, reason: SessionEnd): void;
+  /** The shortest round trip that this node has measured to any peer, or 0. */
+  roundTripMs(): number;
 }
 
 export class Routes {
@@ -87,6 +94,8 @@ export class Routes {
   readonly #events: RouteEvents;
   private readonly sessions: ReadonlyMap<PeerId, Session>;
   private readonly timers = new Deadlines<PeerId>();
+  /** When the calls of `hurry` that came too early are repeated. */
+  private readonly hurried = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
   private readonly viaRelay = new Set<Session>();
   /** The latest false alarm, and the wait that it has caused. */
@@ -110,7 +119,7 @@ export class Routes {
   }
 
   get deadline(): Instant {
-    return this.timers.next;
+    return earlier(this.timers.next, this.hurried.next);
   }
 
   brokenLinks(): BrokenLink[] {
@@ -146,11 +155,19 @@ export class Routes {
     this.#round(session, session.search);
   }
 
-  /** Asks relays without waiting for `STALL_MS`, unless peers are often late. */
+  /**
+   * Asks relays without waiting for `STALL_MS`, unless peers are often late. On a slow network, it
+   * first waits until the peer could have answered.
+   */
   hurry(peer: PeerId): void {
     const session = this.sessions.get(peer);
     if (session === undefined || session.queue.isEmpty) return;
     if (this.#waitMs() > STALL_MS) return;
+    const isDialing = session.route === NO_PEER;
+    const since = isDialing ? (session.search?.since ?? this.#call.now) : session.progressAt;
+    const trips = HURRY_ROUND_TRIPS[isDialing ? "dialing" : "linked"];
+    const dueAt = later(since, trips * this.#events.roundTripMs());
+    if (this.#call.now < dueAt) return this.hurried.set(peer, dueAt);
     this.search(session);
     if (session.search?.relays.length === 0) this.#askRelays(session, session.search);
   }
@@ -164,6 +181,7 @@ export class Routes {
   /** The peer has acknowledged more. On another route, that does not show that this one works in both directions. */
   progress(session: Session, route: PeerId): void {
     session.progressAt = this.#call.now;
+    if (session.route === route) this.hurried.delete(session.peer);
     if (session.search !== undefined && session.route === route) this.#found(session);
   }
 
@@ -230,6 +248,7 @@ export class Routes {
   }
 
   timeout(): void {
+    for (let peer; (peer = this.hurried.takeDue(this.#call.now)) !== undefined;) this.hurry(peer);
     for (;;) {
       const peer = this.timers.takeDue(this.#call.now);
       if (peer === undefined) return;
@@ -241,12 +260,14 @@ export class Routes {
   forget(session: Session): void {
     session.search = undefined;
     this.timers.delete(session.peer);
+    this.hurried.delete(session.peer);
     this.viaRelay.delete(session);
   }
 
   #found(session: Session): void {
     const isFalseAlarm = session.search?.isLate === true && !isRelayed(session);
     if (isFalseAlarm) this.#onFalseAlarm();
+    this.hurried.delete(session.peer);
     session.search = undefined;
     if (isRelayed(session)) this.viaRelay.add(session);
     else this.viaRelay.delete(session);

@@ -21,6 +21,7 @@ import type { SessionUse, Tenant } from "../../kernel/index.ts";
 import type { Inbox } from "../inbox.ts";
 import type { LinkInput, Links } from "../links.ts";
 import type { NodeCall } from "../node-call.ts";
+import type { Streams } from "../streams.ts";
 import { Forwarder } from "./forwarder.ts";
 import { IDLE_MS, LinkPool, openingPing, SESSIONS } from "./link-pool.ts";
 import { Reassembly } from "./reassembly.ts";
@@ -59,6 +60,8 @@ const DEFAULT_LINKS = 512;
  */
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
+/** The delay if only protocols with `acksLate` have sent data. A quarter of `STALL_MS`. */
+const MAX_ACK_DELAY_MS = 250;
 /**
  * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
  * (`overLimit`). Two messages of the largest size, 64 MiB.
@@ -105,6 +108,7 @@ export class Sessions {
     inbox: Inbox,
     call: NodeCall,
     maxFrameBytes: number,
+    streams: Pick<Streams, "roundTripMs">,
   ) {
     const uses = tenants.flatMap(({ wire: { sessions } }) => sessions ?? []);
     const maxHeld = uses.find((use) => use.maxLinks !== undefined)?.maxLinks ?? DEFAULT_LINKS;
@@ -120,6 +124,7 @@ export class Sessions {
     this.routes = new Routes(peers, links, this.pool, this.sessions, call, {
       wake: (session) => this.#wake(session),
       end: (session, reason) => this.#end(session, reason),
+      roundTripMs: () => streams.roundTripMs ?? 0,
     });
   }
 
@@ -446,11 +451,13 @@ export class Sessions {
     session.usedAt = this.#call.now;
     session.ackRoute = route;
     session.unackedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
+    let delayMs = repeats === 0 ? MAX_ACK_DELAY_MS : ACK_DELAY_MS;
     for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
       session.received++;
       if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
       const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece);
-      if (message !== undefined) this.#inbox.posted(peer, message);
+      const use = message && this.#inbox.posted(peer, message);
+      if (use?.acksLate !== true) delayMs = ACK_DELAY_MS;
     }
     if (this.reassembly.isFull) {
       this.#call.drop("tooManyParts");
@@ -458,7 +465,7 @@ export class Sessions {
     }
     if (session.unackedBytes >= ACK_BYTES) return this.#acknowledge(session);
     this.delayedAcks.add(peer);
-    this.ackAt = earlier(this.ackAt, later(this.#call.now, ACK_DELAY_MS));
+    this.ackAt = earlier(this.ackAt, later(this.#call.now, delayMs));
   }
 
   #acknowledge(session: Session): void {

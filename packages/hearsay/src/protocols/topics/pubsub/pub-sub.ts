@@ -86,7 +86,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly name = "hearsay.topics";
   readonly wire: TenantWire<PubSubMessage> = wiring({
     messages: PUB_SUB_MESSAGES,
-    sessions: { fullBytes: SEND_QUEUE_BYTES },
+    sessions: { fullBytes: SEND_QUEUE_BYTES, acksLate: true },
   });
   readonly #self: string;
   readonly #peers: Peers;
