@@ -38,7 +38,7 @@ import type {
 import { EVERY_ZONE, Waves } from "../multicast/index.ts";
 import { MemberRing } from "./member-ring.ts";
 import { MissingRows, WAVE_GRACE_MS } from "./missing-rows.ts";
-import { JOIN_NEWS_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
+import { isWholeRow, JOIN_NEWS_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
 import { OwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
 import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
@@ -132,6 +132,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.waves = new Waves(peers, {
       treeOf: () => ring.tree,
       send: (peer, id, reach, changes, context) => {
+        // A row counts only if its origin is a member, and this wave is faster than gossip.
+        if (isWholeRow(changes)) {
+          context.effects.signal({ type: "introduce", peer, name: changes.member });
+        }
         if (id !== 0 || !posts.full.has(peer)) {
           posts.add(peer, { type: "changes", id, reach, changes }, context);
         }

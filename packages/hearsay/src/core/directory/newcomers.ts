@@ -103,6 +103,10 @@ export class Newcomers {
 }
 
 /** Whether a wave declares the whole row of its origin. */
-function isFirstWithKeys({ base, run, keys }: RowChanges): boolean {
-  return keys.length > 0 && (base === 0 || base === run);
+export function isWholeRow({ base, run }: RowChanges): boolean {
+  return base === 0 || base === run;
+}
+
+function isFirstWithKeys(changes: RowChanges): boolean {
+  return changes.keys.length > 0 && isWholeRow(changes);
 }

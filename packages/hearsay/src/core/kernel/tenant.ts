@@ -363,6 +363,8 @@ export type NodeSignal =
    * exchange still has it.
    */
   | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
+  /** The peer needs to know the member `name` now, and may not have heard of its join yet. */
+  | { readonly type: "introduce"; readonly peer: PeerId; readonly name: string }
   /**
    * The id of this node's process, by which other nodes can later prove that it has exited. No
    * other node ever has the same id. `peer` is this node.

@@ -582,10 +582,12 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     if (this.prober.handleTcpPinged(seq, result, now)) return;
     if (this.pathTrials.handleTcpPinged(seq, result)) return;
     if (result === "answered") this.#handleAck(seq, undefined);
+    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
   }
 
   #handleSignal(signal: NodeSignal, now: Instant): void {
     if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
+    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
     if (signal.type !== "backlog" && signal.type !== "processExited") return;
     const member = this.table.byPeer(signal.peer);
     if (member === undefined) return;

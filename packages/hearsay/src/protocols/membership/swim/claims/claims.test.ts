@@ -333,6 +333,23 @@ describe("addresses", () => {
     expect(scene.table.at(elsewhere)?.name).toBe("b");
   });
 
+  test("after a refused connection, each further ping waits for one round trip", () => {
+    const scene = new ClaimsScene();
+    scene.alive("b", 7, { address: elsewhere });
+    scene.refuse(30);
+    expect(scene.silence().filter((line) => line.startsWith("ping"))).toHaveLength(2);
+    expect(scene.now).toBe(90);
+    expect(scene.table.at(elsewhere)?.name).toBe("b");
+  });
+
+  test("a member that refuses connections but answers a ping keeps its name", () => {
+    const scene = new ClaimsScene();
+    scene.alive("b", 7, { address: elsewhere });
+    scene.refuse(1);
+    expect(scene.answer()).toEqual(["event conflict b (nameTaken)"]);
+    expect(scene.view()[1]).toBe("b alive@1");
+  });
+
   test("a suspect that has moved is alive, and one that is dead joins, both where they are now", () => {
     const scene = new ClaimsScene();
     scene.suspect("b", 1, "c");

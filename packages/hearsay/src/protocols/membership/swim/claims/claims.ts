@@ -77,6 +77,12 @@ const MAX_CONFLICTS = 256;
  */
 const MAX_NOTICES = 16;
 
+/**
+ * Alive claims that are sent ahead of gossip in one `probeIntervalMs`. Further joins spread by gossip
+ * alone. It limits the packets when many nodes start at once.
+ */
+const MAX_INTRODUCTIONS = 32;
+
 /** A second node that uses a member's name. */
 export interface Conflict {
   readonly name: string;
@@ -101,6 +107,7 @@ export class Claims implements SuspicionEffects {
   /** Whether the current input has sent a claim about this node directly to every member. */
   hasSentOwnClaim = false;
   private readonly notices: Throttle;
+  private readonly introductions: Throttle;
   private readonly reportedConflicts: Throttle;
   readonly #config: MembershipConfig;
   readonly #admission: Admission;
@@ -137,6 +144,7 @@ export class Claims implements SuspicionEffects {
     this.lost = new LostMembers(config);
     this.history = new History(config);
     this.notices = new Throttle(config.probeIntervalMs, MAX_NOTICES);
+    this.introductions = new Throttle(config.probeIntervalMs, MAX_INTRODUCTIONS);
     this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
   }
 
@@ -752,6 +760,18 @@ export class Claims implements SuspicionEffects {
     for (const { peer } of others.slice(0, this.#config.gossipNodes)) {
       effects.send(peer, this.#local.member.aliveClaim);
     }
+  }
+
+  /** Sends the alive claim of a member directly to a peer that cannot wait for gossip. */
+  introduce(name: string, peer: PeerId): void {
+    const member = this.#table.get(name);
+    // The peer verifies a move itself, at the same time as this node.
+    const move = member === this.#local.member ? undefined : this.takeovers.claimOf(name);
+    const claim = move ?? (member?.state === "alive" ? member.aliveClaim : undefined);
+    if (claim === undefined) return;
+    const { now, effects } = this.#call;
+    const key = `${peer} ${claim.incarnation} ${name}`;
+    if (this.introductions.passes(key, now)) effects.send(peer, claim);
   }
 
   /**

@@ -8,6 +8,9 @@
  * dead and forgotten would keep it out for minutes. But a second process with the same name must
  * not replace the first. A ping to the old address distinguishes the two cases.
  *
+ * The first ping also goes over TCP. If the old address refuses the connection, the remaining pings
+ * wait for round trips instead of probe timeouts, so a restart on a new port takes milliseconds.
+ *
  * For this node's own name, the claimed address is pinged. If its clock was set back while it was
  * down, others report its old address with a higher incarnation.
  * @see docs/protocols/healing.md, moves and conflicts
@@ -27,6 +30,8 @@ export type TakeoversConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIn
  * timeout.
  */
 const PINGS = 3;
+/** The shortest wait for an ack from an address that refuses connections. */
+const MIN_WAIT_MS = 5;
 /**
  * Members with a claimed new address that are checked at the same time. Others wait for the next
  * claim (`takeoverWaits`). It limits the pings that forged claims can cause.
@@ -49,18 +54,23 @@ export interface Takeover {
 
 interface Verification extends Takeover {
   readonly seq: ProbeSeq;
+  readonly startedAt: Instant;
   pingsLeft: number;
+  /** How long each ping waits for its ack. */
+  waitMs: number;
 }
+
+type TakeoversPinger = Pick<Pinger, "nextSeq" | "pingAt" | "pingByStream" | "endTcpPing">;
 
 export class Takeovers {
   readonly #config: TakeoversConfig;
-  readonly #pinger: Pick<Pinger, "nextSeq" | "pingAt">;
+  readonly #pinger: TakeoversPinger;
   private readonly bySeq = new Map<ProbeSeq, Verification>();
   private readonly seqByName = new Map<string, ProbeSeq>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
   private readonly begun: Throttle;
 
-  constructor(config: TakeoversConfig, pinger: Pick<Pinger, "nextSeq" | "pingAt">) {
+  constructor(config: TakeoversConfig, pinger: TakeoversPinger) {
     this.#config = config;
     this.#pinger = pinger;
     this.begun = new Throttle(QUIET_INTERVALS * config.probeIntervalMs, MAX_TAKEOVERS);
@@ -76,14 +86,34 @@ export class Takeovers {
    * wait, because it was verified recently or too many were.
    */
   verify(takeover: Takeover, now: Instant): boolean {
-    const { claim, claimed } = takeover;
+    const { claim, claimed, asked } = takeover;
     if (this.seqByName.has(claim.node)) return true;
     if (!this.begun.passes(`${claim.node} ${claimed}`, now)) return false;
-    const verification = { ...takeover, seq: this.#pinger.nextSeq(), pingsLeft: PINGS };
-    this.bySeq.set(verification.seq, verification);
-    this.seqByName.set(claim.node, verification.seq);
+    const seq = this.#pinger.nextSeq();
+    const waitMs = this.#config.probeTimeoutMs;
+    const verification = { ...takeover, seq, startedAt: now, pingsLeft: PINGS, waitMs };
+    this.bySeq.set(seq, verification);
+    this.seqByName.set(claim.node, seq);
     this.#ping(verification, now);
+    // Stale gossip about this node's own name delays nothing, so it needs no connection.
+    if (asked !== claimed) this.#pinger.pingByStream(asked, claim.node, seq);
     return true;
+  }
+
+  /** The claim about this name that is being verified, if any. */
+  claimOf(name: string): Alive | undefined {
+    const seq = this.seqByName.get(name);
+    return seq === undefined ? undefined : this.bySeq.get(seq)?.claim;
+  }
+
+  /** The pinged address has refused a connection, which has taken one round trip. */
+  handleRefused(seq: ProbeSeq, now: Instant): void {
+    const verification = this.bySeq.get(seq);
+    if (verification === undefined) return;
+    const waitMs = Math.max(MIN_WAIT_MS, now - verification.startedAt);
+    if (waitMs >= verification.waitMs) return;
+    verification.waitMs = waitMs;
+    this.deadlines.set(seq, now);
   }
 
   /** Ends and returns the verification that this ack answers, if there is one. */
@@ -116,7 +146,7 @@ export class Takeovers {
 
   #ping(verification: Verification, now: Instant): void {
     verification.pingsLeft--;
-    this.deadlines.set(verification.seq, later(now, this.#config.probeTimeoutMs));
+    this.deadlines.set(verification.seq, later(now, verification.waitMs));
     this.#pinger.pingAt(verification.asked, verification.claim.node, verification.seq);
   }
 
@@ -124,6 +154,7 @@ export class Takeovers {
     this.bySeq.delete(verification.seq);
     this.seqByName.delete(verification.claim.node);
     this.deadlines.delete(verification.seq);
+    this.#pinger.endTcpPing(verification.seq);
     return verification;
   }
 }

@@ -164,6 +164,11 @@ export class Pinger implements ProberEffects, RelayEffects {
     else this.tcpPinger.ping(address, ping, this.#call.effects);
   }
 
+  /** Like `pingAt`, but always on a new connection, so that a closed port is noticed. */
+  pingByStream(address: Address, name: string, seq: ProbeSeq): void {
+    this.tcpPinger.ping(address, this.pingOf(name, seq), this.#call.effects);
+  }
+
   /** Like `pingAt`, but always as a datagram. */
   pingByDatagram(address: Address, name: string, seq: ProbeSeq): void {
     this.#call.effects.sendTo(address, this.pingOf(name, seq));

@@ -130,6 +130,12 @@ export class ClaimsScene {
     return this.#run(() => this.claims.handleAck(this.#lastPing));
   }
 
+  /** After `ms`, the address that was pinged last refuses the connection. */
+  refuse(ms: number): void {
+    this.wait(ms);
+    this.claims.takeovers.handleRefused(this.#lastPing, this.now);
+  }
+
   /** No member answers the pings for a name that is claimed at another address. */
   silence(): string[] {
     return this.#run(() => {
@@ -180,6 +186,11 @@ export class ClaimsScene {
       this.#lines.push(`tell ${address} of ${type} ${node}@${incarnation}`);
     }
   }
+
+  // Connections stay silent, unless a test calls `refuse`.
+  dial(): void {}
+
+  abort(): void {}
 
   offer(claim: Alive | Suspect | Dead): void {
     const { type, node, incarnation } = claim;
