@@ -52,9 +52,10 @@ describe("a planted fault is found:", () => {
       if (!isValue) return deliver();
       const later = held.get(this) ?? [];
       held.set(this, later);
-      if (++count % 100 === 0) return fault(deliver, later);
-      deliver();
+      if (++count % 100 === 0) return void fault(deliver, later);
+      const use = deliver();
       for (const late of later.splice(0)) late();
+      return use;
     });
   }
 
