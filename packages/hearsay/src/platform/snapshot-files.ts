@@ -1,7 +1,7 @@
 /**
  * Snapshots of maps as files of a directory, one for each map.
  *
- *     flags.map                      the snapshot
+ *     flags.map                      the snapshot, with the log of a large map at its end
  *     flags.map.previous             the one before it
  *     flags.map.4711-1.new           the next, until it is on the disk; then it becomes flags.map
  *     flags.map.damaged              one that was damaged, for a person to look at
@@ -97,6 +97,28 @@ export class SnapshotFiles implements SnapshotStore {
       throw error;
     }
     await this.#syncDirectory();
+  }
+
+  async appendSegment(map: string, length: number, pieces: Iterable<Uint8Array>): Promise<boolean> {
+    // A subclass may transform or copy what it writes.
+    if (this.write !== SnapshotFiles.prototype.write) return false;
+    await this.#prepare();
+    const path = this.#path(map);
+    // Without the lock, another process may be appending to the same file.
+    if (!this.#isReady || !(await exists(path))) return false;
+    const file = await disk().open(path, "a", OWNER_ONLY);
+    try {
+      if ((await file.stat()).size !== length) return false;
+      await writeAll(file, pieces);
+      await file.datasync();
+      return true;
+    } catch (error) {
+      // The next attempt can then append too, which needs less room than a rewrite.
+      await file.truncate(length).catch(noop);
+      throw error;
+    } finally {
+      await file.close();
+    }
   }
 
   async setAside(map: string): Promise<string> {

@@ -8,7 +8,8 @@
  *     disk.undo()              the last write of each file is lost, as in a power failure
  *     disk.replace(files)      other files are there: those of yesterday, or those of another machine
  *
- * A write replaces a file as a whole. A process that is killed during a write leaves the old file.
+ * A write replaces a file as a whole. A process that is killed during a write leaves the old file. A process that is killed while it
+ * appends to the snapshot of a large map leaves a random prefix of the new bytes.
  * @module
  */
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
@@ -90,8 +91,7 @@ export class VirtualDisk {
   }
 
   /**
-   * @internal A process has ended. Its accesses end without an effect, so that no promise stays
-   * open.
+   * @internal A process has ended. Its accesses are interrupted, so that no promise stays open.
    */
   release(user: DiskUser): void {
     for (const [end, owner] of this.#open) if (owner === user) end();
@@ -124,6 +124,23 @@ export class VirtualDisk {
           this.#put(prefix + map, bytes);
         });
       },
+      appendSegment: (map, length, pieces) => {
+        if (user.isEnded) return Promise.resolve(true);
+        const bytes = joined(pieces);
+        const append = (part: Uint8Array): boolean => {
+          const old = this.#files.get(prefix + map);
+          if (old?.length === length) this.#put(prefix + map, joined([old, part]));
+          return old?.length === length;
+        };
+        const act = (): boolean => {
+          if (this.isFull) throw new Error("ENOSPC: no space left on the virtual disk");
+          return append(bytes);
+        };
+        return this.#access(user, true, act, () => {
+          if (!this.isFull && !this.isDenied)
+            append(bytes.subarray(0, this.#rng.below(bytes.length + 1)));
+        });
+      },
       delete: (map) => {
         return this.#access(user, undefined, () => {
           for (const path of [prefix + map, previousOf(prefix + map)]) {
@@ -150,12 +167,13 @@ export class VirtualDisk {
     this.#files.set(path, bytes);
   }
 
-  /** @param ended the result for a process that has ended */
-  #access<T>(user: DiskUser, ended: T, act: () => T): Promise<T> {
+  /** `ended` is the result for a process that has ended, and `interrupt` is the effect of an access that it leaves unfinished. */
+  #access<T>(user: DiskUser, ended: T, act: () => T, interrupt?: () => void): Promise<T> {
     if (user.isEnded) return Promise.resolve(ended);
     return new Promise((resolve, reject) => {
       const end = (): void => {
         this.#open.delete(end);
+        interrupt?.();
         resolve(ended);
       };
       this.#open.set(end, user);

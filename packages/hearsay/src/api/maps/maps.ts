@@ -265,6 +265,9 @@ export class Maps implements Subsystem {
       case "mapSearchEnded":
         this.#hosted.inStep(event.map);
         return true;
+      case "mapLoading":
+        this.#hosted.loading(event.map);
+        return true;
       case "mapLoaded":
         this.#hosted.changed(event.map);
         return true;

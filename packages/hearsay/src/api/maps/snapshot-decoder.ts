@@ -1,12 +1,18 @@
 /**
- * Decodes the snapshots of a node's maps, if there is room for their rows. A snapshot is taken whole or not at all: the next one
+ * Checks the snapshots of a node's maps in steps, and accepts them if there is room for their rows. A snapshot is taken whole or not at all: the next one
  * would replace it, and lack the rows that were left out.
  * @module
  */
 import type { Crc32 } from "../../core/codec/index.ts";
-import type { Snapshot } from "../../protocols/maps/crdt/index.ts";
-import { readMapSnapshot } from "../../protocols/maps/replication/index.ts";
+import type { SnapshotIndex } from "../../protocols/maps/crdt/index.ts";
+import { indexMapSnapshot } from "../../protocols/maps/replication/index.ts";
 import type { MapStore, Shortage } from "../../protocols/maps/replication/index.ts";
+import { WorkSlices } from "./work-slices.ts";
+
+/** A snapshot, and the memory that its rows will take. */
+export interface DecodedSnapshot extends SnapshotIndex {
+  readonly weight: number;
+}
 
 /** The rows of a snapshot would take more memory than the node has for them. */
 export class NoRoomError extends Error {
@@ -19,37 +25,45 @@ export class NoRoomError extends Error {
 
 export class SnapshotDecoder {
   readonly #crc32: Crc32 | undefined;
+  /** All snapshots share one step in each event-loop iteration. */
+  readonly #slices: WorkSlices;
   /** Bytes of rows that are decoded, and not with their store yet. */
   readonly #decoded = new Map<MapStore, number>();
   /** Snapshots that were too large. A node tries them again and again, and need not decode them for that. */
   readonly #refused = new WeakMap<MapStore, { readonly length: number; readonly weight: number }>();
 
-  constructor(crc32: Crc32 | undefined) {
+  constructor(crc32: Crc32 | undefined, nextTurn: (callback: () => void) => void) {
     this.#crc32 = crc32;
+    this.#slices = new WorkSlices(nextTurn);
   }
 
   /** @throws NoRoomError, and DecodeError for a format that is newer than this program */
-  decode(store: MapStore, bytes: Uint8Array): Snapshot<unknown> {
-    const { room } = store;
+  async decode(store: MapStore, bytes: Uint8Array): Promise<DecodedSnapshot> {
+    const refused = this.#refused.get(store);
+    if (refused?.length === bytes.length) this.#checkRoom(store, bytes, refused.weight);
+    let weight = 0;
+    const steps = indexMapSnapshot(store, bytes, this.#crc32, (row) => {
+      weight += store.room.weightOf(row);
+      return true;
+    });
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      await new Promise<void>((resolve) => this.#slices.add(1, resolve));
+    }
+    if (weight > 0) this.#checkRoom(store, bytes, weight);
+    this.#decoded.set(store, (this.#decoded.get(store) ?? 0) + weight);
+    return { ...step.value, weight };
+  }
+
+  /** @throws NoRoomError */
+  #checkRoom(store: MapStore, { length }: Uint8Array, weight: number): void {
     const own = this.#decoded.get(store) ?? 0;
     let others = -own;
-    for (const weight of this.#decoded.values()) others += weight;
-    const check = (weight: number): void => {
-      const shortage = room.shortageFor(own + weight, others);
-      if (shortage === undefined) return;
-      this.#refused.set(store, { length: bytes.length, weight });
-      throw new NoRoomError(shortage, weight);
-    };
-    const refused = this.#refused.get(store);
-    if (refused?.length === bytes.length) check(refused.weight);
-    let weight = 0;
-    const snapshot = readMapSnapshot(store, bytes, this.#crc32, (row) => {
-      weight += room.weightOf(row);
-      return room.shortageFor(own + weight, others) === undefined;
-    });
-    if (weight > 0) check(weight);
-    this.#decoded.set(store, own + weight);
-    return snapshot;
+    for (const decoded of this.#decoded.values()) others += decoded;
+    const shortage = store.room.shortageFor(own + weight, others);
+    if (shortage === undefined) return;
+    this.#refused.set(store, { length, weight });
+    throw new NoRoomError(shortage, weight);
   }
 
   /** The store gets the decoded rows now, and counts them itself. */

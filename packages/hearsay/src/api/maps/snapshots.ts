@@ -11,18 +11,18 @@
  * @module
  */
 import type { Crc32 } from "../../core/codec/index.ts";
-import { joinSaved } from "../../protocols/maps/crdt/index.ts";
-import type { Delta, Snapshot } from "../../protocols/maps/crdt/index.ts";
 import type { ReportedSnapshot } from "../../protocols/membership/diagnosis/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
-import { writeMapSnapshot } from "../../protocols/maps/replication/index.ts";
 import type {
   MapSnapshots,
   MapStore,
+  SavedContents,
   SnapshotRead,
   SnapshotStore,
 } from "../../protocols/maps/replication/index.ts";
 import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
+import type { DecodedSnapshot } from "./snapshot-decoder.ts";
+import { SnapshotWriter } from "./snapshot-writer.ts";
 
 export interface SnapshotsPorts {
   readonly store: SnapshotStore;
@@ -36,6 +36,8 @@ export interface SnapshotsPorts {
   };
   /** Starts a timer, and returns the function that cancels it. @default reads have no time limit */
   readonly after?: (ms: number, callback: () => void) => () => void;
+  /** Calls back in a later event-loop iteration. @default a large snapshot is checked without a pause */
+  readonly nextTurn?: (callback: () => void) => void;
 }
 
 /** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
@@ -61,6 +63,7 @@ export class Snapshots implements MapSnapshots {
   /** By map. Each was reported. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
+  readonly #writer: SnapshotWriter;
   /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
   readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
   #written = 0;
@@ -69,7 +72,8 @@ export class Snapshots implements MapSnapshots {
 
   constructor(ports: SnapshotsPorts) {
     this.#ports = ports;
-    this.#decoder = new SnapshotDecoder(ports.crc32);
+    this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn ?? ((next) => next()));
+    this.#writer = new SnapshotWriter(ports.store, ports.crc32);
   }
 
   get stats(): SnapshotStats {
@@ -165,29 +169,25 @@ export class Snapshots implements MapSnapshots {
       this.#failed(map, "read", error);
       return "unreadable";
     }
-    const previous = bytes === undefined ? await this.#previous(store) : undefined;
-    if (bytes === undefined) return previous ?? "none";
-    let snapshot: Snapshot<unknown>;
+    if (bytes === undefined) return contentsOf(await this.#previous(store));
+    let snapshot: DecodedSnapshot;
     try {
-      snapshot = this.#decoder.decode(store, bytes);
+      snapshot = await this.#decoder.decode(store, bytes);
     } catch (error) {
       if (error instanceof NoRoomError) throw error;
       await this.#setAside(map, "cannot be used", error);
-      return (await this.#previous(store)) ?? "none";
+      return contentsOf(await this.#previous(store));
     }
-    const { head, damage, saved } = snapshot;
+    const { head, damage, rowCount } = snapshot;
     if (head !== undefined && head.of !== map) {
       await this.#setAside(map, `is one of map ${head.of}`);
-      return (await this.#previous(store)) ?? "none";
+      return contentsOf(await this.#previous(store));
     }
-    if (damage === undefined) return saved;
+    if (damage === undefined) return contentsOf(snapshot);
     const older = await this.#previous(store);
     const rest = older === undefined ? "" : ", and the snapshot before it completes them";
-    await this.#setAside(
-      map,
-      `is damaged (${damage}): ${saved.rows.length} keys could be read${rest}`,
-    );
-    return older === undefined ? saved : joinSaved(older, saved);
+    await this.#setAside(map, `is damaged (${damage}): ${rowCount} keys could be read${rest}`);
+    return contentsOf(older, snapshot);
   }
 
   #readBytes(map: string): Promise<Uint8Array | undefined> {
@@ -207,12 +207,12 @@ export class Snapshots implements MapSnapshots {
   }
 
   /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
-  async #previous(store: MapStore): Promise<Delta<unknown> | undefined> {
+  async #previous(store: MapStore): Promise<DecodedSnapshot | undefined> {
     try {
       const bytes = await this.#inTime(this.#ports.store.readPrevious?.(store.name));
       if (bytes === undefined) return undefined;
-      const { head, saved } = this.#decoder.decode(store, bytes);
-      return head === undefined || head.of === store.name ? saved : undefined;
+      const snapshot = await this.#decoder.decode(store, bytes);
+      return (snapshot.head?.of ?? store.name) === store.name ? snapshot : undefined;
     } catch (error) {
       if (error instanceof NoRoomError) throw error;
       return undefined;
@@ -224,7 +224,7 @@ export class Snapshots implements MapSnapshots {
     const { name } = store;
     const writtenAtMs = Math.max(0, Math.floor(this.#ports.wallMs()));
     try {
-      await this.#ports.store.write(name, writeMapSnapshot(store, writtenAtMs, this.#ports.crc32));
+      await this.#writer.write(store, writtenAtMs);
     } catch (error) {
       this.#failed(name, "write", error);
       return false;
@@ -266,6 +266,19 @@ export class Snapshots implements MapSnapshots {
     const why = cause instanceof Error ? `: ${cause.message}` : "";
     this.#ports.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
   }
+}
+
+/** The rows of these snapshots, the oldest first. Only the first can be intact, and so have a context. */
+function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | "none" {
+  const snapshots = given.filter((one) => one !== undefined);
+  if (snapshots[0] === undefined) return "none";
+  const { context, floor } = snapshots[0];
+  const encoded = {
+    pages: snapshots.flatMap(({ pages }) => pages),
+    rowCount: snapshots.reduce((sum, { rowCount }) => sum + rowCount, 0),
+    weight: snapshots.reduce((sum, { weight }) => sum + weight, 0),
+  };
+  return { context, floor, rows: [], encoded };
 }
 
 /** Stands for the list of all snapshots. */

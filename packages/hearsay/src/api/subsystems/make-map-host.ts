@@ -49,6 +49,15 @@ export function makeMapHost(
   };
   return new NodeMapHost(
     node,
-    store && new Snapshots({ store, trouble, crc32, wallMs, ledgers, after: node.after }),
+    store &&
+      new Snapshots({
+        store,
+        trouble,
+        crc32,
+        wallMs,
+        ledgers,
+        after: node.after,
+        nextTurn: node.nextTurn,
+      }),
   );
 }

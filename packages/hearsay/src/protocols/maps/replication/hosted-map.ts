@@ -67,6 +67,8 @@ export class HostedMap {
   /** Whether its snapshot is there and could not be read. Until then, it must not be replaced. */
   #isUnread = false;
   #savedAt: Instant | undefined;
+  /** Wait for the last step of a large snapshot. */
+  readonly #onLoaded: (() => void)[] = [];
 
   /** `onReady` is called once, with the error if the map cannot be opened. */
   constructor(
@@ -135,9 +137,25 @@ export class HostedMap {
     this.#hurry?.();
   }
 
+  /** Takes up the next part of a large snapshot. */
+  loadMore(): void {
+    const step = mutationOf(this.#host, this.store, { type: "takeUp", isNextStep: true });
+    this.#host.command(step, (error) => {
+      if (error === undefined && this.#isStepping) return;
+      this.hurry();
+      for (const next of this.#onLoaded.splice(0)) next();
+    });
+  }
+
   /** Closes the store. Its snapshot is written a last time, or deleted if `isKept` is false. */
   close(isKept: boolean, done: () => void): void {
     this.end();
+    // A hand-over cannot have included the rows that are not taken up yet, so the snapshot stays.
+    if (this.#isStepping) this.#afterLoad(() => this.#close(true, done));
+    else this.#close(isKept, done);
+  }
+
+  #close(isKept: boolean, done: () => void): void {
     let steps = 2;
     const next = (): void => {
       if (--steps === 0) done();
@@ -228,7 +246,7 @@ export class HostedMap {
       const mutate = (mutation: MapMutation, next: () => void): void =>
         this.#host.command(mutationOf(this.#host, this.store, mutation), next);
       mutate({ type: "load", saved, patienceMs: 0 }, () => {
-        mutate({ type: "takeUp" }, () => this.save(done));
+        mutate({ type: "takeUp" }, () => this.#afterLoad(() => this.save(done)));
       });
     });
   }
@@ -241,7 +259,9 @@ export class HostedMap {
       this.#isAbandoned = store?.search.isOn !== false;
       if (store?.isLoading !== true) return this.#settle();
       // An abandoned store keeps searching, so that no other node takes it for a complete copy.
-      this.#mutate({ type: "takeUp", keepsSearching: true }, () => this.#settle());
+      this.#mutate({ type: "takeUp", keepsSearching: true }, () =>
+        this.#afterLoad(() => this.#settle()),
+      );
     };
     if (this.#isEnding) return finish();
     const hasUnreached = this.#options.hasUnreached?.() === true;
@@ -249,7 +269,16 @@ export class HostedMap {
     this.#command(search, () => this.#when(isOver, finish));
   }
 
-  /** Goes on when the condition holds, or the map ends. */
+  get #isStepping(): boolean {
+    return this.#host.store(this.store)?.loading.isStepping === true;
+  }
+
+  #afterLoad(next: () => void): void {
+    if (this.#isStepping) this.#onLoaded.push(next);
+    else next();
+  }
+
+  /** Continues when the condition holds, or the map ends. */
   #when(holds: () => boolean, next: () => void, pauseMs: number = ASK_MS): void {
     if (this.#isEnding || holds()) return next();
     const check = (): void => {

@@ -41,6 +41,10 @@ export class HostedMaps {
   readonly #options: HostedMapsOptions;
   /** By name in the cluster. */
   readonly #maps = new Map<string, HostedMap>();
+  /** Maps that are being closed, and may still be taking up their snapshots. */
+  readonly #closing = new Set<HostedMap>();
+  /** Stores that wait for the next step of their snapshots. All of them share one step in each event-loop iteration. */
+  readonly #loading: string[] = [];
   readonly #lag: LoopLag;
   #isRunning = false;
   #isSaving = false;
@@ -110,8 +114,17 @@ export class HostedMaps {
   close(store: string, isKept: boolean, done: () => void): void {
     const map = this.#maps.get(store);
     this.#maps.delete(store);
-    if (map === undefined || !this.#isRunning) done();
-    else map.close(isKept, done);
+    if (map === undefined || !this.#isRunning) return done();
+    this.#closing.add(map);
+    map.close(isKept, () => {
+      this.#closing.delete(map);
+      done();
+    });
+  }
+
+  /** A store has emitted `mapLoading`. */
+  loading(store: string): void {
+    if (this.#loading.push(store) === 1) this.#loadNext();
   }
 
   /** Whether a map is open, and has ended its search for other replicas. */
@@ -150,6 +163,18 @@ export class HostedMaps {
   get #isOpening(): boolean {
     for (const map of this.#maps.values()) if (map.isOpening) return true;
     return false;
+  }
+
+  #loadNext(): void {
+    const step = (): void => {
+      const store = this.#loading.shift();
+      if (this.#loading.length > 0) this.#loadNext();
+      for (const map of [...this.#closing, ...this.#maps.values()]) {
+        if (map.store === store) return map.loadMore();
+      }
+    };
+    if (this.#host.nextTurn === undefined) this.#host.after(0, step);
+    else this.#host.nextTurn(step);
   }
 
   #tick(): void {

@@ -40,11 +40,15 @@ export { adviceFor } from "./shortage.ts";
 export type { Shortage } from "./shortage.ts";
 export { mapMachine, mapMaker } from "./map-machine.ts";
 export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
-export { readMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
+export {
+  indexMapSnapshot,
+  readMapSnapshot,
+  writeMapSegment,
+  writeMapSnapshot,
+} from "./map-snapshot.ts";
 export { MapStore } from "./map-store.ts";
 export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./api-0.2.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
-export { SnapshotLoading } from "./snapshot-loading.ts";

@@ -6,8 +6,7 @@
  * @module
  */
 import type { SearchGap } from "../anti-entropy/index.ts";
-import type { Delta } from "../crdt/index.ts";
-import type { SnapshotPage } from "../crdt/snapshot-reader.ts";
+import type { Delta, SnapshotPage } from "../crdt/index.ts";
 import type { Shortage } from "./shortage.ts";
 
 /** A write of the application. */

@@ -9,13 +9,20 @@
  * @module
  */
 import type { StoreTurn } from "../anti-entropy/index.ts";
+import { bytes } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
-import { later } from "../../../core/kernel/index.ts";
+import { later, Slab } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { deltaField, DotSet } from "../crdt/index.ts";
-import { rowsOfPage } from "../crdt/snapshot-reader.ts";
-import type { SnapshotPage } from "../crdt/snapshot-reader.ts";
-import type { Delta, Dot, DotRuns, HybridClock, Row } from "../crdt/index.ts";
+import { deltaField, DotSet, rowsOfPage } from "../crdt/index.ts";
+import type {
+  Delta,
+  Dot,
+  DotRuns,
+  HybridClock,
+  Row,
+  SnapshotPage,
+  ValueField,
+} from "../crdt/index.ts";
 import type { CounterFolding } from "./counter/folding.ts";
 import type { Custody } from "./custody.ts";
 import type { Forgetting } from "./forgetting.ts";
@@ -27,7 +34,7 @@ import type { Search } from "./search.ts";
 /** The parts of a store that loading uses. */
 export interface LoadingStore {
   readonly name: string;
-  readonly kind: Pick<MapKind, "value">;
+  readonly kind: Pick<MapKind, "label" | "value">;
   readonly map: SharedCrdt;
   readonly room: MapRoom;
   readonly search: Search;
@@ -256,7 +263,7 @@ export class SnapshotLoading {
   }
 
   #rowsOf(page: SnapshotPage): readonly Row<unknown>[] {
-    this.#delta ??= deltaField(this.#store.kind.value, this.#store.map.limits);
+    this.#delta ??= deltaField(loadedValue(this.#store.kind), this.#store.map.limits);
     return rowsOfPage(page, this.#delta);
   }
 
@@ -265,6 +272,11 @@ export class SnapshotLoading {
     for (const row of rows) weight += this.#store.room.weightOf(row);
     return weight;
   }
+}
+
+/** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
+export function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
+  return label === "last-writer-wins" ? (maxBytes) => bytes(maxBytes, new Slab()) : value;
 }
 
 function addDot(dots: DotBits, { replica, number }: Dot): void {

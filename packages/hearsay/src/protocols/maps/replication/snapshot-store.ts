@@ -1,7 +1,7 @@
 /**
  * The contract of a place for snapshots of maps: a directory, a bucket, a database.
  *
- *     map ── every few seconds if it has changed, and at stop ──▶ write
+ *     map ── every few seconds if it has changed, and at stop ──▶ write, or appendSegment
  *     map ◀── once, at the next start ─────────────────────────── read
  *     map ── closed by the program, and another node has it ────▶ delete
  *
@@ -24,8 +24,14 @@ export interface SnapshotStore {
   read(map: string): Promise<Uint8Array | undefined>;
   /** The snapshot that the last `write` has replaced. It is read when the present one is damaged. @default none is kept */
   readPrevious?(map: string): Promise<Uint8Array | undefined>;
-  /** Replaces the snapshot of a map. Each piece is made when the iterator asks for it. */
+  /** Replaces the snapshot of a map. Each piece is made when the iterator asks for it, so await I/O between pieces to keep the event loop responsive. */
   write(map: string, pieces: Iterable<Uint8Array>): Promise<void>;
+  /**
+   * Appends the changes of a large map to its snapshot, and resolves with `true` when they are durable. Resolves with `false`, and writes
+   * nothing, unless the snapshot has exactly `length` bytes. A crash or an error may leave any prefix of the new bytes. Only used if
+   * `isExclusive` is true. @default each change rewrites the whole snapshot
+   */
+  appendSegment?(map: string, length: number, pieces: Iterable<Uint8Array>): Promise<boolean>;
   /** The maps that have a snapshot. */
   maps(): Promise<readonly string[]>;
   /**

@@ -1,0 +1,110 @@
+/** Snapshots of format 3: the stored sample, the upgrade from 0.3 and the rollback to it, and real crashes. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
+import { createNode } from "hearsay";
+import { VirtualCluster } from "hearsay/sim";
+import { expect, onTestFinished, test } from "vitest";
+import { sized } from "../../scripts/gate.mjs";
+import { nodesOf } from "./simulated.mjs";
+
+const makeOld = await nodesOf("0.3");
+const LARGE = "x".repeat(60_000);
+
+function newDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+/** Fails on any `trouble` event. */
+async function contentOf(snapshots: string): Promise<Record<string, unknown>> {
+  const node = createNode({ name: "reader", bind: "127.0.0.1:0", maps: { snapshots } });
+  const troubles: unknown[] = [];
+  node.on("trouble", ({ error }) => troubles.push(error));
+  await node.start();
+  const map = node.map("m");
+  await map.ready();
+  const content = Object.fromEntries(map.entries());
+  await node.stop();
+  expect(troubles).toEqual([]);
+  return content;
+}
+
+test("the stored sample of format 3 opens", async () => {
+  const directory = newDirectory();
+  const sample = readFileSync(new URL("snapshots/format-3.map.gz", import.meta.url));
+  writeFileSync(join(directory, "m.map"), gunzipSync(sample));
+  const kept = [2, 3, 4, 5, 6, 7, 8, 9].map((i) => [`key ${i}`, LARGE]);
+  const expected = { ...Object.fromEntries(kept), "key 0": "replaced", added: 2 };
+  expect(await contentOf(directory)).toEqual(expected);
+});
+
+test("a snapshot of 0.3 gets a log; 0.3 reports the log, and reads a rewritten snapshot whole", async () => {
+  let isOld = true;
+  const cluster = new VirtualCluster({
+    seed: 1,
+    makeNode: (given, ports) => (isOld ? makeOld(given, ports) : undefined),
+  });
+  const troubles: string[] = [];
+  const start = async (version: "0.3" | "today") => {
+    isOld = version === "0.3";
+    const node = cluster.createNode({ name: "a", maps: { snapshots: "data" } });
+    node.on("trouble", ({ error }) => troubles.push(error.message));
+    await node.start();
+    const map = node.map<string>("m");
+    await map.ready();
+    return { node, map };
+  };
+  await cluster.run(async () => {
+    const old = await start("0.3");
+    const keys = Array.from({ length: 3000 }, (_, i) => `key ${i}`);
+    await Promise.all(keys.map((key) => old.map.set(key, "x".repeat(200))));
+    await old.node.stop();
+    const upgraded = await start("today");
+    expect(upgraded.map.size).toBe(3000);
+    await cluster.sleep("1s");
+    await upgraded.map.set("logged", "yes");
+    await upgraded.node.stop();
+    expect(troubles).toEqual([]);
+    const disk = cluster.disk("a");
+    const withLog = disk.copy();
+
+    const rolledBack = await start("0.3");
+    expect(rolledBack.map.size).toBe(3000);
+    expect(troubles.splice(0)).toEqual([expect.stringMatching(/more behind its end.*is kept at/u)]);
+    expect(disk.copy().get("damaged/data/m")?.length).toBe(withLog.get("data/m")?.length);
+    await rolledBack.node.stop();
+
+    disk.replace(withLog);
+    await (await start("today")).node.stop();
+    expect((await start("0.3")).map.get("logged")).toBe("yes");
+    expect(troubles).toEqual([]);
+  });
+});
+
+test("a process that is killed while it appends or rewrites leaves every saved write", async () => {
+  const directory = newDirectory();
+  const program = fileURLToPath(new URL("programs/write-log.mjs", import.meta.url));
+  for (let round = 0; round < sized(4, 40); round++) {
+    const child = spawn(process.execPath, [program, directory], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const exited = once(child, "exit");
+    let [saved, lines] = [0, 0];
+    for await (const line of createInterface({ input: child.stdout })) {
+      saved = Number(line);
+      if (++lines === 2 + (round % 7)) child.kill("SIGKILL");
+    }
+    await exited;
+    expect(saved).toBeGreaterThan(0);
+    const content = await contentOf(directory);
+    expect(content["count"]).toBeGreaterThanOrEqual(saved);
+    expect(Object.values(content).filter((value) => value === LARGE)).toHaveLength(10);
+  }
+});
