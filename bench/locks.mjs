@@ -2,34 +2,47 @@
  * `node.lock` beside `pg_advisory_lock` and a Redis lock: the time until a waiter gets the lock of a holder that was killed or frozen,
  * the load on the database while locks are held, and locks a second. All on loopback, with the preset `lan`.
  *
- * Run it: `node bench/locks.mjs [ROUNDS]`. It needs PostgreSQL and redis-server.
+ *     node bench/locks.mjs [ROUNDS]                      needs PostgreSQL and redis-server
+ *     node bench/locks.mjs rates [ROUNDS] [--ms 1500]    only locks a second, compared with Redis and with `lock-floor.mjs`
+ *
  * @module
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PostgresServer } from "../interop/test/postgres-server.mjs";
 import { startRedis } from "./beside-redis.mjs";
-import { askAll, Child, isChild, milliseconds, serve, sum } from "./children.mjs";
+import { askAll, Child, isChild, milliseconds, option, serve, sum } from "./children.mjs";
 import { LOCKS } from "./lock-clients.mjs";
-import { digits, printMachine, spread, table } from "./measure.mjs";
+import { minimalLock } from "./lock-floor.mjs";
+import { digits, printMachine, quantile, spread, table } from "./measure.mjs";
 
 const PROCESSES = 3;
 /** Until the members of a new cluster have agreed, and all waiters wait. */
 const SETTLE_MS = 4000;
 const GIVE_UP_MS = 30_000;
 const LOAD_MS = 10_000;
-const RATE_MS = 3000;
 const LOADS = [3, 20].flatMap((nodes) => [1, 100].map((locks) => ({ nodes, locks })));
 
+const CLIENTS = { ...LOCKS, floor: minimalLock };
+/** The names that process `i` locks. */
+const WORKLOADS = {
+  "one name": () => ["lock"],
+  "30 names": (i) => Array.from({ length: 10 }, (_, key) => `${i} ${key}`),
+};
+
+const args = process.argv.slice(2);
+const rateMs = Number(option(args, "ms", 1500));
+
 if (isChild()) serveLocks();
-else await compare(Number(process.argv[2] ?? 6));
+else if (args[0] === "rates") await compareRates(Number(args[1] ?? 3));
+else await compare(Number(args[0] ?? 6));
 
 function serveLocks() {
   const clients = [];
   const holding = [];
   serve({
     async open({ kind, place }) {
-      clients.push(await LOCKS[kind](place));
+      clients.push(await CLIENTS[kind](place));
       return { address: clients.at(-1).address };
     },
     warm: ({ client }) => clients[client].lock("warm", () => {}),
@@ -47,13 +60,15 @@ function serveLocks() {
     }),
     async cycle({ keys, ms }) {
       const end = milliseconds() + ms;
+      const before = process.cpuUsage();
       let locks = 0;
       const count = () => void (milliseconds() < end && locks++);
       const loop = async (key) => {
         while (milliseconds() < end) await clients[0].lock(key, count);
       };
       await Promise.all(keys.map(loop));
-      return { locks };
+      const { user, system } = process.cpuUsage(before);
+      return { locks, cpu: user + system };
     },
   });
 }
@@ -82,12 +97,38 @@ async function compare(rounds) {
       });
     }
     const rates = [];
-    for (const kind of kinds) rates.push(await withCluster(kind, servers, PROCESSES, rate));
-    rows.push(["locks/s, one name", ...rates.map(({ one }) => one)]);
-    rows.push(["locks/s, 30 names", ...rates.map(({ many }) => many)]);
+    for (const kind of kinds) rates.push(await ratesOf(kind, servers, 5));
+    for (const workload of Object.keys(WORKLOADS))
+      rows.push([`locks/s, ${workload}`, ...rates.map((one) => spread(one[workload].perSecond))]);
     table(["", ...kinds], rows);
   } finally {
     await Promise.all([postgres.remove(), redis.end()]);
+  }
+}
+
+async function compareRates(rounds) {
+  printMachine();
+  const redis = await startRedis();
+  const kinds = ["hearsay, majority", "Redis lock", "floor"];
+  try {
+    const rates = [];
+    for (const kind of kinds) {
+      const serverCpu = kind === "Redis lock" ? () => redis.cpu() : undefined;
+      rates.push(await ratesOf(kind, { redisPort: redis.port }, rounds, serverCpu));
+    }
+    const row = (title, workload, field) => {
+      const samples = rates.map((one) => one[workload][field]);
+      const [own, ...others] = samples.map((values) => quantile(values, 0.5));
+      const ratios = others.map((other) => digits(own / other));
+      return [`${title}, ${workload}`, ...samples.map((values) => spread(values)), ...ratios];
+    };
+    const rows = Object.keys(WORKLOADS).flatMap((workload) => [
+      row("locks/s", workload, "perSecond"),
+      row("CPU per lock, µs", workload, "cpu"),
+    ]);
+    table(["", ...kinds, "ratio to Redis", "ratio to floor"], rows);
+  } finally {
+    await redis.end();
   }
 }
 
@@ -154,19 +195,23 @@ async function load(children, nodes, locks) {
   return digits((((await count()) - before) * 1000) / (milliseconds() - startedAt));
 }
 
-/** The function of each lock returns at once. */
-async function rate(children) {
-  const perSecond = async (keysOf) => {
-    const rates = [];
-    for (let round = 0; round < 5; round++) {
-      const asked = children.map((child, i) =>
-        child.ask({ type: "cycle", keys: keysOf(i), ms: RATE_MS }),
-      );
-      rates.push((sum(await Promise.all(asked), "locks") * 1000) / RATE_MS);
+/** The function of each lock returns at once. The first round of each workload only warms the code up. */
+function ratesOf(kind, servers, rounds, serverCpu = () => 0) {
+  return withCluster(kind, servers, PROCESSES, async (children) => {
+    const rates = {};
+    for (const [workload, keysOf] of Object.entries(WORKLOADS).toReversed()) {
+      rates[workload] = { perSecond: [], cpu: [] };
+      for (let round = 0; round <= rounds; round++) {
+        const before = serverCpu();
+        const answers = await Promise.all(
+          children.map((child, i) => child.ask({ type: "cycle", keys: keysOf(i), ms: rateMs })),
+        );
+        if (round === 0) continue;
+        const locks = sum(answers, "locks");
+        rates[workload].perSecond.push((locks * 1000) / rateMs);
+        rates[workload].cpu.push((sum(answers, "cpu") + serverCpu() - before) / locks);
+      }
     }
-    return spread(rates);
-  };
-  const one = await perSecond(() => ["lock"]);
-  const many = await perSecond((i) => Array.from({ length: 10 }, (_, key) => `${i} ${key}`));
-  return { one, many };
+    return rates;
+  });
 }
