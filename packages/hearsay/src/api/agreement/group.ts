@@ -28,6 +28,8 @@ export interface ClaimOptions {
   readonly askedAt?: Instant;
   readonly rebalances?: boolean;
   readonly isTry?: boolean;
+  /** Whether the claim and its release share a write with others. See `Groups.post`. */
+  readonly isBatched?: boolean;
   /** A granted claim that passes its grant to this one, and is released. */
   readonly replaces?: ClaimHandle | undefined;
   granted(token: number): void;
@@ -41,7 +43,8 @@ export interface ClaimHandle {
   release(): void;
 }
 
-interface Claim extends ClaimOptions {
+interface Claim {
+  readonly options: ClaimOptions;
   id: number;
   phase: "unsent" | "sent" | "granted";
   release(): void;
@@ -202,7 +205,7 @@ export class Group {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const release = (): void => this.#release(claim);
-    const claim: Claim = { ...options, id: this.#groups.nextId(), phase: "unsent", release };
+    const claim: Claim = { options, id: this.#groups.nextId(), phase: "unsent", release };
     this.#claims.set(claim.id, claim);
     void Promise.resolve().then(() => {
       if (this.isClosed) this.#endClaim(claim.id, "ineligible");
@@ -297,7 +300,7 @@ export class Group {
   #onOldMembers(): void {
     for (const claim of Array.from(this.#claims.values())) {
       if (!this.isBlocked) this.#send(claim);
-      else if (claim.phase === "granted") claim.ended("olderMember");
+      else if (claim.phase === "granted") claim.options.ended("olderMember");
       else if (claim.phase === "sent") this.#withdraw(claim);
     }
     this.deliver({ type: "ringChanged", ring: this.name });
@@ -314,18 +317,16 @@ export class Group {
   }
 
   #send(claim: Claim): void {
-    const { id, key, ttlMs = 0, rebalances = false } = claim;
+    const { id, options } = claim;
+    const { key, ttlMs = 0, rebalances = false, askedAt } = options;
     if (this.#phase !== "open" || this.isBlocked) return;
     if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
     claim.phase = "sent";
-    const replaces = claim.replaces?.id ?? 0;
+    const replaces = options.replaces?.id ?? 0;
     this.#claims.delete(replaces);
-    const waitedMs = claim.askedAt === undefined ? 0 : this.#groups.clock.now() - claim.askedAt;
-    this.#command({
-      type: "claim",
-      claim: { id, key, ttlMs, replaces, rebalances, ...(claim.isTry === true && { isTry: true }) },
-      waitedMs,
-    });
+    const waitedMs = askedAt === undefined ? 0 : this.#groups.clock.now() - askedAt;
+    const asked = { id, key, ttlMs, replaces, rebalances, isTry: options.isTry || undefined };
+    this.#submit(claim, { type: "claim", ring: this.name, claim: asked, waitedMs });
   }
 
   /** The machine keeps a tick until all know that it is taken. */
@@ -333,22 +334,27 @@ export class Group {
     const claim = this.#claims.get(id);
     if (claim === undefined) return;
     claim.phase = "granted";
-    if (claim.ttlMs !== undefined) this.#claims.delete(id);
-    claim.granted(token);
+    if (claim.options.ttlMs !== undefined) this.#claims.delete(id);
+    claim.options.granted(token);
   }
 
   #endClaim(id: number, why: ClaimEnd): void {
     const claim = this.#claims.get(id);
     if (claim?.phase !== "granted") this.#claims.delete(id);
-    claim?.ended(why);
+    claim?.options.ended(why);
   }
 
   #release(claim: Claim): void {
     const { id } = claim;
     if (!this.#claims.delete(id)) return;
-    this.#command({ type: "release", id });
+    this.#submit(claim, { type: "release", ring: this.name, id });
     // The machine may not have got the claim that was to replace it.
-    claim.replaces?.release();
+    claim.options.replaces?.release();
+  }
+
+  #submit({ options }: Claim, command: RingCommand): void {
+    if (options.isBatched === true) this.#groups.post(command);
+    else this.#groups.command(command);
   }
 
   #command(body: RingCommandBody<RingCommand>): void {
@@ -365,4 +371,5 @@ export interface GroupContext {
   readonly oldMembers: readonly string[];
   nextId(): number;
   command(command: RingCommand): void;
+  post(command: RingCommand): void;
 }

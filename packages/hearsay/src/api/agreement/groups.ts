@@ -51,6 +51,8 @@ export class Groups implements Subsystem {
   readonly readiness: Readiness;
   /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
   isLeaving = false;
+  /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
+  sent: Promise<void> | undefined;
   readonly #files: VoterFiles;
   readonly #leaseMs: number;
   readonly #entries = new Map<string, Entry>();
@@ -90,6 +92,20 @@ export class Groups implements Subsystem {
   command(command: AgreementCommand): void {
     const { driver, agreement } = this.host.running ?? {};
     if (agreement !== undefined) driver?.command(agreement.name, command);
+  }
+
+  /** Like `command`, but the messages of all commands are sent together when the running code has ended. */
+  post(command: AgreementCommand): void {
+    const { driver, agreement } = this.host.running ?? {};
+    if (agreement === undefined) return;
+    driver?.post(agreement.name, command);
+    if (this.sent !== undefined || this.clock.soon === undefined) return;
+    this.sent = new Promise((resolve) => {
+      this.clock.soon?.(() => {
+        this.sent = undefined;
+        resolve();
+      });
+    });
   }
 
   /**

@@ -1,5 +1,5 @@
 /**
- * One call of the function of a job or a lock: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
+ * One call of the function of a job: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
  * @module
  */
 import type { ClaimEnd } from "../../protocols/locks/agreement/index.ts";
@@ -53,10 +53,14 @@ export class JobCall {
   }
 
   #onOverdue(): false {
-    const message = `${this.#name} has not ended ${this.#stopWithinMs} ms after its signal was aborted: another member can start it now`;
-    this.#rings.host.trouble(new HearsayError("ERR_TIMEOUT", message));
+    this.#rings.host.trouble(overdueError(this.#name, this.#stopWithinMs));
     return false;
   }
+}
+
+export function overdueError(name: string, stopWithinMs: number): HearsayError {
+  const message = `${name} has not ended ${stopWithinMs} ms after its signal was aborted: another member can start it now`;
+  return new HearsayError("ERR_TIMEOUT", message);
 }
 
 /** The reason of the signal of a job or lock whose grant has ended. */

@@ -25,11 +25,11 @@ import {
   TAGS_OPTION,
 } from "../rings/ring-options.ts";
 import type { Resolved, RingOptions } from "../rings/ring-options.ts";
+import type { Ring } from "../rings/ring.ts";
 import type { Rings } from "../rings/rings.ts";
 import { checkShortText } from "../requests/request-options.ts";
-import { noop } from "../noop.ts";
-import { JobCall, reasonOf } from "./job-call.ts";
-import { STOP_WITHIN_MS } from "./single-options.ts";
+import { reasonOf } from "./job-call.ts";
+import { LockCall } from "./lock-call.ts";
 import type { SingleRun } from "./single-options.ts";
 
 /** Options of `node.lock`. `signal` and `timeoutMs` end the wait for the lock, not the function. */
@@ -62,15 +62,10 @@ export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<Re
   { group: "lock" },
 );
 
-/** One call, from its claim to its release. */
-interface LockCall {
-  readonly controller: AbortController;
-  work: Work | undefined;
-}
-
 export class Locks implements Subsystem {
   readonly #rings: Rings;
   readonly #calls = new Set<LockCall>();
+  readonly #lent = new WeakSet<Ring>();
   #isOver = false;
 
   constructor(rings: Rings) {
@@ -92,9 +87,7 @@ export class Locks implements Subsystem {
     const isTry = options.timeoutMs === 0;
     // A try waits only until the ring can tell whether the lock is free.
     const { timeoutMs = Infinity } = isTry ? { timeoutMs: this.#rings.haltMs } : options;
-    const controller = new AbortController();
-    const { signal } = controller;
-    const call: LockCall = { controller, work: undefined };
+    const call = new LockCall(name, this.#rings);
     const onTimeout = (): never => {
       throw timeoutError(group, name, timeoutMs);
     };
@@ -105,25 +98,32 @@ export class Locks implements Subsystem {
       const token = await waitFor<number>(
         ({ resolve, reject }) => {
           const ended = (why: ClaimEnd): void =>
-            controller.abort(
-              why === "held" ? heldError(group, name) : reasonOf(`lock ${name}`, why),
-            );
-          handle = group.claim({ key: `lock:${name}`, isTry, granted: resolve, ended });
-          signal.addEventListener("abort", () => reject(signal.reason));
+            call.abort(why === "held" ? heldError(group, name) : reasonOf(`lock ${name}`, why));
+          handle = group.claim({
+            key: `lock:${name}`,
+            isTry,
+            isBatched: true,
+            granted: resolve,
+            ended,
+          });
+          call.reject = reject;
         },
         { signal: options.signal, deadline },
       );
-      if (signal.aborted) throw signal.reason;
-      const result = await this.#hold(name, fn, { signal, token }, call);
+      if (call.reason !== undefined) throw call.reason;
+      const result = await call.hold(fn, token);
       // The lease may have ended while the function kept the event loop busy.
       const why = group.isBlocked ? "olderMember" : "leaseEnded";
       const reason: unknown =
-        group.mayAct || group.isClosed ? signal.reason : reasonOf(`lock ${name}`, why);
+        group.mayAct || group.isClosed ? call.reason : reasonOf(`lock ${name}`, why);
       if (reason instanceof HearsayError && reason.code === "ERR_LEASE_LOST") throw reason;
       return result;
     } finally {
       this.#calls.delete(call);
       handle?.release();
+      call.end();
+      // The caller may block the event loop or exit next, so the release must be sent first.
+      await this.#rings.groups.sent;
     }
   }
 
@@ -155,7 +155,7 @@ export class Locks implements Subsystem {
   endAll(): Work[] {
     this.#isOver = true;
     const calls = [...this.#calls];
-    for (const { controller } of calls) controller.abort(closingError());
+    for (const call of calls) call.abort(closingError());
     return calls.flatMap(({ work }) => work ?? []);
   }
 
@@ -166,47 +166,22 @@ export class Locks implements Subsystem {
   /** @throws HearsayError `ERR_OPTION` */
   #groupFor({ ring, tags, policy }: ResolvedLockOptions): Group {
     const rings = this.#rings;
-    const { options: known, allowsLocks } = rings.find(ring) ?? {};
+    const open = rings.find(ring);
+    const { options: known, allowsLocks } = open ?? {};
     const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
     if (chosen === "all" && allowsLocks !== true) {
       const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
       throw optionError("policy", expected, policy ?? known?.policy);
     }
+    // Comparing the options with those of the ring costs more than a claim.
+    const isAsBefore = tags === undefined && chosen === known?.policy;
+    if (open !== undefined && isAsBefore && this.#lent.has(open)) return open.group;
     // Options that the call leaves out come from the open ring.
     const { tags: knownTags = [], weightTag } = known ?? {};
     const asked = { policy: chosen, tags: tags ?? Object.fromEntries(knownTags) };
-    return rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }, true).group;
-  }
-
-  /** Settles as the function does. A node that ends waits for it only for a while. */
-  #hold<Result>(
-    name: string,
-    fn: (run: SingleRun) => Result | Promise<Result>,
-    run: SingleRun,
-    lockCall: LockCall,
-  ): Promise<Result> {
-    const call = new JobCall(`lock ${name}`, STOP_WITHIN_MS, this.#rings);
-    return new Promise((resolve, reject) => {
-      let end = noop;
-      lockCall.work = {
-        name: `lock ${JSON.stringify(name)}`,
-        ended: new Promise((done) => (end = done)),
-        giveUp: () => call.giveUp(),
-      };
-      const settle = async (): Promise<void> => {
-        try {
-          resolve(await fn(run));
-        } catch (error) {
-          reject(error);
-        }
-      };
-      void call.run(settle, run).then(() => {
-        // If the function was abandoned or has ignored its signal for too long, the lock is
-        // released anyway.
-        reject(run.signal.reason);
-        end();
-      });
-    });
+    const lent = rings.lend(ring, weightTag === undefined ? asked : { ...asked, weightTag }, true);
+    this.#lent.add(lent);
+    return lent.group;
   }
 }
 

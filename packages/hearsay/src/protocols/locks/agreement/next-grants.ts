@@ -46,8 +46,10 @@ export function nextGrants(
     changes: new Map(),
     lastToken: Math.max(ledger.lastToken, lead.floor),
   };
-  const runs = new Set(view.map(({ run }) => run));
-  const followers = new Map(Array.from(lead.followers.values(), (one) => [one.run, one]));
+  const runs = new Set<number>();
+  for (const { run } of view) runs.add(run);
+  const followers = new Map<number, Follower>();
+  for (const follower of lead.followers.values()) followers.set(follower.run, follower);
   const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
   const mayGrant =
     meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);

@@ -16,9 +16,15 @@ import type { KeyClaim, ReportedClaim } from "./wire.ts";
 
 export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
   const { ring } = step;
-  const { id, replaces } = asked;
+  const { id, key, ttlMs, replaces, rebalances, isTry } = asked;
+  // Claims are copied field by field, because a spread with further fields takes microseconds.
   const claim: OwnClaim = {
-    ...asked,
+    id,
+    key,
+    ttlMs,
+    replaces,
+    rebalances,
+    isTry,
     since: later(step.now, -waitedMs),
     phase: "waiting",
     token: 0,
@@ -44,8 +50,10 @@ export function refuseClaim(step: RingStep, id: number): void {
 }
 
 export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedClaim {
-  const { since, phase, token, ...asked } = claim;
-  return { ...asked, waitedMs: Math.floor(now - since), token: phase === "held" ? token : 0 };
+  const { id, key, ttlMs, replaces, rebalances, isTry } = claim;
+  const waitedMs = Math.floor(now - claim.since);
+  const token = claim.phase === "held" ? claim.token : 0;
+  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry };
 }
 
 /** Call it when the ledger, the lease or the wanted membership has changed. */
