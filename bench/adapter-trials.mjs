@@ -1,7 +1,7 @@
 /**
  * One program with a framework's Redis adapter and with ours, on three processes, of which one is paused, one killed and one deployed.
  *
- *     npm run build && node bench/adapter-trials.mjs [TRIAL…] [--rate 50] [--seconds 5] [--rounds 3]
+ *     npm run build && node bench/adapter-trials.mjs [TRIAL…] [--rate 50] [--seconds 5] [--rounds 3] [--faults no]
  *
  * A trial is a file in `trials/`, which exports:
  *
@@ -9,6 +9,7 @@
  *   perhaps `close`.
  * - `exchange(from, to, number)`, in the leader. It does something at one instance, looks at another one, and returns `"ok"` or a word
  *   for what it saw. An instance is a function that calls one of the instance's: `from("set", "key", 1)`.
+ * - `hasFloor`, if `open` also accepts `floor`, the store of `write-floor.mjs`.
  * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
  *
  * Latency is that of an exchange in the calm. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
@@ -22,11 +23,12 @@ import { pathToFileURL } from "node:url";
 import { makeProject } from "../checks/frameworks/sets.mjs";
 import { startRedis } from "./beside-redis.mjs";
 import { milliseconds, option } from "./children.mjs";
-import { printMachine, quantile, spread, table } from "./measure.mjs";
+import { digits, printMachine, quantile, spread, table } from "./measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 
 const FOLDER = join(import.meta.dirname, "trials");
 const WARM_UP = 1000;
+const FIGURES = ["p50", "p99", "cpu"];
 const PAUSE_MS = 3000;
 /** Long enough for the others to declare an instance dead. */
 const ABSENCE_MS = 12_000;
@@ -35,6 +37,7 @@ const args = process.argv.slice(2);
 const rate = Number(option(args, "rate", 50));
 const seconds = Number(option(args, "seconds", 5));
 const rounds = Number(option(args, "rounds", 3));
+const hasFaults = option(args, "faults", "yes") !== "no";
 const all = readdirSync(FOLDER).map((file) => basename(file, ".mjs"));
 
 /** Each takes the oldest instance, which is the likeliest to have a duty. */
@@ -97,10 +100,10 @@ function summary({ outcomes, times }) {
   return `${counts.join(", ")}; slowest ${Math.round(Math.max(...times))} ms`;
 }
 
-async function measure(file, side, hasFaults) {
+async function measure(file, side, isWithFaults) {
   const trial = await import(pathToFileURL(file).href);
   const redis = side === "Redis" ? await startRedis() : undefined;
-  const fleet = new Fleet(file, redis?.port);
+  const fleet = new Fleet(file, { redisPort: redis?.port, isFloor: side === "floor" });
   try {
     for (let count = 0; count < 3; count++) await fleet.add();
     const traffic = new Traffic(trial, fleet);
@@ -114,7 +117,7 @@ async function measure(file, side, hasFaults) {
       cpu: ((await cpu()) - before) / 1000 / calm.times.length,
       results: [summary(calm)],
     };
-    if (!hasFaults) return figures;
+    if (!isWithFaults) return figures;
     for (const fault of Object.values(FAULTS)) {
       figures.results.push(summary(await traffic.during(fault(fleet))));
     }
@@ -130,17 +133,33 @@ printMachine();
 const project = await makeProject("common", FOLDER);
 try {
   for (const name of args.length > 0 ? args : all) {
-    const sides = { hearsay: [], Redis: [] };
+    const file = join(project, `${name}.mjs`);
+    const { hasFloor } = await import(pathToFileURL(file).href);
+    const sides = { hearsay: [], Redis: [], ...(hasFloor && { floor: [] }) };
     for (let round = 0; round < rounds; round++) {
       for (const [side, figures] of Object.entries(sides)) {
-        figures.push(await measure(join(project, `${name}.mjs`), side, round === 0));
+        figures.push(await measure(file, side, hasFaults && round === 0 && side !== "floor"));
       }
     }
     const rows = Object.entries(sides).map(([side, figures]) => {
-      const numbers = ["p50", "p99", "cpu"].map((key) => spread(figures.map((one) => one[key])));
+      const numbers = FIGURES.map((key) => spread(figures.map((one) => one[key])));
       return [side].concat(numbers, figures[0].results);
     });
-    table([name, "p50, ms", "p99, ms", "CPU, ms", "calm", ...Object.keys(FAULTS), "lost"], rows);
+    const median = (side, key) =>
+      quantile(
+        sides[side].map((one) => one[key]),
+        0.5,
+      );
+    for (const side of Object.keys(sides).slice(1)) {
+      const ratios = FIGURES.map((key) => digits(median("hearsay", key) / median(side, key)));
+      rows.push([`ratio to ${side}`].concat(ratios));
+    }
+    const faults = hasFaults ? [...Object.keys(FAULTS), "lost"] : [];
+    const head = [name, "p50, ms", "p99, ms", "CPU, ms", "calm", ...faults];
+    table(
+      head,
+      rows.map((row) => head.map((_, column) => row[column] ?? "")),
+    );
   }
 } finally {
   rmSync(project, { recursive: true, force: true });

@@ -5,6 +5,7 @@
  */
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { eachLine } from "./json-lines.mjs";
 
 /** The first process of a cluster has no seeds, and is the leader. */
 export function minimalLock({ name, seeds }) {
@@ -76,14 +77,4 @@ function batched(flush) {
   return (message) => {
     if (messages.push(message) === 1) process.nextTick(() => flush(messages.splice(0)));
   };
-}
-
-function eachLine(socket, receive) {
-  let rest = "";
-  socket.on("error", () => {});
-  socket.setEncoding("utf8").on("data", (chunk) => {
-    const lines = (rest + chunk).split("\n");
-    rest = lines.pop();
-    for (const line of lines) receive(JSON.parse(line));
-  });
 }

@@ -8,6 +8,7 @@ import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { isChild } from "./children.mjs";
+import { minimalStore } from "./write-floor.mjs";
 
 class Instance {
   /** Exchanges under way. */
@@ -42,9 +43,10 @@ export class Fleet {
   #serving = [];
   #all = [];
 
-  constructor(file, redisPort) {
+  /** @param backend `{ redisPort }`, `{ isFloor: true }`, or nothing for hearsay */
+  constructor(file, backend = {}) {
     this.file = file;
-    this.redisPort = redisPort;
+    this.backend = backend;
   }
 
   instances() {
@@ -56,7 +58,7 @@ export class Fleet {
     const instance = new Instance();
     const name = `instance-${this.#all.push(instance)}`;
     const seeds = this.#serving.map(({ address }) => address);
-    instance.address = await instance.call("$open", this.file, name, seeds, this.redisPort);
+    instance.address = await instance.call("$open", this.file, name, seeds, this.backend);
     this.#serving.push(instance);
   }
 
@@ -106,20 +108,22 @@ export class Fleet {
 function serveTrial() {
   const functions = {
     $cpu: () => process.cpuUsage(),
-    async $open(file, name, seeds, redisPort) {
+    async $open(file, name, seeds, { redisPort, isFloor }) {
       const { createNode } = createRequire(file)("hearsay");
-      const node = redisPort ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
+      const floor = isFloor ? await minimalStore(seeds) : undefined;
+      const node =
+        redisPort || floor ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
       await node?.start();
       await node?.ready();
       const { open } = await import(pathToFileURL(file).href);
-      const opened = await open({ node, redisPort: redisPort ?? undefined, name });
+      const opened = await open({ node, redisPort, floor, name });
       Object.assign(functions, opened, {
         async $close() {
           await opened.close?.();
           await node?.close();
         },
       });
-      return node?.address;
+      return (node ?? floor)?.address;
     },
   };
   process.on("disconnect", () => process.exit());

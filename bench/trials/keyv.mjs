@@ -3,11 +3,13 @@
  * @module
  */
 
-export async function open({ node, redisPort }) {
+export const hasFloor = true;
+
+export async function open({ node, redisPort, floor }) {
   const { default: Keyv } = await import("keyv");
   const store = node
     ? (await import("@hearsay/adapters/keyv")).createKeyvStore(node)
-    : new (await import("@keyv/redis")).default(`redis://127.0.0.1:${redisPort}`);
+    : (floor ?? new (await import("@keyv/redis")).default(`redis://127.0.0.1:${redisPort}`));
   const keyv = new Keyv({ store, throwOnErrors: true });
   await keyv.get("ready");
   return {

@@ -1,0 +1,15 @@
+/**
+ * The framing of the minimal programs that show a floor.
+ * @module
+ */
+
+/** Calls back with the value of each line that a socket receives. */
+export function eachLine(socket, receive) {
+  let rest = "";
+  socket.on("error", () => {});
+  socket.setEncoding("utf8").on("data", (chunk) => {
+    const lines = (rest + chunk).split("\n");
+    rest = lines.pop();
+    for (const line of lines) receive(JSON.parse(line));
+  });
+}
