@@ -30,8 +30,9 @@ export interface Header extends WriteId {
 export interface Row extends Header {
   /** The key of the value; none in a piece. */
   readonly key: string | undefined;
-  /** A view into the memory of the map. */
-  readonly part: Buffer;
+  /** The whole row. Its part of the value begins at `partAt`. */
+  readonly bytes: Uint8Array;
+  readonly partAt: number;
 }
 
 export type EncodedRow = readonly [rowKey: string, bytes: Uint8Array];
@@ -39,6 +40,8 @@ export type EncodedRow = readonly [rowKey: string, bytes: Uint8Array];
 const FORMAT = 1;
 /** The sum of the header's fields in the diagram above. */
 const HEADER_BYTES = 26;
+/** Headers are read and written here, because a view for each row costs more than a copy. */
+const HEADER = new DataView(new ArrayBuffer(HEADER_BYTES));
 /** Bytes of a row after its header: below a map's 64 KiB, because the map adds a few of its own. */
 const PART_BYTES = 65_000;
 /** About the length of `p<stamp>.<writer>.<n>`. */
@@ -89,52 +92,69 @@ export function firstPartBytes(key: string): number {
 export function encodeRows(
   key: string,
   value: Uint8Array,
-  write: Omit<Header, "pieces">,
+  { stamp, writer, isText, expiresAt }: Omit<Header, "pieces">,
 ): { header: Header; first: EncodedRow; pieces: EncodedRow[] } {
   const rowKey = rowKeyOf(key);
-  const longKey = Buffer.from(rowKey.startsWith("h") ? key : "", "utf16le");
-  const inFirst = PART_BYTES - longKey.length;
-  const header = { ...write, pieces: Math.ceil(Math.max(0, value.length - inFirst) / PART_BYTES) };
+  const longKey = rowKey.startsWith("h") ? key : "";
+  const inFirst = PART_BYTES - 2 * longKey.length;
+  const count = Math.ceil(Math.max(0, value.length - inFirst) / PART_BYTES);
+  const header = { stamp, writer, isText, expiresAt, pieces: count };
+  if (count === 0)
+    return { header, first: [rowKey, encodeRow(header, longKey, value)], pieces: [] };
   const pieces = pieceKeysOf(header).map((pieceKey, index): EncodedRow => {
     const start = inFirst + index * PART_BYTES;
-    return [
-      pieceKey,
-      Buffer.concat([encodeHeader(header, 0), value.subarray(start, start + PART_BYTES)]),
-    ];
+    return [pieceKey, encodeRow(header, "", value.subarray(start, start + PART_BYTES))];
   });
-  const parts = [encodeHeader(header, longKey.length), longKey, value.subarray(0, inFirst)];
-  return { header, first: [rowKey, Buffer.concat(parts)], pieces };
+  return {
+    header,
+    first: [rowKey, encodeRow(header, longKey, value.subarray(0, inFirst))],
+    pieces,
+  };
 }
 
 /** `undefined` for bytes that no store has written. */
 export function decodeRow(rowKey: string, bytes: Uint8Array): Row | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT) return undefined;
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const stamp = buffer.readDoubleBE(10);
-  const partAt = HEADER_BYTES + buffer.readUInt16BE(4);
+  for (let i = 0; i < HEADER_BYTES; i++) HEADER.setUint8(i, bytes[i] as number);
+  const stamp = HEADER.getFloat64(10);
+  const partAt = HEADER_BYTES + HEADER.getUint16(4);
   if (!Number.isSafeInteger(stamp) || partAt > bytes.length) return undefined;
   let key: string | undefined;
   if (rowKey.startsWith("k")) key = rowKey.slice(1);
-  else if (rowKey.startsWith("h")) key = buffer.toString("utf16le", HEADER_BYTES, partAt);
+  else if (rowKey.startsWith("h")) key = viewOf(bytes, HEADER_BYTES, partAt).toString("utf16le");
   return {
     key,
-    isText: buffer[1] === 1,
-    pieces: buffer.readUInt16BE(2),
-    writer: buffer.readUInt32BE(6),
+    isText: bytes[1] === 1,
+    pieces: HEADER.getUint16(2),
+    writer: HEADER.getUint32(6),
     stamp,
-    expiresAt: buffer.readDoubleBE(18),
-    part: buffer.subarray(partAt),
+    expiresAt: HEADER.getFloat64(18),
+    bytes,
+    partAt,
   };
 }
 
-function encodeHeader(header: Header, keyBytes: number): Buffer {
-  const buffer = Buffer.allocUnsafe(HEADER_BYTES);
-  buffer[0] = FORMAT;
-  buffer[1] = header.isText ? 1 : 0;
-  buffer.writeUInt16BE(header.pieces, 2);
-  buffer.writeUInt16BE(keyBytes, 4);
-  buffer.writeUInt32BE(header.writer, 6);
-  buffer.writeDoubleBE(header.stamp, 10);
-  buffer.writeDoubleBE(header.expiresAt, 18);
-  return buffer;
+/** The row's part of the value, without a copy. */
+export function partOf({ bytes, partAt }: Row): Buffer {
+  return viewOf(bytes, partAt, bytes.length);
+}
+
+function viewOf(bytes: Uint8Array, start: number, end: number): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);
+}
+
+function encodeRow(header: Header, longKey: string, part: Uint8Array): Buffer {
+  const partAt = HEADER_BYTES + 2 * longKey.length;
+  HEADER.setUint8(0, FORMAT);
+  HEADER.setUint8(1, header.isText ? 1 : 0);
+  HEADER.setUint16(2, header.pieces);
+  HEADER.setUint16(4, 2 * longKey.length);
+  HEADER.setUint32(6, header.writer);
+  HEADER.setFloat64(10, header.stamp);
+  HEADER.setFloat64(18, header.expiresAt);
+  const row = Buffer.allocUnsafe(partAt + part.length);
+  for (let i = 0; i < HEADER_BYTES; i++) row[i] = HEADER.getUint8(i);
+  if (longKey !== "") row.write(longKey, HEADER_BYTES, "utf16le");
+  row.set(part, partAt);
+  return row;
 }

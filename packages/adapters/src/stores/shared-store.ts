@@ -18,6 +18,7 @@ import {
   encodeRows,
   firstPartBytes,
   isSameWrite,
+  partOf,
   pieceKeysOf,
   rowKeyOf,
   weightOfValue,
@@ -80,9 +81,9 @@ export class SharedStore {
     await this.#rows.ready;
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
-    const [{ isText, part }] = rows;
-    if (isText && rows.length === 1) return part.toString();
-    const bytes = Buffer.concat(rows.map((row) => row.part));
+    const { isText } = rows[0];
+    if (isText && rows.length === 1) return partOf(rows[0]).toString();
+    const bytes = Buffer.concat(rows.map(partOf));
     return isText ? bytes.toString() : bytes;
   }
 
@@ -91,7 +92,7 @@ export class SharedStore {
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
     const [{ stamp, expiresAt }] = rows;
-    const bytes = rows.reduce((sum, { part }) => sum + part.length, 0);
+    const bytes = rows.reduce((sum, row) => sum + partOf(row).length, 0);
     return { bytes, writtenAt: stamp / 1000, ttlMs: expiresAt - this.#platform.wallMs() };
   }
 
@@ -130,15 +131,16 @@ export class SharedStore {
 
   /** Resolves with whether the key had a value here. The deletion goes out in any case: a value may be on its way. */
   async delete(key: string): Promise<boolean> {
-    return this.#inOrder(key, async () => {
-      const had = this.#rowsOf(key) !== undefined;
-      await this.#delete(rowKeyOf(key));
-      return had;
+    let had = false;
+    await this.#inOrder(key, () => {
+      had = this.#rowsOf(key) !== undefined;
+      return this.#delete(rowKeyOf(key));
     });
+    return had;
   }
 
   /** Deletes the values that are here now, but for those that are written again before their turn. */
-  clear(prefix: string): Promise<void> {
+  async clear(prefix: string): Promise<void> {
     const clear = async (): Promise<void> => {
       await this.#rows.ready;
       const arriving = [...this.#largeWrites.keys()].filter((key) => key.startsWith(prefix));
@@ -147,7 +149,7 @@ export class SharedStore {
       });
       await Promise.all([present, ...arriving.map((key) => this.delete(key))]);
     };
-    return this.#counted(clear());
+    await this.#counted(clear());
   }
 
   /** Resolves when the writes that were begun have ended. */
@@ -199,14 +201,16 @@ export class SharedStore {
     const inOrder = async (): Promise<T> => {
       await this.#rows.ready;
       while (this.#largeWrites.has(key)) await this.#largeWrites.get(key);
-      return write();
+      return await write();
     };
     return this.#counted(inOrder());
   }
 
   #counted<T>(write: Promise<T>): Promise<T> {
+    const forget = (): boolean => this.#writes.delete(write);
     this.#writes.add(write);
-    return write.finally(() => this.#writes.delete(write));
+    write.then(forget, forget);
+    return write;
   }
 
   async #write(key: string, value: Uint8Array, isText: boolean, ttlMs: number): Promise<void> {

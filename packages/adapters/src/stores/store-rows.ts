@@ -95,7 +95,7 @@ export class StoreRows {
 
   /** Resolves when the other instances have the row. */
   set([rowKey, bytes]: EncodedRow, ttlMs: number): Promise<void> {
-    const options = ttlMs > YEAR_MS ? EVERYWHERE : { ...EVERYWHERE, ttlMs };
+    const options = ttlMs > YEAR_MS ? EVERYWHERE : { copies: EVERYWHERE.copies, ttlMs };
     const isEverywhere = this.#map.set(rowKey, bytes, options);
     this.#eviction.written();
     return isEverywhere;

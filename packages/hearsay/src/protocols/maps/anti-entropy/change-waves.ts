@@ -81,7 +81,15 @@ export class ChangeWaves {
         if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
         else {
           const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
-          context.effects.post(peer, { type: "changeEcho", id, ...reached, silent });
+          const { holders, refusals, answers } = reached;
+          context.effects.post(peer, {
+            type: "changeEcho",
+            id,
+            holders,
+            refusals,
+            answers,
+            silent,
+          });
         }
       },
       passedOver: (peer) =>
@@ -105,6 +113,7 @@ export class ChangeWaves {
 
   /** Begins the waves that have waited for the replicas to be known, or for room. */
   resume(context: InputContext): void {
+    if (this.queues.size === 0) return;
     for (const [store, tickets] of this.queues) {
       const offering = this.#parts.stores.get(store)?.store.copies?.offering;
       for (const ticket of tickets) {
@@ -195,8 +204,10 @@ export class ChangeWaves {
     const first = this.#parts.replicas.of(store);
     this.own.set(id, { store, delta, ticket, first, isDirect: false });
     this.bytes += delta.length;
+    const { partners } = this.#sender;
+    if (partners.length === 0) return this.#send(id, { store, delta }, context);
     const peers = new Set<PeerId>();
-    for (const peer of this.#sender.partners) {
+    for (const peer of partners) {
       this.#sender.offer({ type: "offer", store, hops: 0, delta, ticket }, peer, true, context);
       if (this.silent.get(store)?.has(peer) !== true) peers.add(peer);
     }
@@ -245,6 +256,7 @@ export class ChangeWaves {
 }
 
 function sumOf(findings: readonly Reached[]): Reached {
+  if (findings.length === 1) return findings[0] as Reached;
   let [holders, refusals, answers] = [0, 0, 0];
   const silent: string[] = [];
   for (const one of findings) {
