@@ -62,6 +62,11 @@ export function rowKeyOf(key: string): string {
   return `h${createHash("sha256").update(key, "utf16le").digest("base64url")}`;
 }
 
+/** The prefixes of the rows that can hold a key with this prefix. A hash hides the prefix, so all long keys are candidates. */
+export function rowPrefixesOf(prefix: string): string[] {
+  return [`k${prefix}`, "h"];
+}
+
 export function pieceKeysOf({ stamp, writer, pieces }: Header): string[] {
   return Array.from({ length: pieces }, (_, index) => `p${stamp}.${writer}.${index}`);
 }

@@ -7,7 +7,7 @@ import { DAY_MS } from "hearsay/kernel";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { Eviction } from "./eviction.ts";
-import { decodeRow, weightOf } from "./rows.ts";
+import { decodeRow, rowPrefixesOf, weightOf } from "./rows.ts";
 import type { EncodedRow, Row } from "./rows.ts";
 import { WriteOrder } from "./write-order.ts";
 import type { Weighed } from "./write-order.ts";
@@ -27,7 +27,11 @@ export interface StoreSettings {
 }
 
 /** Without a copy at each read: no row leaves the store. */
-const AS_THEY_ARE: TopicEncoding<Uint8Array> = { encode: (row) => row, decode: (row) => row };
+const AS_THEY_ARE: TopicEncoding<Uint8Array> = {
+  encode: (row) => row,
+  decode: (row) => row,
+  takesViews: true,
+};
 const EVERYWHERE = { copies: "all" } as const;
 /** The longest time to live that a map takes. A value that lives longer is hidden after its time, and evicted in its turn. */
 const YEAR_MS = 365 * DAY_MS;
@@ -88,8 +92,12 @@ export class StoreRows {
 
   /** The first rows of the values whose keys begin with a prefix. */
   withPrefix(prefix: string): (Weighed & { readonly key: string })[] {
-    return [...this.#order.rows()].filter((row): row is Weighed & { key: string } => {
-      return row.key?.startsWith(prefix) === true;
+    const rowKeys = rowPrefixesOf(prefix).flatMap((start) =>
+      Array.from(this.#map.keys({ prefix: start })),
+    );
+    const rows = rowKeys.map((rowKey) => this.#order.get(rowKey));
+    return rows.filter((row): row is Weighed & { key: string } => {
+      return row?.key?.startsWith(prefix) === true;
     });
   }
 

@@ -22,10 +22,6 @@ export class WriteOrder {
     return this.#rows.get(rowKey);
   }
 
-  rows(): IterableIterator<Weighed> {
-    return this.#rows.values();
-  }
-
   add(row: Weighed): void {
     this.delete(row.rowKey);
     this.#rows.set(row.rowKey, row);

@@ -32,8 +32,8 @@ export interface AntiEntropyConfig {
    */
   readonly maxWordsBytes: number;
   /**
-   * Rows that this node sends in one message of a comparison. Fewer make turns of the event loop
-   * shorter, and need more round trips. @default 16777216
+   * Rows that this node sends in one message of a comparison. Fewer rows make event-loop
+   * iterations shorter, and need more round trips. @default 512
    */
   readonly maxWordsRows: number;
   /** Bytes of one packet. Larger messages use a connection. @default 1200 */
@@ -49,7 +49,7 @@ export interface AntiEntropyConfig {
    */
   readonly maxAnswers: number;
   /**
-   * Messages of one comparison, both sides together. More are not answered (`talkTooLong`). @default 1024
+   * Messages of one comparison, both sides together. More are not answered (`talkTooLong`). @default 16384
    */
   readonly maxSteps: number;
   /**
@@ -62,8 +62,9 @@ export interface AntiEntropyConfig {
 /**
  * A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic.
  * The fanout is that of memberlist, and eight hops reach thousands. A message holds four of the
- * largest values, and a packet fits IPv6's least MTU of 1,280. The other limits bound what one peer
- * can make this node do.
+ * largest values, and a packet fits IPv6's least MTU of 1,280. A node merges 512 rows in a few
+ * milliseconds, and one comparison copies four million. The other limits bound what one peer can
+ * make this node do.
  */
 export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<AntiEntropyConfig>(
   {
@@ -73,11 +74,11 @@ export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<
     maxStores: option.integer(1, 1 << 20, 1024),
     storesPerRound: option.integer(1, 65_536, 64),
     maxWordsBytes: option.integer(1024, 16 << 20, 256 << 10),
-    maxWordsRows: option.integer(64, 16 << 20, 16 << 20),
+    maxWordsRows: option.integer(64, 16 << 20, 512),
     packetBytes: option.integer(128, 65_000, 1200),
     maxRoundBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
     maxAnswers: option.integer(1, 1 << 20, 1024),
-    maxSteps: option.integer(2, 65_535, 1024),
+    maxSteps: option.integer(2, 65_535, 16_384),
     maxStreams: option.integer(1, 4096, 16),
   },
   {

@@ -28,6 +28,8 @@ const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
 /** In the place of a slot, where there is none. */
 export const NO_SLOT = -1;
+/** The successor of a slot that is not in use. */
+const UNUSED = -2;
 const FIRST_CAPACITY = 64;
 
 export class FingerprintTree {
@@ -43,7 +45,7 @@ export class FingerprintTree {
   private positions = new Uint32Array(FIRST_CAPACITY);
   private slotHighs = new Uint32Array(FIRST_CAPACITY);
   private slotLows = new Uint32Array(FIRST_CAPACITY);
-  private next = new Int32Array(FIRST_CAPACITY);
+  private next = new Int32Array(FIRST_CAPACITY).fill(UNUSED);
 
   constructor(maxDepth: number) {
     this.#maxDepth = Math.max(MIN_DEPTH, maxDepth);
@@ -107,6 +109,7 @@ export class FingerprintTree {
       while (next[before] !== slot) before = next[before] as number;
       next[before] = next[slot] as number;
     }
+    next[slot] = UNUSED;
     this.#climb(leaf, -1, -this.highOf(slot), -this.lowOf(slot));
   }
 
@@ -247,18 +250,16 @@ export class FingerprintTree {
     const highs = (this.highs = grown(this.highs, new Uint32Array(2 * first)));
     const lows = (this.lows = grown(this.lows, new Uint32Array(2 * first)));
     const heads = new Int32Array(first).fill(NO_SLOT);
-    for (let head of this.heads) {
-      while (head !== NO_SLOT) {
-        const slot = head;
-        head = next[slot] as number;
-        const leaf = (positions[slot] as number) >>> (32 - depth);
-        next[slot] = heads[leaf] as number;
-        heads[leaf] = slot;
-        const node = first + leaf;
-        counts[node] = (counts[node] as number) + 1;
-        highs[node] = (highs[node] as number) + (slotHighs[slot] as number);
-        lows[node] = (lows[node] as number) + (slotLows[slot] as number);
-      }
+    // In the order of the slots: following the chains would miss the cache at every step.
+    for (let slot = 0; slot < next.length; slot++) {
+      if (next[slot] === UNUSED) continue;
+      const leaf = (positions[slot] as number) >>> (32 - depth);
+      next[slot] = heads[leaf] as number;
+      heads[leaf] = slot;
+      const node = first + leaf;
+      counts[node] = (counts[node] as number) + 1;
+      highs[node] = (highs[node] as number) + (slotHighs[slot] as number);
+      lows[node] = (lows[node] as number) + (slotLows[slot] as number);
     }
     this.heads = heads;
   }
@@ -268,7 +269,7 @@ export class FingerprintTree {
     this.positions = grown(this.positions, new Uint32Array(capacity));
     this.slotHighs = grown(this.slotHighs, new Uint32Array(capacity));
     this.slotLows = grown(this.slotLows, new Uint32Array(capacity));
-    this.next = grown(this.next, new Int32Array(capacity));
+    this.next = grown(this.next, new Int32Array(capacity).fill(UNUSED));
   }
 }
 
