@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import type { HearsayNode, ReplicatedMap } from "../../../hearsay/src/api/index.ts";
+import type { SnapshotStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
 import { VirtualCluster } from "./index.ts";
 
 const FILE = "data/m";
@@ -108,6 +109,49 @@ describe("the log of a large map", () => {
     }));
 
   describe.each(CONFLICTS)("with %s", (conflict) => {
+    test("has the changes that were made while the snapshot was rewritten", () =>
+      tell(async ({ cluster, troubles, start }) => {
+        let file: Buffer | undefined;
+        let appends = 0;
+        let onPiece = async (): Promise<unknown> => undefined;
+        const snapshots: SnapshotStore = {
+          isExclusive: true,
+          maps: async () => (file === undefined ? [] : ["m"]),
+          read: async () => file,
+          write: async (_, pieces) => {
+            const written = [];
+            for (const piece of pieces) {
+              written.push(piece);
+              await onPiece();
+            }
+            file = Buffer.concat(written);
+          },
+          appendSegment: async (_, length, pieces) => {
+            expect(length).toBe(file?.length);
+            file = Buffer.concat([file as Buffer, ...pieces]);
+            return ++appends > 0;
+          },
+        };
+        const map = await open(await start("a", { snapshots }), { conflict });
+        let n = 0;
+        // Keys before and behind the position of the writer.
+        onPiece = () => {
+          n++;
+          const deleted = [map.delete(`key ${n}`), map.delete(`key ${3000 - n}`)];
+          return Promise.all([...deleted, map.set(`key ${100 + n}`, n), map.set(`new ${n}`, n)]);
+        };
+        await fill(map, 3000, "x".repeat(200));
+        await cluster.sleep("3s");
+        expect([n > 10, appends]).toEqual([true, 1]);
+        const expected = contentOf(map);
+        await cluster.kill("a");
+        onPiece = async () => {};
+        expect(contentOf(await open(await start("a", { snapshots }), { conflict }))).toEqual(
+          expected,
+        );
+        expect(troubles).toEqual([]);
+      }));
+
     test.for(seeds(2, 50))("has a saved state after each crash: seed %d", (seed) =>
       tell(async ({ cluster, troubles, start }) => {
         let state = seed % 2_147_483_646 || 1;

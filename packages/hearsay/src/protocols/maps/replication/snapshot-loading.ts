@@ -81,7 +81,7 @@ interface Loaded {
 }
 
 /** Pages that one step merges, and keys that it checks. Each takes a few ms. */
-const STEP = { pages: 4, keys: 2048 } as const;
+const STEP = { pages: 2, keys: 2048 } as const;
 /** The bits of a small integer in V8. */
 const WORD_BITS = 30;
 
