@@ -12,6 +12,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { reportGoal } from "./goals.mjs";
 import { digits, median, printMachine, spread, table } from "./measure.mjs";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
@@ -89,10 +90,15 @@ async function measure() {
     return [command, spread(more), spread(moreCpu), share];
   });
   table(["hearsay", "ms more (wanted: ≤ 60)", "CPU ms more", "% of node -e 0"], rows);
+  const [ours, theirs] = ["full", "empty"].map((side) => {
+    return median([...pairs.values()].flat().map((pair) => pair[side].ms)).median;
+  });
+  reportGoal("a CLI command, ms", ours, { peer: "`node -e 0`", theirs, times: 1.7 });
 }
 
 async function runOnce(args) {
-  const env = { ...process.env, HEARSAY_HTTP: agent.http };
+  // Reading extra certificates would triple the time of an empty process.
+  const env = { ...process.env, HEARSAY_HTTP: agent.http, NODE_EXTRA_CA_CERTS: undefined };
   const start = performance.now();
   const child = spawn(process.execPath, ["--require", REPORT_CPU, ...args], {
     env,

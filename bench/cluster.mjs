@@ -11,7 +11,7 @@
  * 30 s. Then random nodes send 100 broadcasts of 64 bytes, 200 ms apart, 3 nodes crash, and 3
  * leave.
  *
- * - `--rest-only`: without broadcasts, crashes, leaves and the measurement of memory.
+ * - `--rest-only`: without broadcasts, crashes, leaves and, unless `--memory` is given, the measurement of memory.
  * - `--together`: both programs run at the same time, so other work on the machine hits both. By
  *   default they take turns.
  * - `--gap`: milliseconds between joins. Go's nodes overload two cores if many join at once.
@@ -37,7 +37,8 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createNode } from "hearsay";
 import { udpTcp } from "hearsay/node";
-import { printMachine, quantile, spread, table } from "./measure.mjs";
+import { reportGoal } from "./goals.mjs";
+import { median, printMachine, quantile, spread, table } from "./measure.mjs";
 
 const MESSAGE_BYTES = 64;
 const MESSAGE_GAP_MS = 200;
@@ -48,6 +49,7 @@ const PACKETS_AT_REST = 2;
 const start = promisify(execFile);
 const args = process.argv.slice(2);
 const restOnly = flag("--rest-only");
+const withMemory = flag("--memory");
 const together = flag("--together");
 const MESSAGES = restOnly ? 0 : 100;
 const KILLS = restOnly ? 0 : 3;
@@ -91,6 +93,18 @@ async function compare() {
         return [title].concat(systems.map(([, , runs]) => shown(runs.flatMap(pick))));
       }),
     );
+    if (size === 100) reportGoals(systems[0][2], go === undefined ? [] : systems[1][2]);
+  }
+}
+
+function reportGoals(ours, theirs) {
+  for (const [title, field, times] of [
+    ["CPU per node, µs/s", "cpuUs", 0.7],
+    ["heap per node, KB", "heapKb", 1.3],
+  ]) {
+    const [own, other] = [ours, theirs].map((runs) => median(runs.map((run) => run[field])).median);
+    if (own === undefined) continue;
+    reportGoal(`100 idle nodes: ${title}`, own, { peer: "memberlist", theirs: other, times });
   }
 }
 
@@ -119,7 +133,7 @@ function shown(figures) {
 
 async function runOurs(size) {
   const doings = await runChild(size, "doings", []);
-  if (restOnly) return doings;
+  if (restOnly && !withMemory) return doings;
   // The engine keeps up to 32 MB of young generation in any process that was once busy: no node's either.
   return { ...doings, ...(await runChild(size, "memory", ["--max-semi-space-size=2"])) };
 }
