@@ -23,6 +23,7 @@ import { pathToFileURL } from "node:url";
 import { makeProject } from "../checks/frameworks/sets.mjs";
 import { startRedis } from "./beside-redis.mjs";
 import { milliseconds, option } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { digits, printMachine, quantile, spread, table } from "./measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 
@@ -153,6 +154,10 @@ try {
     for (const side of Object.keys(sides).slice(1)) {
       const ratios = FIGURES.map((key) => digits(median("hearsay", key) / median(side, key)));
       rows.push([`ratio to ${side}`].concat(ratios));
+    }
+    for (const [key, what] of Object.entries({ p50: "p50", cpu: "CPU" })) {
+      const goal = { peer: "Redis", theirs: median("Redis", key), times: 1 };
+      reportGoal(`${name}, ${what}, ms`, median("hearsay", key), goal);
     }
     const faults = hasFaults ? [...Object.keys(FAULTS), "lost"] : [];
     const head = [name, "p50, ms", "p99, ms", "CPU, ms", "calm", ...faults];

@@ -12,6 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { PostgresServer } from "../interop/test/postgres-server.mjs";
 import { startRedis } from "./beside-redis.mjs";
 import { askAll, Child, isChild, milliseconds, option, serve, sum } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { LOCKS } from "./lock-clients.mjs";
 import { minimalLock } from "./lock-floor.mjs";
 import { digits, printMachine, quantile, spread, table } from "./measure.mjs";
@@ -127,6 +128,10 @@ async function compareRates(rounds) {
       row("CPU per lock, µs", workload, "cpu"),
     ]);
     table(["", ...kinds, "ratio to Redis", "ratio to floor"], rows);
+    for (const [workload, times] of Object.entries({ "one name": 0.5, "30 names": 1 })) {
+      const [ours, theirs] = rates.map((one) => quantile(one[workload].perSecond, 0.5));
+      reportGoal(`locks/s, ${workload}`, ours, { peer: "Redis", theirs, times, atLeast: true });
+    }
   } finally {
     await redis.end();
   }
