@@ -10,7 +10,7 @@
  */
 import { checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
-import { jsonEncoding } from "../topics/topic-encoding.ts";
+import { decodeWith, jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { ClearOptions, KeyOptions } from "./write-options.ts";
 import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
@@ -154,7 +154,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     this.checkOpen();
     let result: V | undefined;
     const change: ChangeValues = async (all) => {
-      const values = all.map((bytes) => this.#encoding().decode(bytes));
+      const values = all.map((bytes) => this.#decode(bytes));
       const { merge } = this.#form;
       // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
       result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
@@ -260,6 +260,12 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     return this.#form.encoding ?? (JSON_VALUES as TopicEncoding<V>);
   }
 
+  /** Bytes with an offset are a view of packed rows, which an encoding must not keep. Other bytes are an array of their own. */
+  #decode(bytes: Uint8Array): V {
+    const encoding = this.#encoding();
+    return bytes.byteOffset === 0 ? encoding.decode(bytes) : decodeWith(encoding, bytes);
+  }
+
   *#read<T>(keys: Iterable<string>, itemOf: (key: string, value: V) => T): IterableIterator<T> {
     for (const key of keys) {
       const value = this.get(key);
@@ -282,7 +288,7 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     const values: V[] = [];
     for (const bytes of all) {
       try {
-        values.push(this.#encoding().decode(bytes));
+        values.push(this.#decode(bytes));
       } catch (error) {
         this.ports.undecodable(key, error);
       }

@@ -275,7 +275,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   *#keysWith(prefix: string): IterableIterator<string> {
-    for (const key of this.contents?.keys() ?? []) if (key.startsWith(prefix)) yield key;
+    yield* this.contents?.keys(prefix) ?? [];
   }
 
   async #counted(pending: PendingWrite): PendingWrite {

@@ -49,10 +49,17 @@ export function isInRuns(runs: readonly number[], number: number): boolean {
 
 /** As many as there are in a packet. */
 const FEW_DOTS = 16;
+/** Pending runs are merged when their list has this share of the length of the long list. */
+const PENDING_SHARE = 1 / 12;
 
 /** A set of writes, each known by its replica and number, stored as ranges. */
 export class DotSet {
-  readonly #runs = new Map<string, number[]>();
+  readonly #merged = new Map<string, number[]>();
+  /**
+   * Runs that wait to be merged into long lists. A first copy adds its dots in random order, and merging each batch at once would take
+   * quadratic time.
+   */
+  #pending: Map<string, number[]> | undefined;
   #runCount = 0;
   /** The replica behind all others, if that is known. */
   #last: string | undefined;
@@ -80,13 +87,19 @@ export class DotSet {
     return set;
   }
 
+  get #runs(): Map<string, number[]> {
+    this.#mergePending();
+    return this.#merged;
+  }
+
   /** Replicas of which it holds a dot. */
   get replicas(): number {
-    return this.#runs.size;
+    return this.#merged.size;
   }
 
   /** Ranges that the set consists of. */
   get runCount(): number {
+    this.#mergePending();
     return this.#runCount;
   }
 
@@ -101,13 +114,16 @@ export class DotSet {
 
   /** The highest number of a replica, or 0. */
   highest(replica: string): number {
-    return this.#runs.get(replica)?.at(-1) ?? 0;
+    const merged = this.#merged.get(replica)?.at(-1) ?? 0;
+    return Math.max(merged, this.#pending?.get(replica)?.at(-1) ?? 0);
   }
 
   /** Whether the set has this dot. */
   has(replica: string, number: number): boolean {
-    const runs = this.#runs.get(replica);
-    return runs !== undefined && isInRuns(runs, number);
+    const runs = this.#merged.get(replica);
+    if (runs === undefined) return false;
+    const pending = this.#pending?.get(replica);
+    return isInRuns(runs, number) || (pending !== undefined && isInRuns(pending, number));
   }
 
   /** Whether it holds every dot of the other. */
@@ -121,15 +137,15 @@ export class DotSet {
 
   /** Adds a dot. */
   add(replica: string, number: number): void {
-    const runs = this.#runs.get(replica);
+    const runs = this.#merged.get(replica);
     if (runs?.at(-1) === number - 1) runs[runs.length - 1] = number;
     else this.#union(replica, [number, number]);
   }
 
   /** Adds dots. Many of them are sorted first: where each has to find its place among others, that costs more. */
   addDots(dots: readonly Dot[]): void {
-    if (dots.length > FEW_DOTS) return this.addAll(DotSet.of(dots));
-    for (const { replica, number } of dots) this.add(replica, number);
+    if (dots.length <= FEW_DOTS) for (const { replica, number } of dots) this.add(replica, number);
+    else for (const [replica, runs] of DotSet.of(dots).#merged) this.#unionLater(replica, runs);
   }
 
   /** Adds all dots of another set. */
@@ -180,24 +196,25 @@ export class DotSet {
 
   /** A replica has written: it moves behind all others. */
   renew(replica: string): void {
-    const runs = this.#runs.get(replica);
-    if (runs === undefined || replica === this.#last) return;
-    this.#runs.delete(replica);
-    this.#runs.set(replica, runs);
+    const runs = replica === this.#last ? undefined : this.#merged.get(replica);
+    if (runs === undefined) return;
+    this.#merged.delete(replica);
+    this.#merged.set(replica, runs);
     this.#last = replica;
   }
 
   /** Drops all dots of a replica. */
   drop(replica: string): void {
-    this.#runCount -= (this.#runs.get(replica)?.length ?? 0) / 2;
-    this.#runs.delete(replica);
+    this.#runCount -= (this.#merged.get(replica)?.length ?? 0) / 2;
+    this.#merged.delete(replica);
+    this.#pending?.delete(replica);
   }
 
   /** Drops the replicas that were renewed longest ago, down to `most`; never `kept`. */
   dropOldest(most: number, kept: string): void {
-    if (this.#runs.size <= most) return;
-    for (const replica of this.#runs.keys()) {
-      if (this.#runs.size <= most) return;
+    if (this.#merged.size <= most) return;
+    for (const replica of this.#merged.keys()) {
+      if (this.#merged.size <= most) return;
       if (replica !== kept) this.drop(replica);
     }
   }
@@ -210,8 +227,26 @@ export class DotSet {
     }
   }
 
+  #unionLater(replica: string, runs: number[]): void {
+    const pending = this.#pending?.get(replica);
+    if (pending !== undefined) unite(pending, runs);
+    const waiting = pending ?? runs;
+    if (waiting.length < PENDING_SHARE * (this.#merged.get(replica)?.length ?? 0)) {
+      (this.#pending ??= new Map()).set(replica, waiting);
+    } else {
+      this.#pending?.delete(replica);
+      this.#union(replica, waiting);
+    }
+  }
+
+  #mergePending(): void {
+    if (this.#pending === undefined) return;
+    for (const [replica, runs] of this.#pending) this.#union(replica, runs);
+    this.#pending = undefined;
+  }
+
   #union(replica: string, runs: readonly number[]): void {
-    const own = this.#runs.get(replica);
+    const own = this.#merged.get(replica);
     if (own === undefined) this.#put(replica, [...runs]);
     else if (at(own, 0) <= at(runs, 0) && at(runs, runs.length - 1) <= at(own, 1)) return;
     else if (runs !== own) {
@@ -223,10 +258,10 @@ export class DotSet {
   }
 
   #put(replica: string, runs: number[]): void {
-    const known = this.#runs.get(replica);
+    const known = this.#merged.get(replica);
     if (known === undefined) this.#last = replica;
     this.#runCount += (runs.length - (known?.length ?? 0)) / 2;
-    this.#runs.set(replica, runs);
+    this.#merged.set(replica, runs);
   }
 }
 

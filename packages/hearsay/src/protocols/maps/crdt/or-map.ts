@@ -92,6 +92,15 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /** @internal */
+  *keysWith(prefix: string): IterableIterator<string> {
+    const keys = this.#table.index(this.replica);
+    for (const slot of keys.slots(prefix)) {
+      const key = keys.keyAt(slot);
+      if (this.has(key)) yield key;
+    }
+  }
+
+  /** @internal */
   override scan(): IterableIterator<readonly SiblingRow<V>[]> {
     return this.#table.rows.values();
   }

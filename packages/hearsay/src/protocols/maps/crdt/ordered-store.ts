@@ -14,14 +14,30 @@
 import { addsExpiry } from "./delta-crdt.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
 import { DeltaStore } from "./delta-store.ts";
-import type { RowRest, RowsOutcome } from "./delta-store.ts";
+import type { CrdtOptions, RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
+import type { RowTable } from "./row-table.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
-  readonly #rows = new Map<string, Row<V>>();
+  readonly #rows: RowTable<V>;
   /** Keys whose row has no value. */
   readonly #deleted = new Set<string>();
+
+  constructor(options: CrdtOptions) {
+    super(options);
+    this.#rows = this.createTable();
+  }
+
+  /** @internal */
+  get table(): RowTable<V> {
+    return this.#rows;
+  }
+
+  /** @internal Called by the constructor, before a subclass has its fields. */
+  protected createTable(): RowTable<V> {
+    return new Map<string, Row<V>>();
+  }
 
   /** Deleted keys that are still remembered. */
   get tombstones(): number {
@@ -68,11 +84,12 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
 
   /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
   expire(row: Row<V>): boolean {
-    if (row.value === undefined || this.#rows.get(row.key) !== row) return false;
-    const gone = this.asExpired(row);
+    const known = this.#rows.get(row.key);
+    if (known?.value === undefined || isGreater(row, known) || isGreater(known, row)) return false;
+    const gone = this.asExpired(known);
     this.#rows.set(row.key, gone);
     this.#deleted.add(row.key);
-    this.observer?.removed(row);
+    this.observer?.removed(known);
     this.observer?.added(gone);
     return true;
   }
@@ -124,7 +141,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   }
 
   protected holds(key: string): boolean {
-    return this.#rows.has(key);
+    return this.#rows.get(key) !== undefined;
   }
 
   /** A row has taken the place of another one, or of none; or is gone. */

@@ -4,6 +4,7 @@
  */
 import type { RowObserver } from "./delta-crdt.ts";
 import { stampMs } from "./hlc.ts";
+import { hashOf, KeyTable } from "./key-table.ts";
 import { KEPT_AFTER } from "./replaced-writes.ts";
 import { isGone } from "./siblings.ts";
 import type { Sibling, SiblingRow } from "./siblings.ts";
@@ -19,9 +20,19 @@ export class SiblingTable<V> {
   readonly prunable: Set<string> = new Set();
   oldestMs: number = Infinity;
   readonly #observer: RowObserver | undefined;
+  #index: KeyTable | undefined;
 
   constructor(observer: RowObserver | undefined) {
     this.#observer = observer;
+  }
+
+  /** The keys of `rows` in the same order, for listing by prefix. The first call builds the index. */
+  index(replica: string): KeyTable {
+    if (this.#index === undefined) {
+      this.#index = new KeyTable(hashOf(replica));
+      for (const key of this.rows.keys()) this.#index.set(key, undefined);
+    }
+    return this.#index;
   }
 
   siblings(key: string): readonly SiblingRow<V>[] {
@@ -53,8 +64,11 @@ export class SiblingTable<V> {
     for (const row of known ?? []) if (!siblings.includes(row)) this.#observer?.removed(row);
     for (const row of siblings) if (known?.includes(row) !== true) this.#observer?.added(row);
     if (known !== undefined && isGone(known)) this.deleted--;
-    if (siblings.length === 0) this.rows.delete(key);
-    else {
+    if (siblings.length === 0) {
+      this.rows.delete(key);
+      this.#index?.delete(key);
+    } else {
+      if (known === undefined) this.#index?.set(key, undefined);
       this.rows.set(key, siblings);
       if (isGone(siblings)) this.deleted++;
     }

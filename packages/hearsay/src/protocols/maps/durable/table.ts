@@ -2,21 +2,19 @@
  * The rows of one durable map at one node: last-writer-wins registers, ordered by the database's stamps.
  * @module
  */
-import { Deadlines, stateClass } from "../../../core/kernel/index.ts";
-import type { Instant } from "../../../core/kernel/index.ts";
+import { stateClass } from "../../../core/kernel/index.ts";
+import { KeyTable, NumberColumn, packedWeight, SlotDeadlines } from "../crdt/index.ts";
 import type { SentRow } from "./wire.ts";
 
 export interface CachedRow {
   readonly stamp: number;
   /** `undefined` after a deletion, and once the value has expired. */
-  value: Uint8Array | undefined;
+  readonly value: Uint8Array | undefined;
   readonly expiresAt: number | undefined;
-  /** The reload during or after which the row arrived. */
-  generation: number;
 }
 
-/** Estimates of V8's memory for a row, for its array of bytes, and for its place among the expiries. */
-const [ROW_BYTES, VALUE_BYTES, EXPIRY_BYTES] = [128, 208, 160];
+/** Estimates of V8's memory for a stamp, and for a key's place among the deletions or the expiries. */
+const [STAMP_BYTES, DELETION_BYTES, EXPIRY_BYTES] = [8, 96, 32];
 
 export class DurableTable {
   static {
@@ -25,11 +23,14 @@ export class DurableTable {
 
   /** The estimated memory of all rows. */
   bytes = 0;
-  private readonly rows = new Map<string, CachedRow>();
+  /** The tag of a key is the reload during or after which its row arrived. */
+  private readonly rows = new KeyTable();
+  private readonly stamps = new NumberColumn();
+  private readonly expiryTimes = new NumberColumn();
   /** When each row without a value lost it or arrived, by the database's clock, the oldest first. */
   private readonly deletions = new Map<string, number>();
   /** By the database's clock. */
-  private readonly expiries = new Deadlines<string>();
+  private readonly expiries = new SlotDeadlines();
 
   /** Number of keys with a value. */
   get size(): number {
@@ -45,19 +46,22 @@ export class DurableTable {
     return this.expiries.next;
   }
 
-  row(key: string): Readonly<CachedRow> | undefined {
-    return this.rows.get(key);
+  row(key: string): CachedRow | undefined {
+    const slot = this.rows.find(key);
+    if (slot === 0) return undefined;
+    const stamp = this.stamps.get(slot) as number;
+    return { stamp, value: this.rows.valueAt(slot), expiresAt: this.expiryTimes.get(slot) };
   }
 
   /** The value of a key, as a list of at most one. */
   values(key: string): readonly Uint8Array[] {
-    const value = this.rows.get(key)?.value;
+    const value = this.rows.read(key);
     return value === undefined ? [] : [value];
   }
 
-  /** Keys that have a value. */
-  *keys(): Iterable<string> {
-    for (const [key, { value }] of this.rows) if (value !== undefined) yield key;
+  /** Keys that have a value and start with `prefix`. */
+  keys(prefix = ""): Iterable<string> {
+    return this.rows.keys(prefix);
   }
 
   /** How many bytes a write would add. */
@@ -71,29 +75,38 @@ export class DurableTable {
    */
   merge(row: SentRow, generation: number, isFresh: boolean, nowMs: number): boolean {
     const { key, stamp, expiresAt } = row;
-    const known = this.rows.get(key);
-    if (known !== undefined && known.stamp >= stamp) {
-      if (!isFresh || known.generation === generation) return false;
-      known.generation = generation;
-      if (known.stamp === stamp) return false;
+    const { rows } = this;
+    // Outsiders who choose keys do not know the stamp of the first row.
+    if (rows.size === 0) rows.seed = stamp | 0;
+    const known = rows.find(key);
+    const knownStamp = this.stamps.get(known) as number;
+    if (known !== 0 && knownStamp >= stamp) {
+      if (!isFresh || rows.tagAt(known) === generation) return false;
+      rows.setTag(known, generation);
+      if (knownStamp === stamp) return false;
     }
+    const hadValue = known !== 0 && rows.hasValueAt(known);
     const value = expiresAt !== undefined && expiresAt <= nowMs ? undefined : row.value;
-    if (known !== undefined) this.release(key);
-    this.rows.set(key, { stamp, value, expiresAt, generation });
+    if (known !== 0) this.release(key);
+    const slot = rows.set(key, value);
+    rows.setTag(slot, generation);
+    this.stamps.set(slot, stamp);
+    this.expiryTimes.set(slot, expiresAt);
     this.bytes += weightOf(key, value, expiresAt !== undefined);
     if (value === undefined) this.deletions.set(key, nowMs);
-    else if (expiresAt !== undefined) this.expiries.set(key, expiresAt as Instant);
-    return value !== undefined || known?.value !== undefined;
+    else if (expiresAt !== undefined) this.expiries.set(slot, expiresAt);
+    return value !== undefined || hadValue;
   }
 
   /** Deletes up to `limit` values that have expired, and returns their keys. */
   expire(nowMs: number, limit: number): string[] {
     const keys: string[] = [];
     while (keys.length < limit) {
-      const key = this.expiries.takeDue(nowMs as Instant);
-      if (key === undefined) break;
+      const slot = this.expiries.takeDue(nowMs);
+      if (slot === undefined) break;
+      const key = this.rows.keyAt(slot);
       this.release(key);
-      (this.rows.get(key) as CachedRow).value = undefined;
+      this.rows.set(key, undefined);
       this.bytes += this.weight(key);
       this.deletions.set(key, nowMs);
       keys.push(key);
@@ -113,30 +126,30 @@ export class DurableTable {
   /** Removes the rows of earlier generations, which a reload has not found. Returns the keys that had a value. */
   sweep(generation: number): string[] {
     const keys: string[] = [];
-    this.rows.forEach((row, key) => {
-      if (row.generation === generation) return;
-      if (row.value !== undefined) keys.push(key);
+    for (const slot of this.rows.slots()) {
+      if (this.rows.tagAt(slot) === generation) continue;
+      const key = this.rows.keyAt(slot);
+      if (this.rows.hasValueAt(slot)) keys.push(key);
       this.release(key);
       this.rows.delete(key);
-    });
+    }
     return keys;
   }
 
   private weight(key: string): number {
-    const row = this.rows.get(key);
+    const row = this.row(key);
     return row === undefined ? 0 : weightOf(key, row.value, row.expiresAt !== undefined);
   }
 
   private release(key: string): void {
     this.bytes -= this.weight(key);
     this.deletions.delete(key);
-    this.expiries.delete(key);
+    this.expiries.set(this.rows.find(key), undefined);
   }
 }
 
 function weightOf(key: string, value: Uint8Array | undefined, expires: boolean): number {
-  const row = ROW_BYTES + 2 * key.length;
-  return value === undefined
-    ? row
-    : row + VALUE_BYTES + value.length + (expires ? EXPIRY_BYTES : 0);
+  const row = STAMP_BYTES + packedWeight(key, value?.length ?? 0);
+  if (value === undefined) return row + DELETION_BYTES + key.length;
+  return expires ? row + EXPIRY_BYTES : row;
 }

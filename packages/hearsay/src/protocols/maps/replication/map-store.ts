@@ -18,7 +18,7 @@
 import { writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { Reader } from "../../../core/codec/index.ts";
-import { HybridClock } from "../crdt/index.ts";
+import { HybridClock, PackedRows } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
 import {
   DAY_MS,
@@ -31,7 +31,8 @@ import {
 import type { Instant, Saved } from "../../../core/kernel/index.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import { Expiries } from "./expiries.ts";
+import { KeyExpiries, SlotExpiries } from "./expiries.ts";
+import type { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
@@ -83,7 +84,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly kind: MapKind<unknown, C>;
   readonly map: C;
   readonly codec: MapCodec<unknown>;
-  readonly index: RowIndex = new RowIndex();
+  readonly index: RowIndex;
   readonly transfer: Transfer = new Transfer();
   readonly search: Search;
   readonly room: MapRoom;
@@ -97,7 +98,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** When another node that holds the map has last sent a message; 0 if there was none. */
   heardAt = 0 as Instant;
   readonly forgetting: Forgetting;
-  readonly #expiries = new Expiries();
+  readonly #expiries: Expiries;
+  readonly #packed: PackedRows | undefined;
   private readonly clock: HybridClock;
   private readonly time: ClusterTime;
   /** When each other replica last sent a message, the latest last. */
@@ -152,6 +154,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       },
     };
     this.map = wiring(kind.make({ replica, clock: this.clock, limits, observer }));
+    this.#packed = this.map.table instanceof PackedRows ? this.map.table : undefined;
+    this.index = new RowIndex(this.#packed);
+    this.#expiries = this.#packed ? new SlotExpiries(this.#packed) : new KeyExpiries();
     this.codec = wiring(new MapCodec(kind.value, this.map.limits));
     this.time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
@@ -236,14 +241,24 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.replicas.size > 0;
   }
 
-  /** The values of a key as the application has encoded them; the one that `get` returns is the first. */
+  /**
+   * The values of a key as the application has encoded them; the one that `get` returns is the first. A value can be a view into a
+   * larger buffer.
+   */
   values(key: string): readonly Uint8Array[] {
-    return this.kind.values(this.map, key);
+    if (this.#packed === undefined) return this.kind.values(this.map, key);
+    const value = this.#packed.table.read(key);
+    return value === undefined ? [] : [value];
   }
 
-  /** Keys that have a value. */
-  keys(): Iterable<string> {
-    return this.kind.keys(this.map);
+  /** Keys that have a value and start with `prefix`. */
+  keys(prefix = ""): Iterable<string> {
+    if (this.#packed !== undefined) return this.#packed.table.keys(prefix);
+    if (prefix === "") return this.kind.keys(this.map);
+    return (
+      this.map.keysWith?.(prefix) ??
+      [...this.kind.keys(this.map)].filter((key) => key.startsWith(prefix))
+    );
   }
 
   /** Number of keys or elements. */

@@ -21,7 +21,11 @@ import type {
   StoreSummary,
   StoreTurn,
 } from "../anti-entropy/index.ts";
+import { bytes } from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { PackedRows, rowsField } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
+import { Slab } from "../../../core/kernel/index.ts";
 import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
@@ -40,6 +44,10 @@ const ROW_MARGIN_BYTES = 4096;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
+
+const RECEIVED_VALUES = /* @__PURE__ */ new Slab();
+/** Packed rows copy their values, so a received value needs no buffer of its own. */
+const transientValue = (maxBytes: number): Field<unknown> => bytes(maxBytes, RECEIVED_VALUES);
 
 /** The comparison that a message belongs to. */
 interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
@@ -216,12 +224,13 @@ function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
 
 /** A map as comparisons by ranges see it. */
 function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
-  const { index, codec } = store;
+  const { index, codec, map } = store;
+  const isPacked = map.table instanceof PackedRows;
   return {
     get tree() {
       return index.tree;
     },
-    field: codec.rows,
+    field: isPacked ? rowsField(transientValue, map.limits) : codec.rows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,
     takeAll: (rows, turn) => {

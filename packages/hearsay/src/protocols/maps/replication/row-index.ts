@@ -8,7 +8,7 @@
  */
 import { FingerprintTree, HASHER, NO_SLOT } from "../anti-entropy/index.ts";
 import type { Fingerprint } from "../anti-entropy/index.ts";
-import type { Row, RowObserver } from "../crdt/index.ts";
+import type { PackedRows, Row, RowObserver } from "../crdt/index.ts";
 
 /** A million rows at four to a leaf, and twice as many at eight. */
 const DEEPEST_LEVEL = 18;
@@ -21,9 +21,16 @@ const BATCH_ROWS = 32;
 
 export class RowIndex implements RowObserver {
   readonly #tree = new FingerprintTree(DEEPEST_LEVEL);
-  readonly #replaced: (readonly [old: Row<unknown>, row: Row<unknown>])[] = [];
+  readonly #replaced: (readonly [slot: number, row: Row<unknown>])[] = [];
+  /** Packed rows have slots, and the tree uses the same slots. Other rows get their slots here. */
+  readonly #packed: PackedRows | undefined;
   readonly #rows: (Row<unknown> | undefined)[] = [];
   readonly #free: number[] = [];
+
+  /** @internal */
+  constructor(packed?: PackedRows) {
+    this.#packed = packed;
+  }
 
   /** Valid until the next change of the map. */
   get tree(): FingerprintTree {
@@ -32,49 +39,48 @@ export class RowIndex implements RowObserver {
   }
 
   added(row: Row<unknown>): void {
-    this.#catchUp();
-    const slot = this.#free.pop() ?? this.#rows.length;
-    this.#rows[slot] = row;
+    const slot = this.#packed?.changedSlot ?? this.#free.pop() ?? this.#rows.length;
+    if (this.#packed === undefined) this.#rows[slot] = row;
     const position = positionOf(row);
     const { high, low } = rowVersion(row);
-    this.tree.add(slot, position, high, low);
+    this.#tree.add(slot, position, high, low);
   }
 
   removed(row: Row<unknown>): void {
     const slot = this.#slotOf(row);
     if (slot === NO_SLOT) return;
     this.tree.delete(slot);
+    if (this.#packed !== undefined) return;
     this.#rows[slot] = undefined;
     this.#free.push(slot);
   }
 
   replaced(old: Row<unknown>, row: Row<unknown>): void {
-    if (this.#replaced.push([old, row]) === BATCH_ROWS) this.#catchUp();
+    const slot = this.#slotOf(old);
+    if (slot === NO_SLOT) return this.added(row);
+    if (this.#packed === undefined) this.#rows[slot] = row;
+    if (this.#replaced.push([slot, row]) === BATCH_ROWS) this.#catchUp();
+  }
+
+  at(slot: number): Row<unknown> {
+    return this.#packed?.at(slot) ?? (this.#rows[slot] as Row<unknown>);
   }
 
   #catchUp(): void {
     if (this.#replaced.length === 0) return;
-    for (const [old, row] of this.#replaced.splice(0)) this.#replace(old, row);
+    for (const [slot, row] of this.#replaced.splice(0)) {
+      const { high, low } = rowVersion(row);
+      this.#tree.change(slot, high, low);
+    }
   }
 
-  #replace(old: Row<unknown>, row: Row<unknown>): void {
-    const slot = this.#slotOf(old);
-    if (slot === NO_SLOT) return this.added(row);
-    this.#rows[slot] = row;
-    const { high, low } = rowVersion(row);
-    this.#tree.change(slot, high, low);
-  }
-
+  /** Of the row that has just been removed or replaced. */
   #slotOf(row: Row<unknown>): number {
-    const { tree } = this;
+    if (this.#packed !== undefined) return this.#packed.changedSlot;
+    const tree = this.#tree;
     let slot = tree.firstNear(positionOf(row));
     while (slot !== NO_SLOT && this.#rows[slot] !== row) slot = tree.nextNear(slot);
     return slot;
-  }
-
-  at(slot: number): Row<unknown> {
-    this.#catchUp();
-    return this.#rows[slot] as Row<unknown>;
   }
 }
 

@@ -4,13 +4,16 @@
  * The constants are those of V8 with pointers of 64 bits, rounded up. `platform/map-memory.slow.test.ts` compares them with a process.
  * @module
  */
+import { packedWeight } from "../crdt/index.ts";
 import type { Row, Sibling } from "../crdt/index.ts";
 import type { KindLabel } from "./kinds/map-kind.ts";
 
 /** Bytes in memory, for one kind of map. */
 export interface RowWeights {
-  /** A row without key and value, with its places in the tables and in the index. */
-  readonly rowBytes: number;
+  /** A row with its key, a value of this length or none, and its places in the tables and in the index. */
+  bytesOf(key: string, length: number | undefined): number;
+  /** The time in a row, and its place in the queue of values that expire. */
+  readonly expiryBytes: number;
   /** Bytes of the encoded value; `undefined` for a deletion. */
   lengthOf(row: Row<unknown>): number | undefined;
   /** Earlier writes that a row names. */
@@ -20,26 +23,40 @@ export interface RowWeights {
 // All weights in this file are our estimates of V8's objects.
 /** An array of bytes and its buffer, without the bytes. */
 const ARRAY_BYTES = 208;
-/** The time in a row, and its place in the queue of values that expire. */
-const EXPIRY_BYTES = 384;
+const [EXPIRY_BYTES, PACKED_EXPIRY_BYTES] = [384, 32];
 /** An earlier write that a row names. */
 const NAMED_BYTES = 192;
 
+/** The stamp and the number of a packed row, and its place in the tree of fingerprints. */
+const PACKED_ROW_BYTES = 56;
+/** The key of a packed deletion once more, in the set of deleted keys, without its characters. */
+const DELETED_KEY_BYTES = 80;
+
 const SIBLINGS: RowWeights = {
-  rowBytes: 544,
+  bytesOf: (key, length) => 544 + objectWeight(key, length),
+  expiryBytes: EXPIRY_BYTES,
   lengthOf: ({ value }) => (value as Sibling<Uint8Array> | undefined)?.value?.length,
   namedBy: ({ value }) => (value as Sibling<Uint8Array> | undefined)?.after.length ?? 0,
 };
 
 export const ROW_WEIGHTS: Readonly<Record<KindLabel, RowWeights>> = {
   "last-writer-wins": {
-    rowBytes: 256,
+    bytesOf: (key, length) =>
+      PACKED_ROW_BYTES +
+      packedWeight(key, length ?? 0) +
+      (length === undefined ? DELETED_KEY_BYTES + key.length : 0),
+    expiryBytes: PACKED_EXPIRY_BYTES,
     lengthOf: ({ value }) => (value as Uint8Array | undefined)?.length,
     namedBy: () => 0,
   },
   "observed-remove": SIBLINGS,
   set: SIBLINGS,
-  counter: { rowBytes: 256, lengthOf: () => 0, namedBy: () => 0 },
+  counter: {
+    bytesOf: (key, length) => 256 + objectWeight(key, length),
+    expiryBytes: EXPIRY_BYTES,
+    lengthOf: () => 0,
+    namedBy: () => 0,
+  },
 };
 
 export function rowWeight(weights: RowWeights, row: Row<unknown>): number {
@@ -47,13 +64,17 @@ export function rowWeight(weights: RowWeights, row: Row<unknown>): number {
   return plain + NAMED_BYTES * weights.namedBy(row);
 }
 
-/** Of a row that names no earlier writes. A character takes up to two bytes. */
+/** Of a row that names no earlier writes. */
 export function plainWeight(
-  { rowBytes }: RowWeights,
+  weights: RowWeights,
   key: string,
   length: number | undefined,
   expires: boolean,
 ): number {
-  const value = length === undefined ? 0 : ARRAY_BYTES + length;
-  return rowBytes + 2 * key.length + value + (expires ? EXPIRY_BYTES : 0);
+  return weights.bytesOf(key, length) + (expires ? weights.expiryBytes : 0);
+}
+
+/** A key as a string, whose characters take up to two bytes, and a value as an array of its own. */
+function objectWeight(key: string, length: number | undefined): number {
+  return 2 * key.length + (length === undefined ? 0 : ARRAY_BYTES + length);
 }

@@ -2,8 +2,8 @@
  * The map in which the last writer wins: of two writes of a key, the one with the later stamp stays.
  * @module
  */
-import { LWWMap } from "../../crdt/index.ts";
-import type { Delta } from "../../crdt/index.ts";
+import { PackedMap } from "../../crdt/index.ts";
+import type { Delta, LWWMap } from "../../crdt/index.ts";
 import { optionError } from "../../../../core/kernel/index.ts";
 import type { MapWrite } from "../map-events.ts";
 import { expiresAt, mapValue } from "./map-kind.ts";
@@ -16,7 +16,7 @@ export type LastWriterMap = LWWMap<Uint8Array>;
 export const LAST_WRITER: MapKind<Uint8Array, LastWriterMap> = {
   ...KIND_NAMES["last-writer-wins"],
   value: mapValue,
-  make: (options: KindOptions): LastWriterMap => new LWWMap({ ...options, value: mapValue }),
+  make: (options: KindOptions): LastWriterMap => new PackedMap({ ...options, value: mapValue }),
   write: (map: LastWriterMap, asked: MapWrite, writeMs: number): Delta<Uint8Array> => {
     if (asked.type === "set")
       return map.set(asked.key, asked.value, writeMs, expiresAt(asked, writeMs));

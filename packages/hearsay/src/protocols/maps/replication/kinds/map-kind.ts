@@ -34,6 +34,10 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly forgottenOrder: number;
   /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the map changes. */
   scan(): IterableIterator<readonly Row<V>[]>;
+  /** @internal Where the rows are, if there is one for each key. */
+  readonly table?: object;
+  /** @internal The keys with a value and a prefix, from an index. @default all keys are scanned */
+  keysWith?(prefix: string): Iterable<string>;
   /** Merges rows, each of which stands for itself. `context` is what their sender has seen, if it says so. */
   mergeRows(rows: readonly Row<V>[], wallMs: number, context?: DotRuns): RowsOutcome<V>;
   /** The rows of a key, also of a deleted one that is remembered. */

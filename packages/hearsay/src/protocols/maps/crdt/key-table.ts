@@ -1,0 +1,357 @@
+/**
+ * A hash table from strings to bytes that has no JavaScript object per key, so the garbage collector has nothing to trace or move.
+ *
+ *     key ──hash──▶ bucket ──chain──▶ slot ──▶ record in the `KeyArena`
+ *                                      ├─ previous, next: the order of insertion
+ *                                      └─ the owner's `NumberColumn`s
+ *
+ * A key keeps its slot, a positive integer, until it is deleted. The table grows by linear hashing (Litwin 1980): each new slot splits
+ * two buckets, so no insertion rehashes the table. Iteration behaves like that of a `Map`.
+ * @see docs/decisions/0075-rows-are-packed.md
+ * @module
+ */
+import { stateClass } from "../../../core/kernel/index.ts";
+import { codeAt, commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
+import { keyAt, keyLengthAt, valueAt } from "./key-arena.ts";
+import type { Chunk } from "./key-arena.ts";
+import { NumberColumn } from "./number-column.ts";
+import { LEAF_KEYS, PrefixTrie } from "./prefix-trie.ts";
+import { ValueCache } from "./value-cache.ts";
+
+// The fields of a slot.
+const HASH = 0;
+const CHAIN = 1;
+const CHUNK = 2;
+const OFFSET = 3;
+const PREVIOUS = 4;
+const NEXT = 5;
+const TAG = 6;
+const FIELDS = 7;
+/** Each new slot adds so many buckets. With short chains, a missing key rarely costs a second cache miss. */
+const BUCKETS_PER_SLOT = 2;
+
+const PAGE_BITS = 10;
+const PAGE_MASK = (1 << PAGE_BITS) - 1;
+/** The `CHUNK` of a free slot. */
+const FREE = -1;
+/** Larger values keep their own array: its overhead is then less than the garbage that compaction tolerates. @internal */
+export const PACKED_VALUE_BYTES = 1024;
+
+/** What reads create. It is not state: a replay makes no reads. */
+interface ReadAids {
+  readonly cache: ValueCache;
+  trie: PrefixTrie | undefined;
+  /** The trie has the keys up to this serial number. */
+  indexed: number;
+  /** Keys that were deleted since the trie was created. */
+  stale: number;
+}
+
+/** @internal */
+export class KeyTable {
+  static {
+    stateClass("KeyTable", this);
+  }
+
+  size = 0;
+  /** Keeps outsiders from choosing keys that collide. It may change only while the table is empty. */
+  seed: number;
+  /** Slot 0 means "none", and is the head of the circular list of all keys. */
+  private readonly pages: Int32Array[] = [new Int32Array(2 * FIELDS)];
+  /** Slots in use or free. */
+  private slotCount = 1;
+  /** The first slot of each bucket. */
+  private readonly buckets: Int32Array[] = [new Int32Array(2)];
+  private bucketCount = 1;
+  /** Free slots are linked by `CHAIN`. */
+  private firstFree = 0;
+  /** Each insertion has the next serial number, by which an iterator finds its place after deletions. */
+  private readonly serials = new NumberColumn();
+  private lastSerial = 0;
+  private readonly arena = new KeyArena();
+  private readonly largeValues = new Map<number, Uint8Array>();
+  /** Not enumerable, so that `saveState` skips it. */
+  declare private aids: ReadAids | undefined;
+
+  constructor(seed = 0) {
+    this.seed = seed | 0;
+  }
+
+  /** The slot of a key, or 0. */
+  find(key: string): number {
+    return this.findHashed(key, hashOf(key, this.seed));
+  }
+
+  /** Copies the key and a small value into the table, and returns the key's slot. */
+  set(key: string, value: Uint8Array | undefined): number {
+    const hash = hashOf(key, this.seed);
+    let slot = this.findHashed(key, hash);
+    if (slot === 0) slot = this.insert(hash);
+    else this.release(slot);
+    const isLarge = value !== undefined && value.length > PACKED_VALUE_BYTES;
+    if (isLarge) this.largeValues.set(slot, ownArray(value));
+    this.place(slot, this.arena.append(slot, key, isLarge ? undefined : value));
+    this.aids?.cache.delete(key);
+    this.compact();
+    return slot;
+  }
+
+  /** Returns the slot that the key had, or 0. */
+  delete(key: string): number {
+    const slot = this.find(key);
+    if (slot === 0) return 0;
+    this.release(slot);
+    this.unchain(slot);
+    const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
+    this.setField(previous, NEXT, next);
+    this.setField(next, PREVIOUS, previous);
+    this.setField(slot, CHUNK, FREE);
+    this.setField(slot, CHAIN, this.firstFree);
+    this.firstFree = slot;
+    this.serials.set(slot, undefined);
+    this.size--;
+    const { aids } = this;
+    aids?.cache.delete(key);
+    if (aids?.trie !== undefined && ++aids.stale > this.size) aids.trie = undefined;
+    this.compact();
+    return slot;
+  }
+
+  keyAt(slot: number): string {
+    return keyAt(this.bytesOf(slot), this.field(slot, OFFSET));
+  }
+
+  hasValueAt(slot: number): boolean {
+    return hasValueAt(this.bytesOf(slot), this.field(slot, OFFSET)) || this.largeValues.has(slot);
+  }
+
+  /** The bytes never change. With a `byteOffset` above 0, they are a view that keeps other records alive. */
+  valueAt(slot: number): Uint8Array | undefined {
+    return valueAt(this.bytesOf(slot), this.field(slot, OFFSET)) ?? this.largeValues.get(slot);
+  }
+
+  /** As `valueAt`, for the application's reads, which are cached. */
+  read(key: string): Uint8Array | undefined {
+    const { cache } = this.aids ?? this.createAids();
+    const cached = cache.get(key);
+    if (cached !== undefined) return cached;
+    const slot = this.find(key);
+    const value = slot === 0 ? undefined : this.valueAt(slot);
+    return value === undefined || value.length > PACKED_VALUE_BYTES
+      ? value
+      : cache.offer(key, value);
+  }
+
+  /** An integer of 32 bits that the owner keeps with a key; 0 for a new key. */
+  tagAt(slot: number): number {
+    return this.field(slot, TAG);
+  }
+
+  setTag(slot: number, tag: number): void {
+    this.setField(slot, TAG, tag);
+  }
+
+  /** The keys with a prefix that have a value. */
+  *keys(prefix: string): IterableIterator<string> {
+    for (const slot of this.slots(prefix)) if (this.hasValueAt(slot)) yield this.keyAt(slot);
+  }
+
+  /** The slots of the keys with a prefix, in the order of insertion, including keys that are inserted meanwhile. */
+  *slots(prefix = ""): IterableIterator<number> {
+    let visited = 0;
+    if (prefix !== "" && this.size > LEAF_KEYS) {
+      visited = this.lastSerial;
+      for (const slot of this.search(prefix)) if (this.serialOf(slot) <= visited) yield slot;
+    }
+    // The last visited slot that still had its key afterwards.
+    let anchor = this.lastUpTo(visited);
+    let anchorSerial = this.serialOf(anchor);
+    for (;;) {
+      if (this.serialOf(anchor) !== anchorSerial) {
+        anchor = this.lastUpTo(visited);
+        anchorSerial = this.serialOf(anchor);
+      }
+      const slot = this.field(anchor, NEXT);
+      if (slot === 0) return;
+      visited = this.serialOf(slot);
+      if (prefix === "" || this.commonLength(slot, prefix) === prefix.length) yield slot;
+      if (this.serialOf(slot) === visited) {
+        anchor = slot;
+        anchorSerial = visited;
+      }
+    }
+  }
+
+  /** For the `PrefixTrie`. */
+  commonLength(slot: number, text: string): number {
+    if (this.field(slot, CHUNK) === FREE) return -1;
+    return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), text);
+  }
+
+  /** For the `PrefixTrie`. */
+  codeAt(slot: number, index: number): number {
+    const bytes = this.bytesOf(slot);
+    const start = this.field(slot, OFFSET);
+    return index < keyLengthAt(bytes, start) ? codeAt(bytes, start, index) : -1;
+  }
+
+  /** Adds the new keys to the trie only now, so that writes never pay for it. */
+  private search(prefix: string): number[] {
+    const aids = this.aids ?? this.createAids();
+    if (aids.trie === undefined) aids.indexed = aids.stale = 0;
+    const trie = (aids.trie ??= new PrefixTrie(this));
+    let slot = this.lastUpTo(aids.indexed);
+    while ((slot = this.field(slot, NEXT)) !== 0) trie.add(slot);
+    aids.indexed = this.lastSerial;
+    const found = trie.find(prefix).sort((a, b) => this.serialOf(a) - this.serialOf(b));
+    return found.filter((one, i) => i === 0 || one !== found[i - 1]);
+  }
+
+  private createAids(): ReadAids {
+    const value: ReadAids = { cache: new ValueCache(), trie: undefined, indexed: 0, stale: 0 };
+    Object.defineProperty(this, "aids", { value });
+    return value;
+  }
+
+  /** `Infinity` for a free slot, and for slot 0. */
+  private serialOf(slot: number): number {
+    return this.serials.get(slot) ?? Infinity;
+  }
+
+  /** The last slot whose serial number is at most this one, or 0. */
+  private lastUpTo(serial: number): number {
+    if (this.serialOf(this.field(0, NEXT)) > serial) return 0;
+    let slot = this.field(0, PREVIOUS);
+    while (this.serialOf(slot) > serial) slot = this.field(slot, PREVIOUS);
+    return slot;
+  }
+
+  private findHashed(key: string, hash: number): number {
+    let slot = this.firstOf(this.bucketOf(hash));
+    for (; slot !== 0; slot = this.field(slot, CHAIN)) {
+      if (this.field(slot, HASH) !== hash) continue;
+      const bytes = this.bytesOf(slot);
+      const start = this.field(slot, OFFSET);
+      if (keyLengthAt(bytes, start) !== key.length) continue;
+      if (commonLengthAt(bytes, start, key) === key.length) break;
+    }
+    return slot;
+  }
+
+  private bucketOf(hash: number): number {
+    const mask = -1 >>> Math.clz32(this.bucketCount);
+    const bucket = hash & mask;
+    return bucket < this.bucketCount ? bucket : bucket & (mask >>> 1);
+  }
+
+  private insert(hash: number): number {
+    let slot = this.firstFree;
+    if (slot === 0) slot = this.addSlot();
+    else this.firstFree = this.field(slot, CHAIN);
+    this.setField(slot, HASH, hash);
+    this.setField(slot, TAG, 0);
+    this.chain(slot);
+    const last = this.field(0, PREVIOUS);
+    this.setField(slot, PREVIOUS, last);
+    this.setField(slot, NEXT, 0);
+    this.setField(last, NEXT, slot);
+    this.setField(0, PREVIOUS, slot);
+    this.serials.set(slot, ++this.lastSerial);
+    this.size++;
+    return slot;
+  }
+
+  private addSlot(): number {
+    makeRoom(this.pages, this.slotCount, FIELDS);
+    for (let i = 0; i < BUCKETS_PER_SLOT; i++) this.addBucket();
+    return this.slotCount++;
+  }
+
+  /** The new bucket takes half of the keys of an older bucket. */
+  private addBucket(): void {
+    makeRoom(this.buckets, this.bucketCount, 1);
+    const older = this.bucketOf(this.bucketCount);
+    this.bucketCount++;
+    let next = this.firstOf(older);
+    this.setFirst(older, 0);
+    while (next !== 0) {
+      const moved = next;
+      next = this.field(moved, CHAIN);
+      this.chain(moved);
+    }
+  }
+
+  private chain(slot: number): void {
+    const bucket = this.bucketOf(this.field(slot, HASH));
+    this.setField(slot, CHAIN, this.firstOf(bucket));
+    this.setFirst(bucket, slot);
+  }
+
+  private unchain(slot: number): void {
+    const bucket = this.bucketOf(this.field(slot, HASH));
+    let before = this.firstOf(bucket);
+    if (before === slot) return this.setFirst(bucket, this.field(slot, CHAIN));
+    while (this.field(before, CHAIN) !== slot) before = this.field(before, CHAIN);
+    this.setField(before, CHAIN, this.field(slot, CHAIN));
+  }
+
+  private firstOf(bucket: number): number {
+    return (this.buckets[bucket >>> PAGE_BITS] as Int32Array)[bucket & PAGE_MASK] as number;
+  }
+
+  private setFirst(bucket: number, slot: number): void {
+    (this.buckets[bucket >>> PAGE_BITS] as Int32Array)[bucket & PAGE_MASK] = slot;
+  }
+
+  private place(slot: number, start: number): void {
+    this.setField(slot, CHUNK, this.arena.current);
+    this.setField(slot, OFFSET, start);
+  }
+
+  private release(slot: number): void {
+    this.arena.release(this.field(slot, CHUNK), this.field(slot, OFFSET));
+    if (this.largeValues.size > 0) this.largeValues.delete(slot);
+  }
+
+  /** One chunk for each write frees far more than a write adds. */
+  private compact(): void {
+    if (this.arena.needsCompaction) this.arena.compact((slot, start) => this.place(slot, start));
+  }
+
+  private bytesOf(slot: number): Uint8Array {
+    return (this.arena.chunks[this.field(slot, CHUNK)] as Chunk).bytes;
+  }
+
+  private field(slot: number, field: number): number {
+    const page = this.pages[slot >>> PAGE_BITS] as Int32Array;
+    return page[(slot & PAGE_MASK) * FIELDS + field] as number;
+  }
+
+  private setField(slot: number, field: number, value: number): void {
+    (this.pages[slot >>> PAGE_BITS] as Int32Array)[(slot & PAGE_MASK) * FIELDS + field] = value;
+  }
+}
+
+/** Makes room for the next entry. The first page starts small, because most maps are small. */
+function makeRoom(pages: Int32Array[], entry: number, fields: number): void {
+  const page = pages[entry >>> PAGE_BITS];
+  if (page !== undefined && page.length > (entry & PAGE_MASK) * fields) return;
+  const larger = new Int32Array(Math.min(PAGE_MASK + 1, 2 * entry) * fields);
+  if (page !== undefined) larger.set(page);
+  pages[entry >>> PAGE_BITS] = larger;
+}
+
+/** A view would keep its whole buffer alive. */
+function ownArray(value: Uint8Array): Uint8Array {
+  return value.length === value.buffer.byteLength ? value : new Uint8Array(value);
+}
+
+/** Also makes a seed from a string that outsiders do not know. @internal */
+export function hashOf(text: string, seed = 0): number {
+  let hash = seed;
+  for (let i = 0; i < text.length; i++) {
+    hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  return hash;
+}

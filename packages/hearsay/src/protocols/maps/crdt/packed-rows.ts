@@ -1,0 +1,101 @@
+/**
+ * The rows of a last-writer-wins map of bytes, in a `KeyTable`. A `Row` object exists only while somebody looks at it.
+ * @module
+ */
+import type { Row } from "./delta-crdt.ts";
+import { hashOf, KeyTable } from "./key-table.ts";
+import { NumberColumn } from "./number-column.ts";
+import type { RowTable } from "./row-table.ts";
+
+interface Writer {
+  readonly replica: string;
+  readonly tag: number;
+  rows: number;
+}
+
+/** @internal */
+export class PackedRows implements RowTable<Uint8Array> {
+  readonly table: KeyTable;
+  /** The slot of the row that was set or deleted last. */
+  changedSlot = 0;
+  /** The number and the order of each slot, side by side in one cache line. */
+  readonly #versions = new NumberColumn();
+  readonly #arrivals = new NumberColumn();
+  readonly #expiries = new NumberColumn();
+  /** The replicas that have rows here, by name and by the tag of their slots. Tag 0 is that of a new slot. */
+  readonly #writers = new Map<string, Writer>();
+  readonly #tagged: (Writer | undefined)[] = [undefined];
+  readonly #freeTags: number[] = [];
+  /** A write looks up its key several times. */
+  #lastKey: string | undefined;
+  #lastRow: Row<Uint8Array> | undefined;
+
+  /** The name of the local replica is random, and so it seeds the hash. */
+  constructor(replica: string) {
+    this.table = new KeyTable(hashOf(replica));
+  }
+
+  get size(): number {
+    return this.table.size;
+  }
+
+  get(key: string): Row<Uint8Array> | undefined {
+    if (key === this.#lastKey) return this.#lastRow;
+    const slot = this.table.find(key);
+    this.#lastKey = key;
+    return (this.#lastRow = slot === 0 ? undefined : this.at(slot, key));
+  }
+
+  at(slot: number, key: string = this.table.keyAt(slot)): Row<Uint8Array> {
+    const { replica } = this.#tagged[this.table.tagAt(slot)] as Writer;
+    const number = this.#versions.get(2 * slot) as number;
+    const order = this.#versions.get(2 * slot + 1) as number;
+    const value = this.table.valueAt(slot);
+    const arrived = this.#arrivals.get(slot);
+    const expires = this.#expiries.get(slot);
+    return arrived === undefined && expires === undefined
+      ? { key, replica, number, order, value }
+      : { key, replica, number, order, value, arrived, expires };
+  }
+
+  set(key: string, row: Row<Uint8Array>): void {
+    const slot = this.table.set(key, row.value);
+    if (this.#tagged[this.table.tagAt(slot)]?.replica !== row.replica) {
+      this.#releaseWriter(slot);
+      const writer = this.#writers.get(row.replica) ?? this.#addWriter(row.replica);
+      writer.rows++;
+      this.table.setTag(slot, writer.tag);
+    }
+    this.#versions.set(2 * slot, row.number);
+    this.#versions.set(2 * slot + 1, row.order);
+    this.#arrivals.set(slot, row.arrived);
+    this.#expiries.set(slot, row.expires);
+    this.changedSlot = slot;
+    this.#lastKey = this.#lastRow = undefined;
+  }
+
+  delete(key: string): void {
+    this.changedSlot = this.table.delete(key);
+    this.#releaseWriter(this.changedSlot);
+    this.#lastKey = this.#lastRow = undefined;
+  }
+
+  *values(): IterableIterator<Row<Uint8Array>> {
+    for (const slot of this.table.slots()) yield this.at(slot);
+  }
+
+  #addWriter(replica: string): Writer {
+    const writer = { replica, tag: this.#freeTags.pop() ?? this.#tagged.length, rows: 0 };
+    this.#writers.set(replica, writer);
+    this.#tagged[writer.tag] = writer;
+    return writer;
+  }
+
+  #releaseWriter(slot: number): void {
+    const writer = this.#tagged[this.table.tagAt(slot)];
+    if (writer === undefined || --writer.rows > 0) return;
+    this.#writers.delete(writer.replica);
+    this.#tagged[writer.tag] = undefined;
+    this.#freeTags.push(writer.tag);
+  }
+}
