@@ -58,7 +58,7 @@ describe("limits in bytes", () => {
       await node.counter("old").add(1);
       const map = node.map("m");
       await fill(map);
-      for (let i = 0; i < 10; i++) await map.set(`${i}`, 1).catch(() => {});
+      for (let i = 0; i < 30; i++) await map.set(`${i}`, 1).catch(() => {});
       await expect(node.set("s").add("x")).rejects.toThrow("maps.maxBytes");
       await expect(node.counter("new").add(1)).rejects.toMatchObject(FULL);
       await node.counter("old").add(1);

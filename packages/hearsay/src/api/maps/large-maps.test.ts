@@ -1,0 +1,55 @@
+/** What an application sees of packed rows and of the prefix index. */
+import { expect, test } from "vitest";
+import { VirtualCluster } from "../../../../simulator/src/index.ts";
+import { DurableTable } from "../../protocols/maps/durable/table.ts";
+import { bytesEncoding } from "../topics/topic-encoding.ts";
+
+const KEYS = Array.from({ length: 300 }, (_, i) => `user:${i % 30}:${i}`);
+const withPrefix = (prefix: string): string[] => KEYS.filter((key) => key.startsWith(prefix));
+
+test.each(["last-writer-wins", "observed-remove"] as const)(
+  "a listing by prefix keeps the order of insertion, and sees changes made during the loop (%s)",
+  async (conflict) => {
+    const cluster = new VirtualCluster();
+    const map = (await cluster.launch({ name: "a" })).map("users", { conflict });
+    await cluster.run(() => Promise.all(KEYS.map((key) => map.set(key, 1))));
+    expect([...map.keys({ prefix: "user:2" })]).toEqual(withPrefix("user:2"));
+    const [first, deleted, ...rest] = withPrefix("user:7:") as [string, string, ...string[]];
+    const keys = map.keys({ prefix: "user:7:" });
+    expect(keys.next().value).toBe(first);
+    await cluster.run(() => Promise.all([map.delete(deleted), map.set("user:7:new", 1)]));
+    expect([...keys]).toEqual([...rest, "user:7:new"]);
+    expect([...map.keys({ prefix: "user:7:" })]).toEqual([first, ...rest, "user:7:new"]);
+  },
+);
+
+test("a durable map lists by prefix, without expired and swept keys", () => {
+  const table = new DurableTable();
+  const [expiring, swept, ...rest] = withPrefix("user:7:");
+  for (const [stamp, key] of KEYS.entries()) {
+    const row = {
+      key,
+      stamp,
+      value: Uint8Array.of(1),
+      expiresAt: key === expiring ? 5 : undefined,
+    };
+    table.merge(row, key === swept ? 0 : 1, true, 0);
+  }
+  expect([...table.keys("user:7:")]).toEqual(withPrefix("user:7:"));
+  expect([table.expire(5, 10), table.sweep(1)]).toEqual([[expiring], [swept]]);
+  expect([...table.keys("user:7:")]).toEqual(rest);
+});
+
+test("bytes that an application reads or watches have a buffer of their own", async () => {
+  const cluster = new VirtualCluster();
+  const map = (await cluster.launch({ name: "a" })).map("blobs", { encoding: bytesEncoding });
+  const seen: (Uint8Array | undefined)[] = [];
+  map.watch(({ value }) => seen.push(value));
+  // More than the read cache holds.
+  const value = new Uint8Array(1000);
+  await cluster.run(() =>
+    Promise.all(Array.from({ length: 4000 }, (_, i) => map.set(`${i}`, value))),
+  );
+  const sizes = [...seen, ...map.values()].map((bytes) => bytes?.buffer.byteLength);
+  expect([sizes.length, new Set(sizes)]).toEqual([8000, new Set([1000])]);
+});
