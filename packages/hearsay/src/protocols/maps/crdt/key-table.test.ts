@@ -71,6 +71,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
 test("overwritten values are reclaimed, and a value that was read before does not change", () => {
   const table = new KeyTable();
   const keys = 3000;
+  table.reserve(keys / 3);
   for (let i = 0; i < keys; i++) table.set(`key ${i}`, valueOf(1, 100));
   const fresh = savedBytes(saveState(table));
   const view = table.valueAt(table.find("key 0"));
@@ -79,6 +80,7 @@ test("overwritten values are reclaimed, and a value that was read before does no
     if (i % 3 !== 1) table.set(`key ${(i * i + 3 * i) % keys}`, valueOf(2, 100));
   }
   expect(savedBytes(saveState(table))).toBeLessThan(1.4 * fresh);
+  expect(table.size).toBe(keys);
   expect(view).toEqual(valueOf(1, 100));
   expect(table.read("key 0")).toEqual(valueOf(2, 100));
   for (const slot of table.slots()) table.delete(table.keyAt(slot));

@@ -27,7 +27,7 @@ const PREVIOUS = 4;
 const NEXT = 5;
 const TAG = 6;
 const FIELDS = 7;
-/** Each new slot adds so many buckets. With short chains, a missing key rarely costs a second cache miss. */
+/** With short chains, a missing key rarely costs a second cache miss. */
 const BUCKETS_PER_SLOT = 2;
 
 const PAGE_BITS = 10;
@@ -75,6 +75,16 @@ export class KeyTable {
 
   constructor(seed = 0) {
     this.seed = seed | 0;
+  }
+
+  /** Gives an empty table the buckets for this many keys, so that inserting them splits none. */
+  reserve(keys: number): void {
+    const wanted = BUCKETS_PER_SLOT * keys;
+    if (this.size > 0 || wanted <= Math.max(this.bucketCount, PAGE_MASK)) return;
+    for (let page = 0; page <= wanted >>> PAGE_BITS; page++) {
+      this.buckets[page] = new Int32Array(PAGE_MASK + 1);
+    }
+    this.bucketCount = wanted;
   }
 
   /** The slot of a key, or 0. */
@@ -263,7 +273,7 @@ export class KeyTable {
 
   private addSlot(): number {
     makeRoom(this.pages, this.slotCount, FIELDS);
-    for (let i = 0; i < BUCKETS_PER_SLOT; i++) this.addBucket();
+    while (this.bucketCount < BUCKETS_PER_SLOT * this.slotCount) this.addBucket();
     return this.slotCount++;
   }
 

@@ -276,6 +276,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     switch (asked.type) {
       case "load":
         this.loading.load(asked.saved, asked.patienceMs, turn);
+        this.#packed?.table.reserve(Math.min(this.loading.rows, this.map.limits.maxEntries));
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
       case "takeUp":

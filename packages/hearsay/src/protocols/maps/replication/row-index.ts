@@ -10,8 +10,8 @@ import { FingerprintTree, HASHER, NO_SLOT } from "../anti-entropy/index.ts";
 import type { Fingerprint } from "../anti-entropy/index.ts";
 import type { PackedRows, Row, RowObserver } from "../crdt/index.ts";
 
-/** A million rows at four to a leaf, and twice as many at eight. */
-const DEEPEST_LEVEL = 18;
+/** A million rows at eight to a leaf. Adding another level would block the event loop for 20 ms. */
+const DEEPEST_LEVEL = 17;
 
 /**
  * Rows that are replaced enter the tree together, so that a single write does not wait for it. That
