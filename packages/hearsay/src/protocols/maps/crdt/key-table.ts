@@ -89,12 +89,12 @@ export class KeyTable {
 
   /** The slot of a key, or 0. */
   find(key: string): number {
-    return this.findHashed(key, hashOf(key, this.seed));
+    return this.findHashed(key, seededHash(key, this.seed));
   }
 
   /** Copies the key and a small value into the table, and returns the key's slot. */
   set(key: string, value: Uint8Array | undefined): number {
-    const hash = hashOf(key, this.seed);
+    const hash = seededHash(key, this.seed);
     let slot = this.findHashed(key, hash);
     if (slot === 0) slot = this.insert(hash);
     else this.release(slot);
@@ -357,7 +357,7 @@ function ownArray(value: Uint8Array): Uint8Array {
 }
 
 /** Also makes a seed from a string that outsiders do not know. @internal */
-export function hashOf(text: string, seed = 0): number {
+export function seededHash(text: string, seed = 0): number {
   let hash = seed;
   for (let i = 0; i < text.length; i++) {
     hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e37_79b1);

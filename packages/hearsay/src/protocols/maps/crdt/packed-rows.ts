@@ -3,7 +3,7 @@
  * @module
  */
 import type { Row } from "./delta-crdt.ts";
-import { hashOf, KeyTable } from "./key-table.ts";
+import { KeyTable, seededHash } from "./key-table.ts";
 import { NumberColumn } from "./number-column.ts";
 import type { RowTable } from "./row-table.ts";
 
@@ -32,7 +32,7 @@ export class PackedRows implements RowTable<Uint8Array> {
 
   /** The name of the local replica is random, and so it seeds the hash. */
   constructor(replica: string) {
-    this.table = new KeyTable(hashOf(replica));
+    this.table = new KeyTable(seededHash(replica));
   }
 
   get size(): number {

@@ -4,7 +4,7 @@
  */
 import type { RowObserver } from "./delta-crdt.ts";
 import { stampMs } from "./hlc.ts";
-import { hashOf, KeyTable } from "./key-table.ts";
+import { KeyTable, seededHash } from "./key-table.ts";
 import { KEPT_AFTER } from "./replaced-writes.ts";
 import { isGone } from "./siblings.ts";
 import type { Sibling, SiblingRow } from "./siblings.ts";
@@ -29,7 +29,7 @@ export class SiblingTable<V> {
   /** The keys of `rows` in the same order, for listing by prefix. The first call builds the index. */
   index(replica: string): KeyTable {
     if (this.#index === undefined) {
-      this.#index = new KeyTable(hashOf(replica));
+      this.#index = new KeyTable(seededHash(replica));
       for (const key of this.rows.keys()) this.#index.set(key, undefined);
     }
     return this.#index;
