@@ -4,7 +4,7 @@
  *     npm run build && node bench/snapshots.mjs [keys=1000000] [--bytes 100] [--seconds 11]
  *
  * The longest block is the longest interval between two callbacks of a 1 ms timer: as elapsed time, and as the CPU time of the main
- * thread, which other processes cannot inflate (Linux only).
+ * thread, which other processes cannot inflate (Linux only). A second member, which does not open the map, watches the first load.
  * @module
  */
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
@@ -14,6 +14,7 @@ import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/
 import { fileURLToPath } from "node:url";
 import { createNode, textEncoding } from "hearsay";
 import { Child, isChild, option, serve } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
 const GOALS = { loadMs: 3000, blockMs: 20 };
@@ -26,12 +27,17 @@ async function lead(args) {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
   const size = () => statSync(join(directory, "bench.map")).size;
   const [writer, saver, loader] = [0, 1, 2].map(() => new Child(fileURLToPath(import.meta.url)));
+  const peer = createNode({ name: "peer", bind: "127.0.0.1:0" });
+  let suspicions = 0;
+  peer.on("suspect", () => suspicions++);
   try {
+    await peer.start();
     await writer.ask({ type: "fill", directory, keys, bytes });
-    const load = await saver.ask({ type: "load", directory, keys });
+    const load = await saver.ask({ type: "load", directory, keys, seeds: [peer.address] });
     const save = await saver.ask({ type: "awaitSave" });
     const base = size();
     const trickle = await saver.ask({ type: "trickle", keys, seconds });
+    await peer.stop();
     saver.end("SIGKILL");
     await sleep(200);
     const appended = size() - base;
@@ -62,7 +68,12 @@ async function lead(args) {
       ["one write a second", "% of a core", "bytes appended", "bytes of the base"],
       [[`${seconds} s`, ((100 * trickle.cpuMs) / trickle.ms).toFixed(2), `${appended}`, `${base}`]],
     );
+    console.log(`Suspicions of the loading node: ${suspicions}`);
+    const longestMs = Math.max(load.longestMs, save.longestMs, reload.longestMs);
+    reportGoal(`loading a snapshot of ${keys} keys, ms`, load.ms, { atMost: GOALS.loadMs });
+    reportGoal("longest step of loading or saving it, ms", longestMs, { atMost: GOALS.blockMs });
   } finally {
+    await peer.stop();
     for (const child of [writer, saver, loader]) child.end("SIGKILL");
     rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   }
@@ -99,9 +110,9 @@ async function measureBlocks(work) {
 function answersOfChild() {
   let node;
   let map;
-  const start = async (snapshots, snapshotEveryMs) => {
+  const start = async (snapshots, snapshotEveryMs, seeds = []) => {
     const maps = { snapshots, snapshotEveryMs, maxBytes: 2 ** 32 };
-    node = createNode({ name: "bench", bind: "127.0.0.1:0", maps });
+    node = createNode({ name: "bench", bind: "127.0.0.1:0", seeds, maps });
     node.on("trouble", ({ error }) => console.error(error));
     await node.start();
   };
@@ -117,8 +128,8 @@ function answersOfChild() {
       }
       await node.stop();
     },
-    async load({ directory, keys }) {
-      await start(directory, 5000);
+    async load({ directory, keys, seeds }) {
+      await start(directory, 5000, seeds);
       const figures = await measureBlocks(open);
       if (map.size !== keys) throw new Error(`expected ${keys} keys, got ${map.size}`);
       return figures;
