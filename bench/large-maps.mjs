@@ -18,6 +18,7 @@ import { runInNewContext } from "node:vm";
 import { createNode, textEncoding } from "hearsay";
 import { startRedis } from "./beside-redis.mjs";
 import { Child, isChild, option, serve } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
 const BATCH = 1000;
@@ -39,6 +40,10 @@ async function lead(args) {
     const copied = await newcomer.ask({ type: "join", seeds: [written.address], keys });
     const served = await writer.ask({ type: "stopWatching" });
     const reads = await newcomer.ask({ type: "read", keys });
+    const goal = { peer: "Redis", theirs: redis, atMost: 250 };
+    reportGoal(`bytes per key, ${bytes}-byte values`, copied.memory / keys, goal);
+    const longestMs = Math.max(copied.longestMs, served.longestMs);
+    reportGoal(`longest block in a first copy of ${keys} keys, ms`, longestMs, { atMost: 20 });
     const memory = (name, { memory: used, estimate }) => {
       return [
         name,
@@ -50,8 +55,8 @@ async function lead(args) {
       ["bytes per key", "hearsay", "its estimate", "Redis", "ratio"],
       [memory("after local writes", written), memory("after a first copy", copied)],
     );
-    const copy = (name, { cpuMs, longestMs, longestCpuMs }) => {
-      return [name, ...[copied.ms, cpuMs, longestMs, longestCpuMs].map(round)];
+    const copy = (name, side) => {
+      return [name, ...[copied.ms, side.cpuMs, side.longestMs, side.longestCpuMs].map(round)];
     };
     table(
       ["first copy, ms", "until ready", "CPU", "longest block", "its CPU"],
