@@ -53,3 +53,11 @@ test("a few members get it directly, and among 500 a node has about log n receiv
   expect(Math.max(...counts)).toBeLessThanOrEqual(14);
   expect(many.copies()).toHaveLength(499);
 });
+
+test("among 25 members, a message takes at most four hops", () => {
+  const { trees } = world(Array.from({ length: 25 }, () => 0));
+  const depth = (at: number, reach: number): number => {
+    return Math.max(0, ...trees[at]!.branches(reach).map((one) => 1 + depth(one.peer, one.reach)));
+  };
+  expect(Math.max(...trees.map((_, origin) => depth(origin, EVERY_ZONE)))).toBeLessThanOrEqual(4);
+});

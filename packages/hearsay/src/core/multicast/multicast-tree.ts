@@ -25,6 +25,12 @@ export const EACH_MEMBER: number = WHOLE_RING + 2;
  */
 export const MAX_DIRECT = 12;
 
+/**
+ * A relay sends to each member of a part of this size itself. Among so few, fingers often form a
+ * chain, which saves one or two connections and costs as many hops.
+ */
+const MAX_DIRECT_IN_PART = 5;
+
 interface Place {
   readonly peer: PeerId;
   readonly zone: string;
@@ -127,7 +133,7 @@ export class MulticastTree {
     const fingers: Place[] = [];
     let power = 0;
     for (const place of within) {
-      if (place.distance < power) continue;
+      if (place.distance < power && within.length > MAX_DIRECT_IN_PART) continue;
       fingers.push(place);
       for (power ||= 1; power <= place.distance; power *= 2);
     }
