@@ -36,6 +36,17 @@ const SMALL_BYTES = 4096;
 export const READ_BYTES = 65_536;
 
 export class TcpStream implements TransportStream {
+  /** The streams that have written since the last flush. They share one tick. */
+  static #written: TcpStream[] = [];
+
+  /** Sends the data of all streams first, because listeners may take long. */
+  static #flushAll(): void {
+    const streams = TcpStream.#written;
+    TcpStream.#written = [];
+    for (const stream of streams) stream.#flush();
+    for (const stream of streams) stream.#confirm();
+  }
+
   readonly #socket: Socket;
   readonly #owner: TcpStreamOwner;
   /** Resolves when the system has let go of the socket. */
@@ -43,6 +54,8 @@ export class TcpStream implements TransportStream {
   #listener: StreamListener = DEAF_LISTENER;
   #connected: boolean;
   #pendingWrites = 0;
+  /** Small writes have no callback, which would cost a tick each. Until `#confirm`, they count as one pending write. */
+  #isUnconfirmed = false;
   /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
   #hasSentEarly = false;
   /** Data written in one turn of the event loop is sent with one call of the system, at its end. */
@@ -97,7 +110,9 @@ export class TcpStream implements TransportStream {
       process.nextTick(() => this.#fail("overLimit"));
       return;
     }
-    if (this.#writesInTurn++ === 0) process.nextTick(this.#flush);
+    if (this.#writesInTurn++ === 0 && TcpStream.#written.push(this) === 1) {
+      process.nextTick(TcpStream.#flushAll);
+    }
     if (bytes.length <= SMALL_BYTES) {
       this.#small.push(bytes);
       this.#smallBytes += bytes.length;
@@ -122,8 +137,9 @@ export class TcpStream implements TransportStream {
     const all = this.#small.length === 1 ? first : Buffer.concat(this.#small, this.#smallBytes);
     this.#small = [];
     this.#smallBytes = 0;
-    this.#pendingWrites++;
-    this.#socket.write(all, this.#onWritten);
+    if (!this.#isUnconfirmed) this.#pendingWrites++;
+    this.#isUnconfirmed = true;
+    this.#socket.write(all);
   }
 
   finish(): void {
@@ -154,13 +170,23 @@ export class TcpStream implements TransportStream {
     return this.#closed;
   }
 
-  readonly #flush = (): void => {
+  #flush(): void {
     this.#wasLone = this.#writesInTurn === 1;
     this.#writesInTurn = 0;
     this.#hasSentEarly = false;
     if (!this.#silent) this.#writeSmall();
     this.#socket.uncork();
-  };
+  }
+
+  /** The system usually takes small writes at once. Otherwise an empty write reports when it has. */
+  #confirm(): void {
+    if (!this.#isUnconfirmed) return;
+    this.#isUnconfirmed = false;
+    const socket = this.#socket;
+    if (!socket.writable) return;
+    if (socket.writableLength === 0) this.#onWritten();
+    else socket.write(NOTHING, this.#onWritten);
+  }
 
   /** The system has taken one write. */
   readonly #onWritten = (error?: Error | null): void => {
