@@ -1,23 +1,25 @@
 /**
  * Parts 3d and 3e of Fly.io's Gossip Glomers: broadcast among 25 processes, with 100 ms of delay and 100 operations a second, for 20 s.
  *
- *     npm run build && node bench/gossip-glomers.mjs [batchMs…]
+ *     npm run build && node bench/gossip-glomers.mjs [batchMs…] [--rounds 3]
  *
  * @see docs/results/maelstrom.md
  * @module
  */
 import { runTest } from "../interop/maelstrom/driver.mjs";
+import { option } from "./children.mjs";
 import { printMachine, quantile, spread, table } from "./measure.mjs";
 
-const batches = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [0, 200];
-const SEEDS = [1, 2, 3];
+const args = process.argv.slice(2);
+const seeds = Array.from({ length: Number(option(args, "rounds", 3)) }, (_, i) => i + 1);
+const batches = args.length > 0 ? args.map(Number) : [0, 200];
 const TEST = { workload: "broadcast", nodes: 25, seconds: 20, rate: 100, latencyMs: 100 };
 
 printMachine();
 const rows = [];
 for (const batchMs of batches) {
   const runs = [];
-  for (const seed of SEEDS) {
+  for (const seed of seeds) {
     const run = await runTest({ ...TEST, batchMs, seed, countsRecovery: true });
     if (run.problems.length > 0) throw new Error(`${run.problems.join("\n")}\n${run.log}`);
     runs.push(run);

@@ -17,7 +17,7 @@ import { fileURLToPath } from "node:url";
 import { startRedis } from "./beside-redis.mjs";
 import { startBroker } from "./broker.mjs";
 import { askAll, Child, isChild, option, serve } from "./children.mjs";
-import { printMachine, spread, table } from "./measure.mjs";
+import { median, printMachine, spread, table } from "./measure.mjs";
 import { gather, Heard, publishAll } from "./publishing.mjs";
 
 const SUBSCRIBERS = 3;
@@ -42,6 +42,12 @@ async function lead(args) {
     for (const [system, all] of runs) {
       const figures = columns.map((column) => spread(all.map((run) => run[column])));
       rows.push([String(rate), system, ...figures]);
+    }
+    if (!runs.has("hearsay")) continue;
+    const middle = (system, column) => median(runs.get(system).map((run) => run[column])).median;
+    for (const peer of ["nats", "sockets"].filter((system) => runs.has(system))) {
+      const ratios = columns.slice(1).map((one) => middle("hearsay", one) / middle(peer, one));
+      rows.push([String(rate), `hearsay / ${peer}`, "", ...ratios.map((one) => one.toFixed(2))]);
     }
   }
   table(["a second", "", "lost", "p50 ms", "p99 ms", "max ms", "CPU µs", "busiest µs"], rows);

@@ -5,7 +5,8 @@
  *
  * A seed, a publisher and a subscriber join at about the same time, and the publisher sends a message as soon as it has started.
  * It then publishes every 5 ms, while the subscriber restarts under its name on a new port. The figure for a restart is the worst
- * latency of the messages that were published in the second after the subscriber's `start()` had resolved.
+ * latency of the messages that were published in the second after the subscriber's `start()` had resolved. That is before it has
+ * joined, so the second column counts only messages that were published after both nodes had joined.
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -21,8 +22,13 @@ async function lead(args) {
   printMachine();
   const runs = [];
   for (let i = 0; i < rounds; i++) runs.push(await round());
-  const rows = Object.keys(runs[0]).map((name) => [name, spread(runs.map((run) => run[name]))]);
-  table(["", "latency, ms"], rows);
+  const rows = Object.keys(runs[0]).map((name) => {
+    return [
+      name,
+      ...["started", "joined"].map((from) => spread(runs.map((run) => run[name][from]))),
+    ];
+  });
+  table(["worst latency, ms", "after start()", "after the join"], rows);
 }
 
 async function round() {
@@ -34,7 +40,7 @@ async function round() {
     const subscriber = { type: "start", name: "subscriber", seeds: [address], subscribes: true };
     const worstOf = async (child) => {
       await sleep(2 * WATCHED_MS);
-      return (await child.ask({ type: "worst" })).ms;
+      return child.ask({ type: "worst" });
     };
     await first.ask(subscriber);
     await publisher.ask({ type: "start", name: "publisher", seeds: [address], publishes: true });
@@ -51,9 +57,11 @@ async function round() {
   }
 }
 
+const worst = (all) => (all.length === 0 ? Infinity : Math.max(...all));
+
 function follow() {
   let node;
-  let worst;
+  const latencies = { started: [], joined: [] };
   serve({
     load: async () => void (await import("hearsay")),
     async start({ name, seeds, subscribes, publishes }) {
@@ -61,20 +69,24 @@ function follow() {
       node = createNode({ name, bind: "127.0.0.1:0", seeds });
       await node.start();
       const startedAt = milliseconds();
-      const publish = () => node.topic("bench").publish(milliseconds());
+      let joinedAt = Infinity;
+      node.once("join", () => (joinedAt = milliseconds()));
+      const publish = () => node.topic("bench").publish([milliseconds(), joinedAt < Infinity]);
       if (publishes) {
-        await publish();
         setInterval(publish, GAP_MS);
+        await publish();
       } else if (subscribes) {
-        node.topic("bench").subscribe(({ value: sentAt }) => {
+        node.topic("bench").subscribe(({ value: [sentAt, hasJoined] }) => {
           if (sentAt < startedAt || sentAt > startedAt + WATCHED_MS) return;
-          worst = Math.max(worst ?? 0, milliseconds() - sentAt);
+          const ms = milliseconds() - sentAt;
+          latencies.started.push(ms);
+          if (hasJoined && sentAt >= joinedAt) latencies.joined.push(ms);
         });
       }
       return { address: node.address };
     },
     close: () => node.close(),
-    worst: () => ({ ms: worst ?? Infinity }),
+    worst: () => ({ started: worst(latencies.started), joined: worst(latencies.joined) }),
   });
 }
 
