@@ -100,6 +100,25 @@ test("small writes of a turn go together, but after a lone write the first goes 
   await vi.waitFor(() => expect(door.accepted[0]?.received).toBe(11));
 });
 
+test("small writes are not reported as writable until a slow peer has read them", async () => {
+  const sockets: Socket[] = [];
+  const address = await stranger((socket) => sockets.push(socket));
+  const near = dial((await bound()).transport, address);
+  await vi.waitFor(() => expect([...near.events, sockets.length]).toEqual(["opened", 1]));
+  const piece = new Uint8Array(4096);
+  let sent = 0;
+  // Until the system's buffers are full, which takes a few megabytes.
+  for (; near.events.splice(0).length > 0 && sent < 1 << 28; sent += 16 * piece.length) {
+    for (let i = 0; i < 16; i++) near.stream?.write(piece);
+    await turn();
+  }
+  expect(sent).toBeLessThan(1 << 28);
+  let received = 0;
+  sockets[0]?.on("data", ({ length }) => (received += length)).resume();
+  await vi.waitFor(() => expect([...near.events, received]).toEqual(["writable", sent]));
+  sockets[0]?.destroy();
+});
+
 describe("limits", () => {
   test("streams beyond maxAcceptedStreams are reset and counted, and accepted again later", async () => {
     const { transport, door, address } = await bound({ maxAcceptedStreams: 2 });
