@@ -29,7 +29,7 @@ export const MAX_DIRECT = 12;
  * A relay sends to each member of a part of this size itself. Among so few, fingers often form a
  * chain, which saves one or two connections and costs as many hops.
  */
-const MAX_DIRECT_IN_PART = 5;
+const MAX_DIRECT_IN_PART = 4;
 
 interface Place {
   readonly peer: PeerId;
