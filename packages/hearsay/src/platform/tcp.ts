@@ -134,8 +134,9 @@ export class TcpStreams implements StreamTransport {
   open(to: Address, listener: StreamListener): TransportStream {
     if (this.#state !== "bound") return INERT_STREAM;
     const buffer = (readBuffer ??= new Uint8Array(READ_BYTES));
-    const callback = (length: number): boolean => {
-      stream.receive(CHUNKS.copyOf(buffer.subarray(0, length)));
+    // Bun passes a buffer of its own, and leaves ours empty.
+    const callback = (length: number, filled: Uint8Array): boolean => {
+      stream.receive(CHUNKS.copyOf(filled.subarray(0, length)));
       return true;
     };
     const socket = net().connect({
