@@ -22,11 +22,9 @@ async function lead(args) {
   printMachine();
   const runs = [];
   for (let i = 0; i < rounds; i++) runs.push(await round());
+  const figure = (name, from) => spread(runs.map((run) => run[name][from]));
   const rows = Object.keys(runs[0]).map((name) => {
-    return [
-      name,
-      ...["started", "joined"].map((from) => spread(runs.map((run) => run[name][from]))),
-    ];
+    return [name, figure(name, "started"), figure(name, "joined")];
   });
   table(["worst latency, ms", "after start()", "after the join"], rows);
 }
