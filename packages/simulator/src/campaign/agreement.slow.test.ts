@@ -60,7 +60,7 @@ test(
     for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
     const { judged = 0, excused = 0 } = tally;
     expect(judged).toBeGreaterThan(2 * excused);
-    for (const name of ["acquire", "add", "update", "ticks"]) {
+    for (const name of ["acquire", "add", "update", "latest", "ticks"]) {
       expect(tally[name], name).toBeGreaterThan(count);
     }
     // A share, and what is rare, need many histories.
@@ -125,8 +125,9 @@ test("a voter that returns from its disk does not act beside a ring bootstrapped
 });
 
 test("with an arbiter, a member that has missed the end of the ring reports lost memory", async () => {
+  // The pause takes the leadership from n1, which would otherwise keep the record and lose nothing.
   const faults =
-    "cluster n1..n3 seed=65;run 3s;partition n2 n3 | n1;run 20s;close n2 n3;run 3s;calm;revive;run 20s";
+    "cluster n1..n3 seed=65;run 3s;pause n1 for 4s;run 5s;partition n2 n3 | n1;run 20s;close n2 n3;run 3s;calm;revive;run 20s";
   const tally: Tally = {};
   const setup = { ...setupOf(65, [3, 7]), hasMap: true };
   const report = await runTrial(new AgreementTrial(setup, tally), faults.replaceAll(";", "\n"));
@@ -192,6 +193,11 @@ describe("a planted fault is found:", () => {
 
   test("a number is given twice", async () => {
     vi.spyOn(ReplicatedMap.prototype, "add").mockResolvedValue(1);
+    expect(await verdict(["run 10s"], { hasMap: true })).toContain("not linearizable");
+  });
+
+  test("a read is stale", async () => {
+    vi.spyOn(ReplicatedMap.prototype, "latest").mockResolvedValue(undefined);
     expect(await verdict(["run 10s"], { hasMap: true })).toContain("not linearizable");
   });
 

@@ -10,10 +10,10 @@
 export interface Call {
   readonly key: string;
   readonly process: string;
-  readonly f: "acquire" | "release" | "add" | "update";
+  readonly f: "acquire" | "release" | "add" | "update" | "latest";
   /** `acquire`, `release`: the token. `add`: the amount. `update`: the new value. */
   readonly value: number;
-  /** `add`: the sum that it returned. `update`: the value that its function got last, 0 for none. */
+  /** `add`: the sum that it returned. `update`: the value that its function got last. `latest`: its result. 0 stands for no value. */
   seen: number | null;
   readonly calledMs: number;
   /** `null` if the outcome is unknown: it may take effect at any later time, or never. */
@@ -25,6 +25,7 @@ function after(state: number, { f, value, seen }: Call): number | undefined {
   if (f === "acquire") return state >= 0 && value > state ? -value : undefined;
   if (f === "release") return state === -value ? value : undefined;
   if (f === "add") return seen === null || seen === state + value ? state + value : undefined;
+  if (f === "latest") return seen === state ? state : undefined;
   return seen === state ? value : undefined;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What each node of a history of agreement does: a job, keys, ticks, locks, `add` and `update`.
+ * What each node of a history of agreement does: a job, keys, ticks, locks, `add`, `update` and `latest`.
  * @module
  */
 import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
@@ -26,6 +26,8 @@ export interface Workplace {
 export const TICK_MS = 2000;
 /** Nodes that ask for locks and numbers at one time, whatever the size of the cluster. */
 const CALLERS = 2;
+/** So many read that the leader nearly always has a read lease. */
+const READERS = 6;
 /** A job that has lost its lease has this long to end, at the greatest drift. */
 const WIND_DOWN_MS = 80;
 const TAGS = { role: "worker" };
@@ -53,6 +55,7 @@ export function work(process: Process, place: Workplace): void {
     groupOf(() => node.map("numbers")),
   );
   void repeat(process, place, () => changeNumber(process, place));
+  void repeat(process, place, () => readNumber(process, place), READERS);
 }
 
 /** The group that a call opens. A map does not show its own. */
@@ -96,10 +99,15 @@ async function runTicks(process: Process, ring: Ring, { fleet, actorsOf }: Workp
   }
 }
 
-async function repeat(process: Process, { setup }: Workplace, act: () => Promise<void>) {
+async function repeat(
+  process: Process,
+  { setup }: Workplace,
+  act: () => Promise<void>,
+  callers = CALLERS,
+) {
   const { platform } = process;
   for (;;) {
-    await platform.sleep((platform.random() * 2000 * setup.nodes) / CALLERS);
+    await platform.sleep((platform.random() * 2000 * setup.nodes) / callers);
     if (process.isEnding) return;
     await act();
   }
@@ -152,6 +160,14 @@ async function changeNumber(process: Process, { fleet: { cluster }, calls }: Wor
     const isRefused = (error as { mayHaveRun?: boolean }).mayHaveRun === false;
     if (isRefused && !process.isOver) calls.splice(calls.indexOf(call), 1);
   }
+}
+
+/** A read that fails has no effect, so the history leaves it out. */
+async function readNumber({ node, platform }: Process, { fleet: { cluster }, calls }: Workplace) {
+  const key = platform.random() < 0.5 ? "add-a" : "update-a";
+  const call = { key, process: node.name, f: "latest", value: 0, calledMs: cluster.now() } as const;
+  const record = (seen = 0): void => void calls.push({ ...call, seen, returnedMs: cluster.now() });
+  await node.map<number>("numbers").latest(key).then(record, expectRefusal);
 }
 
 function expectRefusal(error: unknown): void {

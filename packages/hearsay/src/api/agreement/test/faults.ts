@@ -25,6 +25,8 @@ export const FAULTS = {
   /** The same, but messages are lost, and each side declares the other dead. */
   split: (model) =>
     sides(model).map((side) => fault(`split ${named(side)}`, () => split(model, side))),
+  /** All others declare one node dead and lose its messages, and that node notices nothing. */
+  shun: (model) => each(model, "shun", (i) => shun(model, i)),
   /** One link delays, in one direction. */
   delay: (model) =>
     pairs(model)
@@ -107,6 +109,7 @@ export const FAULTS = {
   ],
   /** A call to each node that considers itself the leader. `fill` causes a checkpoint. */
   add: (model) => call(model, "add"),
+  latest: (model) => call(model, "latest"),
   fill: (model) => call(model, "fill"),
   /** An operator removes all dead nodes, by a command at one member. */
   forceLeave: (model) => {
@@ -154,12 +157,23 @@ export function cut(model: ModelState, side: readonly number[]): void {
 
 export function split(model: ModelState, side: readonly number[]): void {
   cut(model, side);
-  for (const [one, other] of across(model, side)) {
-    const peer = other as PeerId;
-    model.network.clear(one, other);
-    model.handle(one, { type: "signal", signal: { type: "peerDown", peer, reason: "failed" } });
-    model.handle(one, { type: "sessionDown", peer, reason: "dead" });
+  for (const [one, other] of across(model, side)) declareDead(model, one, other);
+}
+
+export function shun(model: ModelState, i: number): void {
+  cut(model, [i]);
+  for (const other of model.nodes.keys()) {
+    if (other === i) continue;
+    declareDead(model, other, i);
+    model.network.reportEnd(other, i, "replaced");
   }
+}
+
+function declareDead(model: ModelState, one: number, other: number): void {
+  const peer = other as PeerId;
+  model.network.clear(one, other);
+  model.handle(one, { type: "signal", signal: { type: "peerDown", peer, reason: "failed" } });
+  model.handle(one, { type: "sessionDown", peer, reason: "dead" });
 }
 
 export function reset({ network }: ModelState, one: number, other: number): void {

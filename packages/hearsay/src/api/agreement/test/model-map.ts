@@ -109,7 +109,7 @@ export class ModelMap implements ReplicaOutputs {
   }
 
   dueAt(i: number): number {
-    return Math.ceil(this.replicas[i]!.updates.deadline);
+    return this.#model.nodes[i]!.timeOf(this.replicas[i]!.updates.deadline);
   }
 
   save(): SavedMap {
@@ -180,7 +180,8 @@ export class ModelMap implements ReplicaOutputs {
   }
 
   #translate(i: number, input: MapInput): ReplicaInput {
-    const time: HostTime = { wallMs: this.replicas[i]!.wallMs(this.#model.around.time), cameAt: 0 };
+    const now = this.#model.nodes[i]!.clockAt(this.#model.around.time);
+    const time: HostTime = { wallMs: this.replicas[i]!.wallMs(now), cameAt: 0 };
     const store = STORE;
     if (input.type === "mapResume")
       return { type: "update", command: { type: "resume", store, time } };
@@ -214,6 +215,8 @@ export class ModelMap implements ReplicaOutputs {
     const { name } = nodes[i]!;
     const isNumber = typeof answer === "number";
     const number = isNumber ? answer : kind === "fill" ? 0 : Number(atob(answer.values[0] ?? ""));
+    if (kind === "latest" && nodes[i]!.hasReadLease(this.#model.around.time))
+      properties.reached.add("read under a lease");
     if (kind === "latest" && number < floor)
       throw new Violation("latest is never stale", `${number} at ${name}, after ${floor}`);
     if (isNumber && (given.includes(number) || number <= floor))

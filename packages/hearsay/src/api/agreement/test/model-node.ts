@@ -97,7 +97,11 @@ export class ModelNode {
 
   /** The first whole ms of the model at which its timer is due. */
   get dueAt(): number {
-    const { deadline } = this.protocol;
+    return this.timeOf(this.protocol.deadline);
+  }
+
+  /** The first whole ms of the model at which its clock has reached this instant. */
+  timeOf(deadline: Instant): number {
     const at = Math.ceil(deadline / this.#rate);
     return at * this.#rate < deadline ? at + 1 : at;
   }
@@ -108,6 +112,10 @@ export class ModelNode {
 
   mayAct(time: number): boolean {
     return this.protocol.mayAct(RING, this.clockAt(time));
+  }
+
+  hasReadLease(time: number): boolean {
+    return this.ring !== undefined && this.protocol.hasReadLease(this.ring, this.clockAt(time));
   }
 
   handle(input: NodeInput, time: number): void {

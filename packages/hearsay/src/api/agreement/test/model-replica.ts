@@ -56,6 +56,7 @@ export class ModelReplica {
         cluster: protocol.cluster,
         ring: () => node.ring,
         mayAct: (ring, now) => protocol.mayAct(ring, now),
+        hasReadLease: (ring, now) => protocol.hasReadLease(ring, now),
       },
       maps: {
         name: STORE,
@@ -101,7 +102,7 @@ export class ModelReplica {
 
   /** Handles an input, and then all that is queued. */
   run(input: ReplicaInput | "timeout" | undefined, time: number): void {
-    this.#now = time as Instant;
+    this.#now = this.#node.clockAt(time);
     if (input !== undefined) this.#queue.push(() => this.#handle(input));
     if (this.#isDraining) return;
     this.#isDraining = true;

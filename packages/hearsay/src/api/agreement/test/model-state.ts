@@ -40,8 +40,12 @@ export interface Setting {
   readonly coordinator?: string;
   /** The node whose clock is slow: all others are a fifth faster. */
   readonly slow?: string;
-  /** Whether the ring is that of a map with updates. Not with `slow`. */
+  /** Whether the ring is that of a map with updates. */
   readonly hasMap?: boolean;
+  /** Whether the leader's read lease has lapsed when the search begins. */
+  readonly isIdle?: boolean;
+  /** Nodes that ignore requests for a read lease, as version 0.3 does. */
+  readonly old?: string;
   /** Whether the records of that map have left the ledger when the search begins. */
   readonly isFilled?: boolean;
   /** These nodes and the others do not know each other until the network heals. */
@@ -228,6 +232,7 @@ export class ModelState implements NodeOutputs {
     const { ring } = node;
     this.around.separate &&= afterStep(this.around.separate, i, node);
     if (ring === undefined || !this.isPromised) return;
+    if (this.map !== undefined) this.properties.checkReadLeases(this.nodes, time);
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
       ring.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
@@ -317,7 +322,9 @@ export class ModelState implements NodeOutputs {
     if (message.type === "announce" && message.isOver)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
-    const input = { type: "message", message, peer: from, isPosted: true };
+    const isOld = message.type === "beat" && this.setting.old?.includes(NAMES[to]!) === true;
+    const known = isOld ? { ...message, read: undefined } : message;
+    const input = { type: "message", message: known, peer: from, isPosted: true };
     this.network.send(from, to, input as unknown as NodeInput);
   }
 

@@ -25,6 +25,7 @@ export interface PlantedFault {
 const THREE = { rule: "majority", nodes: 3 } as const;
 const PAIR = { rule: "arbiter", nodes: 2 } as const;
 const MAP = { ...THREE, hasMap: true } as const;
+const SHUNNED: Scope = { ...MAP, faults: [["shun a"]] };
 const NEWCOMER = { ...MAP, nodes: 4, spares: 1, isFilled: true } as const;
 const APART: Scope = { ...THREE, isCold: true, apart: [0], faults: [["heal"]] };
 
@@ -197,12 +198,97 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "no commit is lost",
   },
   {
-    name: "a read does not wait for a commit",
+    name: "a read needs neither a lease nor a commit",
     file: "updates/leader.ts",
-    right: "  publish(step, tenure, records, calls);",
-    wrong:
-      "  if (records.length > 0) publish(step, tenure, records, calls); else for (const one of calls) step.effects.notify(one.outcome);",
+    right: "return parts.agreement.hasReadLease(ring, now);",
+    wrong: "return true;",
     scope: { ...MAP, faults: [["split a"]] },
+    breaks: "latest is never stale",
+  },
+  {
+    name: "a read lease does not end",
+    file: "agreement/read-lease.ts",
+    right: "now < stamp + timing.readLeaseMs",
+    wrong: "stamp > -Infinity",
+    scope: SHUNNED,
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a promise does not allow for drift",
+    file: "agreement/timing.ts",
+    right: "(12 * beatMs) / 5",
+    wrong: "(11 * beatMs) / 5",
+    scope: { ...SHUNNED, slow: "a" },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a voter gives its vote to a candidate of 0.3 in spite of its promise",
+    file: "agreement/candidate.ts",
+    right: "isVote && ring.promise !== undefined",
+    wrong: "false",
+    scope: { ...SHUNNED, old: "b" },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a voter of 0.3 counts for a read lease",
+    file: "agreement/coordinator.ts",
+    right: "version, round, stamp, readStamp }",
+    wrong: "version, round, stamp, readStamp = step.now }",
+    scope: { ...SHUNNED, old: "bc" },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a read lease needs no quorum",
+    file: "agreement/read-lease.ts",
+    right: "hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp))",
+    wrong: "[...lead.followers.values()].some(({ readStamp }) => isFresh(readStamp))",
+    scope: SHUNNED,
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a voter forgets its promise in a restart",
+    file: "agreement/voter-state.ts",
+    right: "state.promisedTo !== undefined",
+    wrong: "false",
+    scope: { ...MAP, hasDisks: true, old: "c", faults: [["shun a"], ["restart b"]] },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a promise does not wait for the disk",
+    file: "agreement/read-lease.ts",
+    right: "holder.run) persist(ring);",
+    wrong: "holder.run);",
+    scope: {
+      ...MAP,
+      hasDisks: true,
+      old: "c",
+      isIdle: true,
+      faults: [["latest"], ["shun a"], ["restart b"]],
+    },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "the exit of any member ends a promise",
+    file: "agreement/read-lease.ts",
+    right: "cluster.exitedAt(promise.holder.process) === undefined",
+    wrong: "!ring.ledger?.members.some((one) => cluster.hasExited(one))",
+    scope: { ...MAP, nodes: 5, hasDiscovery: true, faults: [["shun a"], ["crash e"]] },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a read lease lasts until a seat may take over the arbiter's record",
+    file: "agreement/read-lease.ts",
+    right: "isFresh(ring.arbitration.wroteAt)",
+    wrong: "now < ring.arbitration.wroteAt + timing.leaseMs",
+    scope: { ...MAP, rule: "arbiter", faults: [["pause a"]] },
+    breaks: "no leader beside a read lease",
+  },
+  {
+    name: "a new leader reads under its lease before its first commit",
+    file: "updates/leader.ts",
+    right: "map.proven !== tenureOf(step, 0) || ",
+    wrong: "",
+    scope: { ...MAP, rule: "arbiter", faults: [["add"], ["kill a"]] },
     breaks: "latest is never stale",
   },
   {

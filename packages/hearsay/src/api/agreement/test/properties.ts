@@ -21,6 +21,7 @@ export type Property =
   | "no number is given twice"
   | "no update is lost"
   | "latest is never stale"
+  | "no leader beside a read lease"
   | "a split brain is reported"
   | "tokens grow across rings"
   | "it comes to rest"
@@ -36,6 +37,7 @@ export type Milestone =
   | "tick runs"
   | "number given"
   | "deposed leader is asked"
+  | "read under a lease"
   | "checkpoint"
   | "continues after forceLeave"
   | "rings merge"
@@ -121,6 +123,16 @@ export class Properties {
         throw new Violation("one holder of a grant", `${node.name} and ${other.name}`);
       if ((keys & this.keysOf(other)) !== 0)
         throw new Violation("one owner of a key", `${node.name} and ${other.name}`);
+    }
+  }
+
+  /** A read lease promises that no later term has a leader. */
+  checkReadLeases(nodes: readonly ModelNode[], time: number): void {
+    const leaders = nodes.filter(({ ring }) => ring?.lead !== undefined);
+    for (const reader of leaders) {
+      const next = leaders.find(({ ring }) => ring!.term > reader.ring!.term);
+      if (next !== undefined && reader.hasReadLease(time))
+        throw new Violation("no leader beside a read lease", `${next.name} and ${reader.name}`);
     }
   }
 

@@ -65,8 +65,30 @@ const WITH_DISCOVERY: NamedScope[] = [
   named({ ...LISTED, isCold: true, faults: [["estrange"], ["heal", "crash"]] }, ["view grows"]),
 ];
 
+const READS: Milestone[] = [...UPDATES, "read under a lease", "deposed leader is asked"];
+const READER = { ...MAP, slow: "a" } as const;
+
+/** The leader has a read lease and a slow clock, and does not notice that it is deposed. */
+const WITH_READ_LEASE: NamedScope[] = [
+  ...(["majority", "oldest", 2, "arbiter"] as const).map((rule) =>
+    named(
+      { ...READER, rule, isIdle: true, faults: [["latest"], ["shun a", "pause a", "leave a"]] },
+      READS,
+    ),
+  ),
+  ...["b", "c"].map((old) => named({ ...READER, old, faults: [["latest"], ["shun a"]] }, READS)),
+  named({ ...READER, old: "bc", faults: [["latest"], ["shun a"]] }, UPDATES),
+  named({ ...READER, hasDisks: true, old: "c", faults: [["shun a"], ["restart b"]] }, READS),
+  named({ ...READER, nodes: 4, spares: 1, faults: [["join", "leave c"], ["shun a"]] }, READS),
+  named(
+    { ...READER, nodes: 5, hasDiscovery: true, faults: [["shun a"], ["crash a", "crash e"]] },
+    READS,
+  ),
+];
+
 export const GATE_SCOPES: readonly NamedScope[] = [
   ...WITH_DISCOVERY,
+  ...WITH_READ_LEASE,
   ...SINGLE.map((scope) => named(scope, REPLACEMENT)),
   named(
     {
@@ -229,6 +251,8 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
     CHECKPOINTS,
   ),
   named({ ...MAP, faults: [["add", "fill"], ANY] }, CHECKPOINTS),
+  named({ ...READER, faults: [ANY, ["shun"]] }, READS),
+  named({ ...READER, hasDisks: true, faults: [["shun a"], ANY] }, READS),
   named(
     {
       ...MAP,
@@ -318,6 +342,8 @@ function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
     hasDisks,
     hasMap,
     isFilled,
+    isIdle,
+    old,
     apart,
     isCold,
     isAnyOrder,
@@ -328,6 +354,8 @@ function named(scope: Scope, reaches: readonly Milestone[]): NamedScope {
     hasDisks && "disks",
     hasMap && "a map",
     isFilled && "after a checkpoint",
+    isIdle && "without a read lease",
+    old && `${old} of 0.3`,
     apart && "bootstrapped apart",
     isCold && "from the founding",
     isAnyOrder && "any order",

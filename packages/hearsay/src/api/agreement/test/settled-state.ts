@@ -36,6 +36,12 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
     model.map?.handle(coordinator, { type: "mapCall", kind: "fill" });
     settle();
   }
+  if (setting.isIdle === true) {
+    model.runUntil(() => false, 10_000);
+    // The next write also takes the promises out of the voters' files.
+    model.map?.handle(coordinator, { type: "mapCall", kind: "add" });
+    settle();
+  }
   model.properties.reached.clear();
   return model;
 }

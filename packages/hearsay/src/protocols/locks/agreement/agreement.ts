@@ -45,6 +45,7 @@ import { ClusterState } from "./cluster-state.ts";
 import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
 import { Notices } from "./notices.ts";
+import { hasReadLease } from "./read-lease.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
@@ -129,6 +130,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   mayAct(name: string, now: Instant): boolean {
     const ring = this.rings.get(name);
     return ring !== undefined && mayAct(ring, now);
+  }
+
+  /** Whether this node is the leader of a ring, and no later term can have one now. */
+  hasReadLease(ring: RingState, now: Instant): boolean {
+    return hasReadLease({ ring, cluster: this.cluster, timing: this.#timing, now });
   }
 
   /** Why this node may not act, or has no coordinator. */

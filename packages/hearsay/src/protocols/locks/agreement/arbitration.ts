@@ -126,7 +126,9 @@ function tryTakeOver(step: RingStep): void {
   const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
   // A seat that may lack commits waits until all leases have ended. That lets listed seats go
   // first.
-  const waitMs = isListed ? timing.silenceMs : Math.max(ring.graceMs, timing.graceMs);
+  const graceMs = Math.max(ring.graceMs, timing.graceMs);
+  // The leader's read lease rests on this wait, so it follows the leader's timing if that is slower.
+  const waitMs = isListed ? (timing.silenceMs * graceMs) / timing.graceMs : graceMs;
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
   if (seats.length > 0 && !isListed && defersTakeOver(step)) return;
   const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);

@@ -13,6 +13,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { consultArbiter } from "./arbiter-calls.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
+import { awaitsLostLease, onLeaseHolderStatus } from "./read-lease.ts";
 import { onRivalStatus } from "./record-watch.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
@@ -34,6 +35,11 @@ export function campaign(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
   if (ring.coordinator !== undefined) return becomeLeaderless(step);
   if (ring.election !== undefined) return fail(step);
+  if (ring.promise !== undefined) {
+    ring.promise.isCampaignDue = true;
+    ring.campaignAt = ring.promise.endsAt;
+    return;
+  }
   ring.campaignedAt = now;
   const { participants } = cluster;
   const mayFound = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
@@ -82,7 +88,8 @@ export function onVoteRequest(step: RingStep, from: string, message: VoteRequest
   } else if (ring.lead !== undefined) announceTo(step, [from]);
   else if (isFit && from !== self && ring.coordinator === undefined)
     yieldToCandidate(step, from, message);
-  sendStatus(step, from, attempt, isVote);
+  if (isVote && ring.promise !== undefined) ring.promise.vote = { candidate: from, term, attempt };
+  else sendStatus(step, from, attempt, isVote);
 }
 
 export function onStatus(step: RingStep, from: string, status: RingStatus): void {
@@ -91,6 +98,7 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   ring.highestTerm = Math.max(ring.highestTerm, status.term);
   onHolderStatus(step, status);
   onRivalStatus(step, status);
+  onLeaseHolderStatus(step, from, status);
   if (election === undefined || status.attempt !== ring.attempts) return;
   if (!election.pending.delete(from)) return;
   election.answers.set(from, status);
@@ -110,7 +118,8 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
   const { election, rule } = step.ring;
   if (election === undefined) return undefined;
   const result = rule === "arbiter" ? undefined : tally(step, election);
-  if (result !== undefined && election.term !== 0) return result;
+  if (result !== undefined && election.term !== 0)
+    return awaitsLostLease(step, election, result) ? undefined : result;
   if (result !== undefined) requestVotes(step, nextTerm(step), election.isWide, election.asked);
   else if (election.pending.size > 0) return undefined;
   else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {

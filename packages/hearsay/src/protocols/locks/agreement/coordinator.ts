@@ -129,6 +129,7 @@ function enrolFollower(step: RingStep, lead: CoordinatorState, name: string, enr
     latest: { stamp, at: now },
     offer: undefined,
     granted: undefined,
+    readStamp: -Infinity,
     claims: new Map(),
   };
   for (const claim of enrol.claims) queueClaim(step, lead, follower, claim);
@@ -165,7 +166,7 @@ function onAccepted(
   follower: Follower,
   accepted: Accepted,
 ): void {
-  const { version, round, stamp } = accepted;
+  const { version, round, stamp, readStamp } = accepted;
   const isAwaited = lead.reweighedIn.size > 0 || !step.ring.told.isEligible;
   const wasSilent = !isAnswering(follower);
   if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
@@ -173,6 +174,7 @@ function onAccepted(
   follower.round = Math.max(follower.round, Math.min(round, lead.round));
   follower.missedBeats = 0;
   follower.latest = { stamp, at: step.now };
+  if (readStamp !== undefined && readStamp <= step.now) follower.readStamp = readStamp;
   countRound(step, lead, follower.round);
   if (wasSilent) scheduleExtraRound(step, lead, follower);
 }

@@ -76,6 +76,8 @@ export type RingCommand =
     }
   /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
   | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
+  /** A read has come to the leader, which then keeps a read lease for some beats. */
+  | { readonly type: "read"; readonly ring: string }
   /** The disk has what `ringSave` gave with this count. */
   | { readonly type: "saved"; readonly ring: string; readonly count: number }
   /** The disk has refused a `ringSave`. The node takes no part in the ring until `saved` or `restore` follows. */

@@ -14,6 +14,7 @@ import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
 import { refuseClaim, reviewClaims, reportedClaimOf } from "./own-claims.ts";
 import { isLeased } from "./quorums.ts";
+import { makePromise } from "./read-lease.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, leaveRing } from "./roles.ts";
@@ -114,6 +115,8 @@ function follow(step: RingStep, coordinator: string, { term, memoryMs }: RingAnn
   if (isSelf && ring.lead === undefined) return;
   if (!isSelf) becomeLeaderless(step);
   if (term !== ring.term) persist(ring);
+  // A later term has a leader, so the read lease has ended.
+  if (term > (ring.promise?.term ?? term)) ring.promise = undefined;
   ring.term = term;
   ring.coordinator = coordinator;
   adoptMemory(step, memoryMs);
@@ -235,12 +238,14 @@ function dropPrior({ ring }: RingStep): void {
 
 function onBeat(step: RingStep, from: string, beat: Beat): void {
   const { ring, now } = step;
-  const { round, stamp, version, leaseMs, graceMs } = beat;
+  const { round, stamp, version, leaseMs, graceMs, read } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
   ring.lastBeat = { term: ring.term, round };
   ring.graceMs = Math.max(ring.graceMs, graceMs);
   extendLeaseBound(step);
-  answer(step, from);
+  // The leader resigns before it votes, so it needs no promise of its own.
+  if (read !== undefined && from !== step.self) makePromise(step, read.holder, ring.term);
+  answer(step, from, read?.stamp);
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
   if (ledgerPositionOf(ring).version < version) return;
   const hadLease = ring.leaseUntil !== undefined;
@@ -258,9 +263,9 @@ function extendLeaseBound({ ring, now, timing }: RingStep): void {
   ring.leasesEndAt = later(now, Math.max(ring.graceMs, timing.graceMs));
 }
 
-function answer(step: RingStep, coordinator: string): void {
+function answer(step: RingStep, coordinator: string, readStamp?: number): void {
   const { lastBeat, term } = step.ring;
   const { version } = ledgerPositionOf(step.ring);
   const round = lastBeat.term === term ? lastBeat.round : 0;
-  sendTo(step, coordinator, { type: "accepted", version, round, stamp: step.now });
+  sendTo(step, coordinator, { type: "accepted", version, round, stamp: step.now, readStamp });
 }

@@ -12,6 +12,7 @@
  *     checkpoints                               how records leave it
  *     voter-state, kept-ledgers                 what a disk keeps
  *     leases, follower, own-claims              who may act now
+ *     read-lease                                when a leader may answer reads from memory
  *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
  *     tick-rows                                 when a tick in a database also needs the ring
  *     arbitration, record-watch                 a store outside the cluster in place of quorums
@@ -38,6 +39,6 @@ export { needsNoStandby } from "./standby-voters.ts";
 export { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 export { isRowRecorded, tickRouteOf } from "./tick-rows.ts";
 export type { TickRoute } from "./tick-rows.ts";
-export { timingOf } from "./timing.ts";
+export { READ_BEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
 export { storedRingOf } from "./voter-state.ts";

@@ -207,6 +207,8 @@ function newLead(
     unconfirmedBeats: 0,
     beatAt: hasBeats ? now : NEVER,
     extraRoundAt: NEVER,
+    readBeats: 0,
+    promisesEndAt: now,
     finalPoll: undefined,
     admitsAt: -Infinity as Instant,
     grantsAt,

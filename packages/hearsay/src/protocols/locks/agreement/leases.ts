@@ -14,11 +14,12 @@ import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
-import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
+import type { Follower, CoordinatorState, RingStep, RingView } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./tally.ts";
 import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
+import type { LeaseRequest } from "./wire.ts";
 
 /** Sends a round if one is due. A coordinator whose rounds get no quorum resigns, so that its followers are free to vote. */
 export function beat(step: RingStep, lead: CoordinatorState): void {
@@ -28,6 +29,7 @@ export function beat(step: RingStep, lead: CoordinatorState): void {
     if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeLeaderless(step, timing.beatMs);
     lead.beatAt = later(now, timing.beatMs);
     lead.beats++;
+    if (lead.readBeats > 0) lead.readBeats--;
     lead.isDue = true;
     for (const follower of lead.followers.values()) {
       const { name, wish } = follower;
@@ -79,7 +81,7 @@ export function confirmRound(step: RingStep, lead: CoordinatorState, round: numb
 
 /** Whether the followers that pass a test are a quorum of each view that may be in force. */
 export function hasQuorum(
-  { ring: { ledger, rule }, cluster, now, timing }: RingStep,
+  { ring: { ledger, rule }, cluster, now, timing }: RingView,
   lead: CoordinatorState,
   passes: (follower: Follower) => boolean,
   views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
@@ -150,12 +152,22 @@ function isLeaseShort(
   return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
 }
 
-function sendBeat(step: RingStep, { round }: CoordinatorState, follower: Follower): void {
+/** What a beat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
+function requestLease(step: RingStep, lead: CoordinatorState): LeaseRequest | undefined {
+  const { ring, cluster, now, timing } = step;
+  if (lead.readBeats === 0 || ring.rule === "arbiter") return undefined;
+  const graceMs = Math.ceil(timing.readGraceMs);
+  lead.promisesEndAt = later(now, graceMs);
+  return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };
+}
+
+function sendBeat(step: RingStep, lead: CoordinatorState, follower: Follower): void {
   const times = {
     leaseMs: Math.floor(step.timing.leaseMs),
     graceMs: Math.ceil(step.timing.graceMs),
   };
   const { version } = ledgerPositionOf(step.ring);
-  sendTo(step, follower.name, { type: "beat", round, stamp: follower.granted, version, ...times });
+  const own = { stamp: follower.granted, read: requestLease(step, lead) };
+  sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
   follower.granted = undefined;
 }

@@ -22,14 +22,16 @@ import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts"
 import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./quorums.ts";
+import { promiseDeadline, reviewPromise, wantReadLease } from "./read-lease.ts";
 import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
 import { announceTo, askStatus } from "./status-messages.ts";
 import { inheritEnded, watchHolder } from "./tick-memory.ts";
 import { onSaved, onSaveFailed, restoreLate } from "./voter-state.ts";
 import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
 
-export function deadlineOf({ campaignAt, leaseUntil = NEVER, lead }: RingState): Instant {
-  const own = earlier(campaignAt, leaseUntil);
+export function deadlineOf(ring: RingState): Instant {
+  const { campaignAt, leaseUntil = NEVER, lead } = ring;
+  const own = earlier(earlier(campaignAt, leaseUntil), promiseDeadline(ring));
   return lead === undefined
     ? own
     : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.extraRoundAt)));
@@ -48,6 +50,8 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
       ring.lead.writes.push({ id: command.id, records: command.records });
       ring.lead.isDue = true;
       return;
+    case "read":
+      return wantReadLease(step);
     case "arbitrated":
       return onArbiterAnswer(step, command);
     case "saved":
@@ -163,6 +167,7 @@ export function onExit(step: RingStep): void {
 export function advance(step: RingStep): void {
   const { ring } = step;
   if (ring.hasLeft) return;
+  reviewPromise(step);
   watchHolder(step);
   sendWish(step);
   if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {

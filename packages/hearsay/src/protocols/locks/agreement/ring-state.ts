@@ -22,7 +22,8 @@ import type {
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
-import type { KeyClaim, RingMessage, RingStatus, RingWish, Witnesses } from "./wire.ts";
+import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
+import type { RingWish, Witnesses } from "./wire.ts";
 
 /** Why discovery's list forbids a bootstrap or a recovery. */
 export type ListObstacle =
@@ -83,6 +84,7 @@ export interface RingState {
   /** The longest `graceMs` of a coordinator. */
   graceMs: number;
   lastBeat: { readonly term: number; readonly round: number };
+  promise: LeasePromise | undefined;
   readonly claims: Map<number, OwnClaim>;
 
   // As a candidate.
@@ -109,6 +111,16 @@ export interface RingState {
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
   readonly outbox: { readonly to: string; readonly message: RingMessage; readonly count: number }[];
+}
+
+/** A voter's part of a read lease: it sends no vote before `endsAt`. See `read-lease.ts`. */
+export interface LeasePromise {
+  readonly holder: LeaseHolder;
+  readonly term: number;
+  endsAt: Instant;
+  /** What waits for the end: a vote, or this node's own campaign. */
+  vote: { readonly candidate: string; readonly term: number; readonly attempt: number } | undefined;
+  isCampaignDue: boolean;
 }
 
 /** See `tick-memory.ts`. */
@@ -143,6 +155,8 @@ export interface Election {
   readonly asked: Set<string>;
   readonly pending: Set<string>;
   readonly answers: Map<string, RingStatus>;
+  /** After a loss of voters: when any read lease has ended. */
+  winsAt?: Instant;
 }
 
 /** A claim as the coordinator keeps it. */
@@ -173,6 +187,8 @@ export interface Follower {
   offer: (Stamp & { readonly round: number }) | undefined;
   /** The stamp of a lease that the next beat brings. */
   granted: number | undefined;
+  /** When the coordinator sent the latest beat for which this follower has made a promise. */
+  readStamp: number;
   readonly claims: Map<number, QueuedClaim>;
 }
 
@@ -239,6 +255,9 @@ export interface CoordinatorState {
   beatAt: Instant;
   /** An extra round, for a follower without a lease. */
   extraRoundAt: Instant;
+  /** Beats that still renew the read lease, and about when the promises for it end. */
+  readBeats: number;
+  promisesEndAt: Instant;
   /** When all leases of earlier terms have ended; and by run, those of this term. */
   readonly inheritedEndAt: Instant;
   readonly leasesEndAt: Map<number, Instant>;
@@ -323,6 +342,9 @@ export interface RingStep {
   readonly spreadNotice: () => void;
 }
 
+/** What a function needs that only looks at a ring. */
+export type RingView = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
+
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 
 /** Sends a message of the present term, unless it names another. */
@@ -404,6 +426,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     leasesEndAt: now,
     graceMs: 0,
     lastBeat: { term: 0, round: 0 },
+    promise: undefined,
     claims: new Map(),
     campaignAt: isDormant ? NEVER : now,
     campaignedAt: now,

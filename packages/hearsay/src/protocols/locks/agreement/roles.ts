@@ -30,6 +30,9 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
     const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
     for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
     for (const name of lead.followers.keys()) step.relink(name);
+    // The status ends the promises for its read lease.
+    if (now < lead.promisesEndAt)
+      for (const name of lead.followers.keys()) if (name !== step.self) sendStatus(step, name);
   }
   if (coordinator === undefined) return;
   ring.leaderlessSince = now;
@@ -56,6 +59,7 @@ function endLedger(step: RingStep): void {
   ring.isCommitted = false;
   ring.isRetired = false;
   ring.leaseUntil = undefined;
+  ring.promise = undefined;
   ring.leaderlessSince = step.now;
   persist(ring);
   step.notify({ type: "ringChanged" });

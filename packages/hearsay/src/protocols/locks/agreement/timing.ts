@@ -17,6 +17,10 @@ export interface AgreementTiming {
   readonly leaseMs: number;
   /** After this time a lease has surely ended, if no clock is more than a fifth faster than another. */
   readonly graceMs: number;
+  /** How long a leader may answer reads from memory, counted from its beat. */
+  readonly readLeaseMs: number;
+  /** After this time a read lease has surely ended. It is less than `silenceMs`, so it delays no election after a silence. */
+  readonly readGraceMs: number;
   /** The unit of the waits that keep candidates from campaigning all at once. */
   readonly staggerMs: number;
 }
@@ -32,6 +36,9 @@ export const SILENT_BEATS = 3;
  */
 export const FEW_FOLLOWERS = 16;
 
+/** Beats after the last read that still renew the read lease. */
+export const READ_BEATS = 10;
+
 export function timingOf(probeIntervalMs: number): AgreementTiming {
   // A lease of ten beats outlasts a silence of three and an election. The grace is a fifth longer,
   // for clock drift. The stagger should exceed a round trip in a LAN.
@@ -41,6 +48,8 @@ export function timingOf(probeIntervalMs: number): AgreementTiming {
     silenceMs: SILENT_BEATS * beatMs,
     leaseMs: 10 * beatMs,
     graceMs: 12 * beatMs,
+    readLeaseMs: 2 * beatMs,
+    readGraceMs: (12 * beatMs) / 5,
     staggerMs: Math.min(beatMs / 10, 50),
   };
 }

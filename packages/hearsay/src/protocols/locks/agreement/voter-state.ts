@@ -4,6 +4,7 @@
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
+import { makePromise } from "./read-lease.ts";
 import { DRAWS_PER_MS, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
@@ -27,6 +28,7 @@ export function saveVoter({ ring, notify }: RingStep): void {
     floor,
     ledger,
     ticks,
+    promisedTo: ring.promise?.holder,
   } as const;
   const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
   VOTER_STATE.encodeInto(state, bytes, 0);
@@ -83,6 +85,8 @@ export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   ring.ledger = applyChange(emptyLedger(), state.ledger);
   // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
   ring.leasesEndAt = later(now, timing.graceMs);
+  if (state.promisedTo !== undefined)
+    makePromise(step, state.promisedTo, state.ledger.position.term);
 }
 
 /** The policy of the ring whose ledger a file has, and when that ring was bootstrapped; `undefined` if the file has no ledger. */

@@ -147,6 +147,21 @@ export interface Enrol extends OfTerm<"enrol"> {
   readonly ticks: readonly Grant[];
 }
 
+/** The leader that has a read lease. See `read-lease.ts`. */
+export interface LeaseHolder {
+  readonly run: number;
+  /** Evidence of its exit names this id; empty if there is none. */
+  readonly process: string;
+  /** How long each promise lasts. */
+  readonly graceMs: number;
+}
+
+export interface LeaseRequest {
+  /** The leader's monotonic clock. */
+  readonly stamp: number;
+  readonly holder: LeaseHolder;
+}
+
 export interface Beat extends OfTerm<"beat"> {
   readonly round: number;
   /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
@@ -155,6 +170,8 @@ export interface Beat extends OfTerm<"beat"> {
   readonly version: number;
   readonly leaseMs: number;
   readonly graceMs: number;
+  /** Version 0.3 ignores it. */
+  readonly read?: LeaseRequest | undefined;
 }
 
 export interface Accepted extends OfTerm<"accepted"> {
@@ -162,6 +179,8 @@ export interface Accepted extends OfTerm<"accepted"> {
   readonly round: number;
   /** The sender's monotonic clock. */
   readonly stamp: number;
+  /** The stamp of a `LeaseRequest` for which the sender has made its promise. */
+  readonly readStamp?: number | undefined;
 }
 
 export interface LedgerCommit extends OfTerm<"commit"> {
@@ -243,6 +262,8 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly floor: number;
   readonly ledger: LedgerChange | undefined;
   readonly ticks: readonly Grant[];
+  /** A leader whose read lease may rest on this voter. */
+  readonly promisedTo?: LeaseHolder | undefined;
 }
 
 /** Members in a list of a ring. A message with more is dropped. Far above any real ring. */
@@ -342,6 +363,7 @@ const notice = record<Notice>({
   processes: names,
   wantsVoters: bool(),
 });
+const holder = record<LeaseHolder>({ run: count, process: name, graceMs: count });
 const place = int(0, WHOLE_RING);
 
 const channel = AGREEMENT_CHANNEL;
@@ -406,12 +428,14 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     version: count,
     leaseMs: count,
     graceMs: count,
+    read: optional(record<LeaseRequest>({ stamp: float64(), holder })),
   }),
   channelMessage<Accepted>(channel, 42, "accepted", {
     ...head,
     version: count,
     round: count,
     stamp: float64(),
+    readStamp: optional(float64()),
   }),
   channelMessage<OfTerm<"takeOver">>(channel, 43, "takeOver", head),
   channelMessage<OfTerm<"farewell">>(channel, 44, "farewell", head),
@@ -436,5 +460,6 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     floor: count,
     ledger: optional(change),
     ticks: list(grant, MAX_GRANTS),
+    promisedTo: optional(holder),
   },
 );

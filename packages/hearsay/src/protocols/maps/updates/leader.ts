@@ -3,6 +3,7 @@
  *
  *     all        decide ──▶ write to the store ──▶ answer        the rows follow as records, for the next leader
  *     a policy   decide ──▶ rows as records ──▶ committed ──▶ all replicas merge them ──▶ answer
+ *     a read     decide ──▶ answer                               under a read lease; without one, it waits for a commit too
  *
  * With a policy, no row enters a store before it is committed, and each has a later stamp than the row that it replaces. So neither
  * a deposed leader nor a wrong clock can undo an answer. Calls that arrive during a commit share the next one.
@@ -10,7 +11,7 @@
  */
 import { describeThrown, later } from "../../../core/kernel/index.ts";
 import type { Thrown } from "../../../core/kernel/index.ts";
-import { isLedgerFull } from "../../locks/agreement/index.ts";
+import { isLedgerFull, READ_BEATS } from "../../locks/agreement/index.ts";
 import type { LedgerRecord } from "../../locks/agreement/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { MANY_WRITES, writeAgreedRows } from "../replication/index.ts";
@@ -39,15 +40,50 @@ const DEPOSED = "leadership was lost before the update committed";
 
 export function addCall(step: MapStep, call: UpdateCall): void {
   const { id, from, asked } = call;
-  const { parts, map, effects } = step;
+  const { parts, map, ring, store, effects } = step;
   if ("before" in asked && asked.turn === "pass") {
     map.turns.pass(from, asked.key);
     effects.notify<UpdateSettled>({ type: "updateSettled", id, answer: null });
-  } else if (asked.rule === map.rule) map.turns.add(call);
-  else {
+  } else if (asked.rule !== map.rule) {
     const reason = `${parts.name} has the policy ${map.rule} for this map, and the caller ${asked.rule}`;
     effects.notify(refusedUpdate(id, reason));
+  } else if (map.rule === "all" || !("before" in asked) || asked.turn === undefined)
+    map.turns.add(call);
+  else {
+    const isRenewed = asked.turn === "none" && ring.lead?.readBeats !== READ_BEATS;
+    if (isRenewed) effects.command(parts.agreement.name, { type: "read", ring: ring.name });
+    // A read does not overtake earlier calls for its key.
+    const isFirst = !map.turns.has(asked.key) && map.batch?.keys.has(asked.key) !== true;
+    if (store !== undefined && isFirst && mayAnswerAlone(step)) {
+      effects.notify(read(step, store, call));
+    } else map.turns.add(call);
   }
+}
+
+function read(step: MapStep, store: MapStore, call: UpdateCall): UpdateSettled {
+  const { id, asked } = call;
+  try {
+    return {
+      type: "updateSettled",
+      id,
+      answer: decide(step, call, store.values(asked.key)).answer,
+    };
+  } catch (error) {
+    return { type: "updateSettled", id, error: describeThrown(error) };
+  }
+}
+
+/** Whether the store has every update that any leader can have acknowledged by now. */
+function mayAnswerAlone(step: MapStep): boolean {
+  const { parts, map, ring, now } = step;
+  const isComplete = map.waiting.size === 0 && (map.lacking ?? map.inheritance) === undefined;
+  if (!isComplete || map.proven !== tenureOf(step, 0) || objection(step) !== undefined)
+    return false;
+  return parts.agreement.hasReadLease(ring, now);
+}
+
+function tenureOf({ ring }: MapStep, cameAt: number): string {
+  return `${ring.term} ${ring.lead?.electedAt} ${cameAt}`;
 }
 
 /** The next event-loop iteration has begun: sends the writes that were gathered. */
@@ -77,8 +113,8 @@ export function lead(step: MapStep, isResumed: boolean): void {
   // Without a policy there is no lease, and a node that was paused may have been replaced.
   const cameAt = hasPolicy ? 0 : time.cameAt;
   if (cameAt === undefined) return refuseAll(step, `${step.parts.name} was paused`);
-  const tenure = `${ring.term} ${ring.lead?.electedAt} ${cameAt}`;
-  if (map.proven !== tenure) publish(step, tenure, [], []);
+  const tenure = tenureOf(step, cameAt);
+  if (map.proven !== tenure) publish(step, tenure, [], [], new Set());
   else if (map.lacking !== undefined || map.waiting.size > 0) {
     refuseAll(step, "the leader has not received all earlier updates from the other replicas yet");
   } else if (hasPolicy) commit(step, store, time, tenure);
@@ -209,14 +245,23 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
   const records = Array.from(drafts, ([key, { row }]) => {
     return recordOf(store, key, [{ ...row, replica, number: ++map.rows }]);
   });
-  publish(step, tenure, records, calls);
+  if (records.length > 0 || !mayAnswerAlone(step))
+    return publish(step, tenure, records, calls, new Set(drafts.keys()));
+  for (const { outcome } of calls) step.effects.notify(outcome);
+  if (map.turns.hasNext(now)) askToResume(step);
 }
 
 /** Even without records, the commit proves that this node was still the leader after the calls had arrived. */
-function publish(step: MapStep, tenure: string, records: LedgerRecord[], calls: Decision[]): void {
+function publish(
+  step: MapStep,
+  tenure: string,
+  records: LedgerRecord[],
+  calls: Decision[],
+  keys: ReadonlySet<string>,
+): void {
   const { parts, map, ring, effects } = step;
   const id = ++map.batches;
-  map.batch = { id, tenure, calls };
+  map.batch = { id, tenure, calls, keys };
   effects.command(parts.agreement.name, { type: "record", ring: ring.name, id, records });
 }
 

@@ -16,6 +16,14 @@ export interface Decision {
   readonly isWrite: boolean;
 }
 
+interface Batch {
+  readonly id: number;
+  readonly tenure: string;
+  readonly calls: Decision[];
+  /** The keys that it writes. */
+  readonly keys: ReadonlySet<string>;
+}
+
 /** Lasts as long as one opening of the map's ring. */
 export interface MapState {
   readonly name: string;
@@ -31,7 +39,7 @@ export interface MapState {
   /** The tenure in which a commit has proved that this node is the leader and has all records. */
   proven: string | undefined;
   /** The publication in flight. */
-  batch: { readonly id: number; readonly tenure: string; readonly calls: Decision[] } | undefined;
+  batch: Batch | undefined;
   batches: number;
   rows: number;
   /** Under `all`: the call whose write is in flight, and the writes since the last `resume`. */
@@ -74,7 +82,10 @@ export interface Inheritance {
 /** The protocols below this one. Their state is only read. */
 export interface UpdatesParts {
   readonly name: string;
-  readonly agreement: Pick<AgreementProtocol, "name" | "cluster" | "ring" | "mayAct">;
+  readonly agreement: Pick<
+    AgreementProtocol,
+    "name" | "cluster" | "ring" | "mayAct" | "hasReadLease"
+  >;
   readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs">;
 }
 

@@ -53,6 +53,11 @@ export class UpdateTurns {
     return this.lines.size === 0;
   }
 
+  /** Whether a call of this key waits, or a caller has its turn. */
+  has(key: string): boolean {
+    return this.lines.has(key);
+  }
+
   /** A call has arrived. */
   add(call: UpdateCall): void {
     const { from, asked } = call;
