@@ -377,7 +377,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       rng,
       notify: (event) => {
         if (event.type === "ringChanged") isChanged = true;
-        else report({ ...event, ring: ring.name });
+        else report({ ring: ring.name, ...event });
       },
       relink: (name) => void relinked.add(name),
       inquire: (name, process) => {

@@ -18,7 +18,7 @@ import {
   unlistedUntil,
 } from "./leases.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
-import type { Ledger, ViewMember } from "./ledger.ts";
+import type { Grant, Ledger, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { nextGrants } from "./next-grants.ts";
 import { followerOf, nextView } from "./next-view.ts";
@@ -108,6 +108,8 @@ export function coordinate(step: RingStep, lead: CoordinatorState): void {
 /** Whether so many voters have exited that only a recovery can continue the ring. */
 function hasLostQuorum({ ring: { rule }, cluster }: RingStep, ledger: Ledger): boolean {
   if (!isLeased(rule) || rule === "arbiter") return false;
+  const hasExited = (member: ViewMember): boolean => cluster.hasExited(member);
+  if (!ledger.members.some(hasExited) && ledger.prior?.some(hasExited) !== true) return false;
   const remains = (voter: ViewMember): boolean =>
     !cluster.hasExited(voter) || voter.process?.hasDisk === true;
   return viewsOf(ledger).some((view) => !isQuorum(rule, votersOf(view, remains)));
@@ -154,10 +156,11 @@ function queueClaim(
   { now }: RingStep,
   lead: CoordinatorState,
   { claims }: Follower,
-  { waitedMs, ...claim }: ReportedClaim,
+  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry }: ReportedClaim,
 ): void {
-  claims.set(claim.id, { ...claim, since: later(now, -waitedMs) });
-  lead.hasTries ||= claim.isTry === true;
+  const since = later(now, -waitedMs);
+  claims.set(id, { id, key, ttlMs, replaces, rebalances, token, isTry, since });
+  lead.hasTries ||= isTry === true;
 }
 
 function onAccepted(
@@ -204,7 +207,8 @@ function commit(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
       step.notify({ type: "recorded", id, isCommitted: true });
   }
   const message = { type: "commit", version, isPriorOnly: !isChosen } as const;
-  for (const name of lead.followers.keys()) if (name !== step.self) sendTo(step, name, message);
+  for (const { name, earlyVersion } of lead.followers.values())
+    if (name !== step.self && earlyVersion !== version) sendTo(step, name, message);
 }
 
 /**
@@ -276,8 +280,12 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
   if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
   for (const run of runs) lead.reweighedIn.delete(run);
-  const grants = [...changes.values()].filter((grant) => grant !== undefined);
-  const released = [...changes.keys()].filter((key) => changes.get(key) === undefined);
+  const grants: Grant[] = [];
+  const released: string[] = [];
+  for (const [key, grant] of changes) {
+    if (grant === undefined) released.push(key);
+    else grants.push(grant);
+  }
   lead.writing = writes.map(({ id }) => id);
   publish(step, lead, {
     members,
@@ -292,7 +300,12 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
 
 function renewWitnesses(step: RingStep, lead: CoordinatorState): void {
   const witnesses = witnessesOf(step);
-  if (JSON.stringify(witnesses) === JSON.stringify(lead.witnesses)) return;
+  const known = lead.witnesses;
+  const isSame = (field: "witnesses" | "processes"): boolean =>
+    witnesses[field].length === known[field].length &&
+    witnesses[field].every((value, i) => value === known[field][i]);
+  if (isSame("witnesses") && isSame("processes") && witnesses.wantsVoters === known.wantsVoters)
+    return;
   lead.witnesses = witnesses;
   announceToAll(step, new Set());
 }

@@ -20,7 +20,7 @@ import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 import { adoptMemory } from "./tick-memory.ts";
-import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit } from "./wire.ts";
+import type { RingAnnouncement, Beat, CoordinatorMessage, LedgerCommit, Publish } from "./wire.ts";
 
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
@@ -58,7 +58,7 @@ export function onCoordinatorMessage(
     case "beat":
       return onBeat(step, from, message);
     case "publish":
-      return accept(step, from, message.change);
+      return accept(step, from, message);
     case "commit":
       return onCommit(step, message);
     case "refusal":
@@ -148,7 +148,7 @@ function enrol(step: RingStep, coordinator: string): void {
   });
 }
 
-function accept(step: RingStep, from: string, change: LedgerChange): void {
+function accept(step: RingStep, from: string, { change, completesQuorum }: Publish): void {
   const { ring } = step;
   const { id, term, version } = ledgerPositionOf(ring);
   if (change.position.term !== ring.term) return;
@@ -160,6 +160,8 @@ function accept(step: RingStep, from: string, change: LedgerChange): void {
     takeChange(step, change);
   }
   answer(step, from);
+  if (completesQuorum === true && ledgerPositionOf(ring).id === change.position.id)
+    takeCommit(step);
 }
 
 /**

@@ -5,6 +5,7 @@
 import { later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
+import { commitsEarly } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
@@ -154,13 +155,17 @@ export function publish(
   const { ring } = step;
   const { lineage, version, id: baseId } = ledgerPositionOf(ring);
   const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
-  const change = { ...edit, position, baseId, prior };
+  const change = { position, baseId, prior, ...edit };
   takeChange(step, change);
   lead.isPriorCommitSent = false;
   if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
     lead.ticks.granted = position.version;
   if (lead.committedVersion === 0) lead.opening = change;
-  for (const name of lead.followers.keys()) sendTo(step, name, { type: "publish", change });
+  for (const follower of lead.followers.values()) {
+    const completesQuorum = commitsEarly(step, lead, follower, change) || undefined;
+    if (completesQuorum) follower.earlyVersion = position.version;
+    sendTo(step, follower.name, { type: "publish", change, completesQuorum });
+  }
 }
 
 /** The voters that announcements name, so that a ring with quorums is not founded twice. */

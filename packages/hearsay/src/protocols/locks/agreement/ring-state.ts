@@ -182,6 +182,8 @@ export interface Follower {
   version: number;
   round: number;
   missedBeats: number;
+  /** The last version that it commits by itself. See `early-commit.ts`. */
+  earlyVersion?: number;
   latest: Stamp;
   /** Becomes a lease when a quorum has answered that round. */
   offer: (Stamp & { readonly round: number }) | undefined;

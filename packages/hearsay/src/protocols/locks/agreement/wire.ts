@@ -189,7 +189,12 @@ export interface LedgerCommit extends OfTerm<"commit"> {
   readonly isPriorOnly: boolean;
 }
 
-export type Publish = OfTerm<"publish"> & { readonly change: LedgerChange };
+export interface Publish extends OfTerm<"publish"> {
+  readonly change: LedgerChange;
+  /** The receiver completes a quorum, and gets no `commit`. See `early-commit.ts`. */
+  readonly completesQuorum?: boolean | undefined;
+}
+
 type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
@@ -415,7 +420,11 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<WishMessage>(channel, 36, "wish", { ...head, wish }),
   channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
   channelMessage<Release>(channel, 38, "release", { ...head, id: count }),
-  channelMessage<Publish>(channel, 39, "publish", { ...head, change }),
+  channelMessage<Publish>(channel, 39, "publish", {
+    ...head,
+    change,
+    completesQuorum: optional(bool()),
+  }),
   channelMessage<LedgerCommit>(channel, 40, "commit", {
     ...head,
     version: count,
