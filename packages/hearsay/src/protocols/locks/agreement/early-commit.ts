@@ -22,8 +22,8 @@ export function commitsEarly(
 ): boolean {
   const { ring, self } = step;
   if (!isLeased(ring.rule) || ring.rule === "arbiter" || lead.committedVersion === 0) return false;
-  // Views and records take effect at the leader first.
-  if (change.members.length + change.removed.length + change.records.length > 0) return false;
+  // Views take effect at the leader first. Records need not: the leader answers no read of a key while its write is in flight.
+  if (change.members.length + change.removed.length > 0) return false;
   // A follower of 0.3 reports no process. One with a disk has not accepted before its write ends.
   if (follower.name === self || follower.wish.process?.hasDisk !== false) return false;
   const isOfPair = (one: Follower): boolean => one === follower || one.name === self;
