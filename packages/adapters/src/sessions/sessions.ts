@@ -1,6 +1,6 @@
 /**
- * Sessions in a durable map, or in a map with a policy. Each call is answered by the database, or by the map's leader once a quorum
- * of the instances has confirmed it. So no instance answers from a stale copy, and there is nothing to repair after a partition.
+ * Sessions in a durable map, or in a map with a policy. Each call is answered by the database, or by the map's leader, whose
+ * leadership a quorum of the instances guarantees. So no instance answers from a stale copy, and there is nothing to repair after a partition.
  * @see docs/adapters/sessions.md
  * @module
  */
@@ -183,7 +183,7 @@ export class Sessions {
     await this.#program.started;
     const ttlMs = Math.min(Math.max(1, Math.ceil(until - this.#nowMs)), YEAR_MS);
     const update = (): Promise<unknown> => {
-      return this.#map.update(key, change, { ttlMs, timeoutMs: this.#timeoutMs });
+      return this.#map.update(key, change, { ttlMs, timeoutMs: this.#timeoutMs, optimistic: true });
     };
     // If the owner is lost on the way, the next one is asked. Each change may be made twice.
     await update()

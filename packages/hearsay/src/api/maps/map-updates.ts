@@ -119,7 +119,13 @@ export class MapUpdates {
   /** For a map that is open. */
   of(store: string): OwnUpdates {
     const entry = this.#entries.get(store) as Entry;
-    return (entry.own ??= new OwnUpdates(store, this.#node, () => this.#join(entry)));
+    entry.own ??= new OwnUpdates(
+      store,
+      this.#node,
+      () => this.#join(entry),
+      (key) => this.#host.store(store)?.values(key),
+    );
+    return entry.own;
   }
 
   /** For a durable map whose other replicas may still have only this policy. */

@@ -36,15 +36,20 @@ export interface KeyUpdates {
   update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
 }
 
+/** `undefined` while the map has no store. */
+type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
+
 /** UTF-16 units of the key of a request. A longer key is cut: only the value names the map's key. */
 const MAX_UNITS = 80;
 /** Ends a request that names a policy which the map has replaced since. */
 const OTHER_POLICY = new Error("the policy of the map has changed");
+const FAILED: unique symbol = Symbol("failed");
 
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
   readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
+  readonly #localValues: LocalValues;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
@@ -55,7 +60,9 @@ export class OwnUpdates implements KeyUpdates {
     store: string,
     node: UpdatingNode,
     replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
+    localValues: LocalValues = () => undefined,
   ) {
+    this.#localValues = localValues;
     this.#store = store;
     this.#node = node;
     this.#replicas = replicas;
@@ -78,10 +85,10 @@ export class OwnUpdates implements KeyUpdates {
 
   /** Settles when the owner has taken what `change` makes of its value. */
   async update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
-    const earlier = this.#last.get(key) ?? Promise.resolve(undefined);
+    const earlier = this.#last.get(key);
     const own = this.#try(key, change, options, earlier);
     // One that gives up does not let the next overtake the earlier ones.
-    const last = earlier.then(() => own).catch(() => undefined);
+    const last = (earlier?.then(() => own) ?? own).catch(() => undefined);
     this.#last.set(key, last);
     const forget = (): void => {
       if (this.#last.get(key) === last) this.#last.delete(key);
@@ -94,8 +101,8 @@ export class OwnUpdates implements KeyUpdates {
   async #try(
     key: string,
     change: ChangeValues,
-    { timeoutMs, signal, ttlMs }: CheckedUpdateOptions,
-    earlier: Promise<readonly string[] | undefined>,
+    { timeoutMs, signal, ttlMs, optimistic }: CheckedUpdateOptions,
+    earlier: Promise<readonly string[] | undefined> | undefined,
   ): Promise<readonly string[]> {
     const { clock } = this.#node.rings;
     const endsAt = later(clock.now(), timeoutMs);
@@ -114,13 +121,28 @@ export class OwnUpdates implements KeyUpdates {
       };
       return within(promise, { signal, deadline: { clock, at: endsAt, onTimeout } });
     };
-    let before = await inTime(earlier, "earlier updates of this node have not ended");
+    const take = async (): Promise<readonly string[]> =>
+      (await ask({ ...read, turn: "take" }, true)).values;
+    if (signal?.aborted === true) throw signal.reason;
+    let before = await (earlier && inTime(earlier, "earlier updates of this node have not ended"));
+    if (optimistic === true) before ??= this.#localValues(key)?.map((bytes) => encodeBase64(bytes));
     let hasTurn = before === undefined;
-    before ??= (await ask({ ...read, turn: "take" }, true)).values;
+    before ??= await take();
     try {
       for (;;) {
         const changed = change(before.map(updatedBytes));
-        const value = await inTime(changed, "the function has not returned");
+        // No swap checks a failure, and it may be due to a stale value.
+        const mayBeStale = optimistic === true && !hasTurn;
+        const outcome = mayBeStale ? changed.catch((): typeof FAILED => FAILED) : changed;
+        const value: Uint8Array | undefined | typeof FAILED = await inTime(
+          outcome,
+          "the function has not returned",
+        );
+        if (value === FAILED) {
+          before = await take();
+          hasTurn = true;
+          continue;
+        }
         const exchange = { ...read, before, after: value && encodeBase64(value), ttlMs };
         const result: SwapResult = await ask({ ...exchange, isSlow: hasTurn }, false);
         if (result.isDone) return result.values;

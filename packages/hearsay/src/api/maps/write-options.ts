@@ -58,10 +58,15 @@ export interface UpdateOptions {
   readonly signal?: AbortSignalLike | undefined;
   /** Ms after which the new value is deleted on all nodes. @default it stays */
   readonly ttlMs?: number;
+  /**
+   * `update` runs its function on this node's value first, which saves a round trip unless that value is stale. The function then
+   * runs again, so it must tolerate stale values. Durable maps always do this. @default false
+   */
+  readonly optimistic?: boolean;
 }
 
 /** Options of `latest`. */
-export type ReadOptions = Omit<UpdateOptions, "ttlMs">;
+export type ReadOptions = Omit<UpdateOptions, "ttlMs" | "optimistic">;
 
 /** Chooses keys of a map, or elements of a set. */
 export interface KeyOptions {
@@ -85,6 +90,7 @@ export interface CloseOptions {
 export type CheckedWriteOptions = Resolved<WriteOptions, "copies" | "timeoutMs">;
 export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
   readonly ttlMs?: number | undefined;
+  readonly optimistic?: boolean | undefined;
 };
 
 /** Time to live of an entry, in ms: a year. A longer one is refused. */
@@ -95,7 +101,7 @@ const signal = SIGNAL_OPTION;
 const timeoutMs = option.integer<number>(1, HOUR_MS, 2 * CONVERGENCE_MS);
 const ttlMs = option.integer<number | undefined>(1, MAX_TTL_MS, undefined);
 const prefix = option.rule<string>("text", (value) => typeof value === "string", "");
-const strict = option.rule<boolean | undefined>(
+const flag = option.rule<boolean | undefined>(
   "true or false",
   (value) => typeof value === "boolean",
   undefined,
@@ -112,13 +118,13 @@ const copies = option.parsed<number | "all">(
 );
 
 export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = callOptionTable<CheckedWriteOptions>(
-  { copies, strict, timeoutMs, signal },
+  { copies, strict: flag, timeoutMs, signal },
   { group: "options" },
 );
 
 export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> =
   callOptionTable<Resolved<SetOptions, "copies" | "timeoutMs">>(
-    { copies, strict, timeoutMs, signal, ttlMs },
+    { copies, strict: flag, timeoutMs, signal, ttlMs },
     { group: "options" },
   );
 
@@ -128,7 +134,7 @@ export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = cal
 
 export const UPDATE_OPTIONS: OptionTable<Resolved<UpdateOptions, "timeoutMs">> = callOptionTable<
   Resolved<UpdateOptions, "timeoutMs">
->({ timeoutMs: option.orNull(timeoutMs), signal, ttlMs }, { group: "options" });
+>({ timeoutMs: option.orNull(timeoutMs), signal, ttlMs, optimistic: flag }, { group: "options" });
 
 export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = callOptionTable<Required<KeyOptions>>(
   { prefix },
@@ -137,7 +143,7 @@ export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = callOptionTable<Re
 
 export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">> =
   callOptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
-    { prefix, copies, strict, timeoutMs, signal },
+    { prefix, copies, strict: flag, timeoutMs, signal },
     { group: "options" },
   );
 
