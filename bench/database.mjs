@@ -1,8 +1,9 @@
 /**
  * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
  *
- * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover]`. It needs PostgreSQL and Linux, and takes about
+ * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover] [--sessions]`. It needs PostgreSQL and Linux, and takes about
  * two minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
+ * With `--sessions`, it compares only the session stores, in half a minute.
  * @see docs/results/database.md
  * @module
  */
@@ -34,6 +35,7 @@ const PADDING = "x".repeat(70);
 /** Each operation handles `size` keys in a row, or at once. */
 const OPERATIONS = {
   read: { size: 100, goal: 0.01, run: readInTurn },
+  "100 concurrent reads": { size: 100, goal: 1, run: readAtOnce },
   "single write": { size: 1, goal: 1.3, run: writeAtOnce },
   "100 concurrent writes": { size: 100, goal: 1, run: writeAtOnce },
 };
@@ -63,11 +65,12 @@ async function compare(args) {
     theirs = await sqlClients(server, connection);
     const pids = await Promise.all(others.map((other) => other.ask({ type: "join", connection })));
     const pairs = ours.map((client, i) => [client, theirs[i]]);
-    await compareOperations(pairs, rounds, async () => {
+    const isBrief = args.includes("--sessions");
+    await compareOperations(isBrief ? pairs.slice(-1) : pairs, rounds, async () => {
       const { rows } = await pool.query("SELECT pid FROM pg_stat_activity");
       return [...rows, ...pids].map(({ pid }) => pid);
     });
-    await measureLoad(node, pool, connection, rounds);
+    if (!isBrief) await measureLoad(node, pool, connection, rounds);
   } finally {
     for (const other of others) other.end("SIGKILL");
     await node?.stop();
@@ -137,6 +140,10 @@ async function readInTurn(client, size) {
   }
 }
 
+function readAtOnce(client, size) {
+  return Promise.all(Array.from({ length: size }, () => readInTurn(client, 1)));
+}
+
 /** Every value is new, so that no store can skip the write. */
 function writeAtOnce(client, size) {
   const write = () => client.set(KEYS[sequence++ % KEYS.length], { sequence, padding: PADDING });
@@ -157,7 +164,7 @@ async function compareOperations(pairs, rounds, otherPids) {
       }
       const ratio = median(samples[0].map(({ wall }, i) => wall / samples[1][i].wall)).median;
       const outcome = ratio <= operation.goal ? "met" : "missed";
-      const verdict = pair === pairs[0] ? `, ${outcome} (≤ ${operation.goal})` : "";
+      const verdict = pair[0].name === "durable map" ? `, ${outcome} (≤ ${operation.goal})` : "";
       for (const [i, { name }] of pair.entries()) {
         const [wall, own, others] = columns(samples[i], ["wall", "own", "others"]);
         const cpu = [own, others].map((values) => digits(median(values).median));
