@@ -33,7 +33,7 @@ async function measure(project, side) {
   const redis = side === "Redis" ? await startRedis() : undefined;
   const file = join(project, side === "floor" ? "session-floor.mjs" : "express-session.mjs");
   // With a port, an instance starts no node.
-  const fleet = new Fleet(file, side === "floor" ? 1 : redis?.port);
+  const fleet = new Fleet(file, { redisPort: side === "floor" ? 1 : redis?.port });
   const cpu = async () => (await fleet.cpu()) + (redis?.cpu() ?? 0);
   let count = 0;
   const timed = async (work) => {
