@@ -99,6 +99,14 @@ test("a leader that wakes from a pause does not answer from its memory", async (
   expect(await cluster.run(() => mapOf(leader).latest("n"))).toBe(2);
 });
 
+test("a read does not wait for a paused leader that was replaced", async () => {
+  const { cluster, leader, others } = await withLease(3);
+  const pausedMs = cluster.now();
+  cluster.pause(leader);
+  expect(await cluster.run(() => mapOf(others[0]!).latest("n"))).toBe(1);
+  expect(cluster.now() - pausedMs).toBeLessThan(3000);
+});
+
 test("an optimistic update is one request, and a stale value decides nothing", async () => {
   const { cluster, leader, others } = await withLease(3);
   const map = mapOf(others[0]!);

@@ -19,6 +19,7 @@ import type { Rings } from "../rings/rings.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
+import { StrandedCalls, StrandedError } from "./stranded-calls.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
 
 export interface UpdatingNode {
@@ -50,6 +51,7 @@ export class OwnUpdates implements KeyUpdates {
   readonly #node: UpdatingNode;
   readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
   readonly #localValues: LocalValues;
+  readonly #stranded: StrandedCalls;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
@@ -64,6 +66,7 @@ export class OwnUpdates implements KeyUpdates {
   ) {
     this.#localValues = localValues;
     this.#store = store;
+    this.#stranded = new StrandedCalls(node.rings);
     this.#node = node;
     this.#replicas = replicas;
   }
@@ -79,7 +82,7 @@ export class OwnUpdates implements KeyUpdates {
   async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
     const { timeoutMs, signal } = options;
     const read = { store: this.#store, key, before: [], turn: "none" } as const;
-    const result = await this.#ask(read, { timeoutMs, signal, retry: true });
+    const result = await this.#ask(read, { timeoutMs, signal, retry: true }, true);
     return (result as SwapResult).values.map(updatedBytes);
   }
 
@@ -109,7 +112,7 @@ export class OwnUpdates implements KeyUpdates {
     const read = { store: this.#store, key, before: [] };
     const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
       const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
-      return this.#ask(exchange, options) as Promise<SwapResult>;
+      return this.#ask(exchange, options, retry || optimistic === true) as Promise<SwapResult>;
     };
     const tooLate = (why: string): HearsayError => {
       const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
@@ -157,9 +160,11 @@ export class OwnUpdates implements KeyUpdates {
     }
   }
 
+  /** @param mayStrand whether the call gives up on a replaced leader; it is repeated if it has `retry` */
   async #ask(
     asked: AskedUpdate,
     options: RequestOptions & { timeoutMs: number },
+    mayStrand = false,
   ): Promise<unknown> {
     const { rings, requests } = this.#node;
     const endsAt = later(rings.clock.now(), options.timeoutMs);
@@ -171,10 +176,16 @@ export class OwnUpdates implements KeyUpdates {
         return replicas.ownerOf(options.timeoutMs);
       };
       const key = cutText(` ${asked.key}`, MAX_UNITS);
+      const attempt = limits;
+      const send = (route: () => string): Promise<unknown> =>
+        requests.requestVia(route, UPDATE_REQUESTS, key, { ...asked, rule }, attempt);
       try {
-        return await requests.requestVia(ownerOf, UPDATE_REQUESTS, key, { ...asked, rule }, limits);
+        return await (mayStrand && rule !== "all"
+          ? this.#stranded.watch(ownerOf, send)
+          : send(ownerOf));
       } catch (error) {
-        if (error !== OTHER_POLICY) throw error;
+        const isRepeated = error instanceof StrandedError && options.retry === true;
+        if (error !== OTHER_POLICY && !isRepeated) throw error;
         limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
       }
     }
