@@ -14,7 +14,7 @@ import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
-import type { Follower, CoordinatorState, RingStep, RingView } from "./ring-state.ts";
+import type { Follower, CoordinatorState, RingStep, RingFacts } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./tally.ts";
 import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
@@ -81,7 +81,7 @@ export function confirmRound(step: RingStep, lead: CoordinatorState, round: numb
 
 /** Whether the followers that pass a test are a quorum of each view that may be in force. */
 export function hasQuorum(
-  { ring: { ledger, rule }, cluster, now, timing }: RingView,
+  { ring: { ledger, rule }, cluster, now, timing }: RingFacts,
   lead: CoordinatorState,
   passes: (follower: Follower) => boolean,
   views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),

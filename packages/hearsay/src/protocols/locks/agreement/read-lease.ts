@@ -14,7 +14,7 @@ import { hasQuorum } from "./leases.ts";
 import { MAP_RING_PREFIX, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { persist } from "./ring-state.ts";
-import type { Election, RingState, RingStep, RingView } from "./ring-state.ts";
+import type { Election, RingState, RingStep, RingFacts } from "./ring-state.ts";
 import { staggerOf } from "./roles.ts";
 import { sendStatus } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
@@ -23,7 +23,7 @@ import { READ_BEATS } from "./timing.ts";
 import type { LeaseHolder, RingStatus } from "./wire.ts";
 
 /** Whether this node is the leader and has a read lease. The quorum is counted anew, because the view may have changed. */
-export function hasReadLease(view: RingView): boolean {
+export function hasReadLease(view: RingFacts): boolean {
   const { ring, now, timing } = view;
   const { lead } = ring;
   if (lead === undefined || !isLeased(ring.rule) || ring.ledger?.members.length === 0) return false;

@@ -345,7 +345,7 @@ export interface RingStep {
 }
 
 /** What a function needs that only looks at a ring. */
-export type RingView = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
+export type RingFacts = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
 
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 
