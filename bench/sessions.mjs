@@ -13,6 +13,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { makeProject } from "../checks/frameworks/sets.mjs";
 import { startRedis } from "./beside-redis.mjs";
 import { milliseconds, option } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { digits, printMachine, quantile, table } from "./measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 import { exchange } from "./trials/express-session.mjs";
@@ -74,6 +75,13 @@ try {
   copyFileSync(join(import.meta.dirname, "session-floor.mjs"), join(project, "session-floor.mjs"));
   const results = [];
   for (const side of sides) results.push(await measure(project, side));
+  for (const [k, figure] of ["p50", "CPU"].entries()) {
+    const [ours, theirs] = ["hearsay", "Redis"].map(
+      (side) => results[sides.indexOf(side)]?.exchange[k],
+    );
+    if (ours !== undefined)
+      reportGoal(`express-session, ${figure}, ms`, ours, { peer: "Redis", theirs, times: 1 });
+  }
   const rows = Object.keys(WORK).flatMap((name) => {
     return sides.map((side, i) => {
       const ratios = results[0][name].map((own, k) => (own / results[i][name][k]).toFixed(2));
