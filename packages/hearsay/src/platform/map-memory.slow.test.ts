@@ -16,7 +16,9 @@ test.each(KINDS.slice(0, sized(1, 3)))(
     const big = createNode({ name: "big", bind: "127.0.0.1:0" });
     onTestFinished(() => big.stop());
     await big.start();
-    for (let i = 0; i < 20_000; i++) {
+    // More than the limit of the small process. Packed rows weigh less.
+    const keys = kind === "last-writer-wins" ? 70_000 : 20_000;
+    for (let i = 0; i < keys; i++) {
       const key = `big:${i}`;
       await (kind === "set"
         ? big.set("m").add(key)
