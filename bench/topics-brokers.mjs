@@ -17,10 +17,12 @@ import { fileURLToPath } from "node:url";
 import { startRedis } from "./beside-redis.mjs";
 import { startBroker } from "./broker.mjs";
 import { askAll, Child, isChild, option, serve } from "./children.mjs";
+import { reportGoal } from "./goals.mjs";
 import { median, printMachine, spread, table } from "./measure.mjs";
 import { gather, Heard, publishAll } from "./publishing.mjs";
 
 const SUBSCRIBERS = 3;
+const GOALS = Object.entries({ p50: "p50, ms", p99: "p99, ms", cpu: "CPU, µs" });
 const TOPIC = "bench";
 const TAKEN = Promise.resolve();
 /** Both engines compile what runs often in the first seconds. */
@@ -45,6 +47,10 @@ async function lead(args) {
     }
     if (!runs.has("hearsay")) continue;
     const middle = (system, column) => median(runs.get(system).map((run) => run[column])).median;
+    for (const [column, what] of runs.has("nats") ? GOALS : []) {
+      const goal = { peer: "NATS", theirs: middle("nats", column), times: 1 };
+      reportGoal(`topic at ${rate}/s: ${what}`, middle("hearsay", column), goal);
+    }
     for (const peer of ["nats", "sockets"].filter((system) => runs.has(system))) {
       const ratios = columns.slice(1).map((one) => middle("hearsay", one) / middle(peer, one));
       rows.push([String(rate), `hearsay / ${peer}`, "", ...ratios.map((one) => one.toFixed(2))]);

@@ -766,10 +766,15 @@ export class Claims implements SuspicionEffects {
   introduce(name: string, peer: PeerId): void {
     const member = this.#table.get(name);
     // The peer verifies a move itself, at the same time as this node.
-    const move = member === this.#local.member ? undefined : this.takeovers.claimOf(name);
-    const claim = move ?? (member?.state === "alive" ? member.aliveClaim : undefined);
-    if (claim === undefined) return;
+    const isSelf = member === this.#local.member;
+    const move = isSelf ? undefined : this.takeovers.claimOf(name);
     const { now, effects } = this.#call;
+    // Gossip has already spread an older join.
+    const isNew =
+      member?.state === "alive" &&
+      (isSelf || now - member.stateChangedAt < this.#config.probeIntervalMs);
+    const claim = move ?? (isNew ? member.aliveClaim : undefined);
+    if (claim === undefined) return;
     const key = `${peer} ${claim.incarnation} ${name}`;
     if (this.introductions.passes(key, now)) effects.send(peer, claim);
   }
