@@ -107,6 +107,8 @@ export class Claims implements SuspicionEffects {
   /** Whether the current input has sent a claim about this node directly to every member. */
   hasSentOwnClaim = false;
   private readonly notices: Throttle;
+  /** When this node last joined another. */
+  private joinedAt = -Infinity;
   private readonly introductions: Throttle;
   private readonly reportedConflicts: Throttle;
   readonly #config: MembershipConfig;
@@ -753,6 +755,7 @@ export class Claims implements SuspicionEffects {
    * `other` could use up the announcement, and a crash of `other` would isolate this node.
    */
   announceToSome(other: Address): void {
+    this.joinedAt = this.#call.now;
     if (!this.#config.piggyback || this.#local.member.state !== "alive") return;
     const { now, rng, effects } = this.#call;
     const targets = this.#table.gossipTargets(this.#config.gossipNodes + 1, now, rng);
@@ -770,9 +773,8 @@ export class Claims implements SuspicionEffects {
     const move = isSelf ? undefined : this.takeovers.claimOf(name);
     const { now, effects } = this.#call;
     // Gossip has already spread an older join.
-    const isNew =
-      member?.state === "alive" &&
-      (isSelf || now - member.stateChangedAt < this.#config.probeIntervalMs);
+    const since = Math.max(member?.stateChangedAt ?? -Infinity, isSelf ? this.joinedAt : -Infinity);
+    const isNew = member?.state === "alive" && now - since < this.#config.probeIntervalMs;
     const claim = move ?? (isNew ? member.aliveClaim : undefined);
     if (claim === undefined) return;
     const key = `${peer} ${claim.incarnation} ${name}`;
