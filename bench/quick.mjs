@@ -1,16 +1,44 @@
 /**
- * The quick benches one after another, few rounds each: some three minutes on a quiet machine.
+ * Runs benchmarks one after another, with few rounds each.
  *
- *     npm run bench [-- name…]        names: core codec broadcast seal formation sim rumor transport
+ *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about ten minutes
+ *     npm run bench -- name…            some of them, or: core codec broadcast seal formation sim rumor transport
  *
- * To look whether a change has cost something. Figures to quote want more rounds and a machine without other
- * work: docs/results/performance.md says how those were made. Clusters on sockets take minutes: `bench/cluster.mjs`.
+ * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `cluster.mjs` describes.
+ * @see docs/results/performance.md
  * @module
  */
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { GOALS_FILE, printGoals } from "./goals.mjs";
+
+const asked = process.argv.slice(2);
+const go = asked.includes("--go") ? asked.splice(asked.indexOf("--go"), 2) : [];
+
+const COMPARISONS = {
+  sessions: ["sessions.mjs"],
+  keyv: ["adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
+  locks: ["locks.mjs", "rates", "3", "--ms", "1000"],
+  topics: [
+    "topics-brokers.mjs",
+    "10000",
+    "2",
+    "--rounds",
+    "3",
+    "--systems",
+    "hearsay,nats,sockets",
+  ],
+  idle: ["cluster.mjs", "100", "1", "--rest-only", "--memory", "--together", ...go],
+  "large-maps": ["large-maps.mjs"],
+  snapshots: ["snapshots.mjs"],
+  cli: ["cli.mjs", "15", "members", "kv get"],
+};
 
 const BENCHES = {
+  ...COMPARISONS,
   core: ["core.mjs", "1"],
   codec: ["codec.mjs", "1"],
   broadcast: ["broadcast.mjs", "1"],
@@ -21,7 +49,6 @@ const BENCHES = {
   transport: ["transport.mjs", "1"],
 };
 
-const asked = process.argv.slice(2);
 const unknown = asked.filter((name) => !Object.hasOwn(BENCHES, name));
 if (unknown.length > 0) {
   console.error(
@@ -29,10 +56,14 @@ if (unknown.length > 0) {
   );
   process.exit(2);
 }
-for (const [name, [file, ...options]] of Object.entries(BENCHES)) {
-  if (asked.length > 0 && !asked.includes(name)) continue;
+const folder = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
+const env = { ...process.env, [GOALS_FILE]: join(folder, "goals.ndjson") };
+for (const name of asked.length > 0 ? asked : Object.keys(COMPARISONS)) {
   console.log(`\n# ${name}\n`);
+  const [file, ...options] = BENCHES[name];
   const path = fileURLToPath(new URL(file, import.meta.url));
-  const { status } = spawnSync(process.execPath, [path, ...options], { stdio: "inherit" });
+  const { status } = spawnSync(process.execPath, [path, ...options], { env, stdio: "inherit" });
   if (status !== 0) process.exitCode = 1;
 }
+printGoals(env[GOALS_FILE]);
+rmSync(folder, { recursive: true });
