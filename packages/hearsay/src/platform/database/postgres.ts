@@ -10,6 +10,7 @@ import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
 import { quotedName } from "../services/postgres-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
+import { lacksRows } from "./postgres-functions.ts";
 import { POSTGRES_OPTIONS } from "./postgres-options.ts";
 import type { PostgresOptions } from "./postgres-options.ts";
 import { recordsIn } from "./postgres-records.ts";
@@ -37,7 +38,10 @@ export function postgres(
   const database = new PostgresDatabase(pool, {
     name: `the schema ${schema}`,
     create: migrationStatement(schema, false),
-    repair: migrationStatement(schema, true),
+    repair: {
+      exists: `SELECT 1 AS found WHERE NOT ${lacksRows(schema)}`,
+      statement: migrationStatement(schema, true),
+    },
     grant,
     setUp: grant,
   });

@@ -39,6 +39,9 @@ const MAX_STATEMENT_ATTEMPTS = 20;
 /** Connections of a pool that hearsay examines to find the one that is connected to a standby. */
 const MAX_EXAMINED_CONNECTIONS = 32;
 
+/** Successful statements between two looks for objects that were not there yet. */
+const LOOK_EVERY = 32;
+
 /** True on a standby, and on a primary that was demoted with `default_transaction_read_only`. */
 export const IS_READ_ONLY = "current_setting('transaction_read_only') = 'on'";
 
@@ -63,7 +66,8 @@ export class PostgresDatabase {
   readonly #isPool: boolean;
   /** A query function cannot cancel. Without a limit, a frozen server would fill the queue of the program's pool. */
   readonly #abandoned = new Set<Promise<unknown>>();
-  #hasSucceeded = false;
+  #hasExisted = false;
+  #successes = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
@@ -105,7 +109,7 @@ export class PostgresDatabase {
     }
     const rows = rowsOf(result);
     if (rows[0]?.["standby"] === "true") throw await this.#leaveStandby();
-    this.#hasSucceeded = true;
+    if (!this.#hasExisted && this.#successes++ % LOOK_EVERY === 0) await this.#look();
     return rows;
   }
 
@@ -134,12 +138,24 @@ export class PostgresDatabase {
 
   /** `IF NOT EXISTS` fails in several ways when another process wins the race. So an error counts only if the table is still missing. */
   async #create(): Promise<{ readonly error?: unknown }> {
-    const { create, repair = create } = this.#objects;
+    const { create, repair } = this.#objects;
     try {
-      await this.#query(this.#hasSucceeded ? repair : create, []);
+      await this.#query(repair && this.#hasExisted ? repair.statement : create, []);
+      this.#hasExisted = true;
       return {};
     } catch (error) {
       return { error };
+    }
+  }
+
+  /** A success alone proves nothing: the statement may have used only the tables of 0.3. */
+  async #look(): Promise<void> {
+    const exists = this.#objects.repair?.exists;
+    try {
+      if (exists !== undefined)
+        this.#hasExisted ||= rowsOf(await this.#query(exists, [])).length > 0;
+    } catch {
+      // The caller's statement has succeeded, and a later one looks again.
     }
   }
 

@@ -26,8 +26,8 @@ export interface PostgresObjects {
   readonly name: string;
   /** The statement that creates the objects. */
   readonly create: string;
-  /** Replaces `create` once a statement has succeeded, which proves that the objects existed. */
-  readonly repair?: string;
+  /** `statement` replaces `create` once the query `exists` has returned a row. */
+  readonly repair?: { readonly exists: string; readonly statement: string };
   /** What an administrator runs if privileges are missing. */
   readonly grant: string;
   /** What an administrator runs if the objects are missing. */
