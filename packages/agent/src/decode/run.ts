@@ -4,10 +4,9 @@
  */
 import { createReadStream } from "node:fs";
 import { DecodeError } from "hearsay/kernel";
-import { describePacket, describeStream, parseKey } from "hearsay/codec";
+import { describePacket, describeStream } from "hearsay/codec";
 import type { Description, DescribeOptions } from "hearsay/codec";
 import { decodeTags } from "hearsay/membership";
-import { nodeAead } from "hearsay/node";
 import type { DecodeSettings } from "../configuration/settings.ts";
 import { readLines } from "@hearsay/terminal/lines";
 import { CommandError, EXIT, written } from "@hearsay/terminal";
@@ -32,7 +31,7 @@ export async function runDecode(
   terminal: Terminal,
 ): Promise<number> {
   const maxBytes = settings.stream ? MAX_STREAM_BYTES : MAX_PACKET_BYTES;
-  const describe = describer(settings);
+  const describe = await describer(settings);
   let status: number = EXIT.ok;
   for await (const line of inputLines(packets, settings.file, terminal, maxLineChars(maxBytes))) {
     const answer = decodeLine(line, maxBytes, describe);
@@ -45,9 +44,10 @@ export async function runDecode(
 
 type Describe = (bytes: Uint8Array) => Description;
 
-function describer({ key, label, stream }: DecodeSettings): Describe {
+async function describer({ key, label, stream }: DecodeSettings): Promise<Describe> {
   const options: DescribeOptions = {
-    keys: key.map((base64) => ({ base64, key: nodeAead.importKey(parseKey(base64)) })),
+    // The cipher shares a file with the sockets, which a packet without a key need not load.
+    keys: key.length === 0 ? [] : (await import("./keys.ts")).importKeys(key),
     tagsOf: decodeTags,
     ...(label !== undefined && { label }),
   };
