@@ -5,12 +5,13 @@ import { nodePorts } from "hearsay/node";
 import { VirtualCluster } from "hearsay/sim";
 import type { Program } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { hasHandshake, Wiretap } from "../../packages/simulator/src/test/wiretap.ts";
+import { bytesOf, hasHandshake, Wiretap } from "../../packages/simulator/src/test/wiretap.ts";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf("0.3");
 
 const NAMES = ["a", "b", "c"];
+const OFFER_BYTES = 104;
 const MARK = "MARKED-PLAINTEXT";
 const SECRET = "c2VjcmV0LW9mLXRoZS11cGdyYWRlLTAxMjM0NTY3ODk";
 
@@ -77,7 +78,9 @@ async function upgrade(secret: string | false) {
       const addresses = new Set([...upgraded].map((one) => cluster.node(one).address));
       for (const stream of tap.streams.slice(first)) {
         const isNew = stream.isDialed && upgraded.has(stream.node) && addresses.has(stream.other);
-        if (isNew && stream.sent.length > 0) handshakes.push(hasHandshake(stream));
+        // When two dials cross, one is aborted, perhaps before its offer is answered.
+        const isAborted = stream.received.length === 0 && bytesOf(stream.sent) <= OFFER_BYTES;
+        if (isNew && !isAborted) handshakes.push(hasHandshake(stream));
       }
     }
   });

@@ -34,7 +34,7 @@ test.for(seeds(2, 20))("no write is lost, and no number repeats: seed %d", async
     await serve();
     for (const old of OLD) {
       const node = await cluster.launch({ name: `after-${old}`, database, seeds: [old] });
-      const map = node.map<number>("m", { durable: true, policy });
+      const map = node.map<number>("m", { durable: true, forwardUpdates: true, policy });
       await map.ready();
       serving.set(node.name, map);
       await serve();

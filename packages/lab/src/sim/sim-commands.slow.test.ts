@@ -106,9 +106,14 @@ describe("hearsay sim run", () => {
   test("tells the same in every wire mode", async () => {
     const bytes = await hearsay("sim", "run", file(story), "--wire", "bytes");
     expect(bytes.out).toContain("declares b dead");
-    for (const wire of ["objects", "sealed"]) {
-      expect(await hearsay("sim", "run", file(story), "--wire", wire), wire).toEqual(bytes);
-    }
+    expect(await hearsay("sim", "run", file(story), "--wire", "objects")).toEqual(bytes);
+    // The round trip of the handshake shifts the times.
+    const untimed = ({ out, ...rest }: typeof bytes) => ({
+      ...rest,
+      out: out.replaceAll(/^ +\d+ms/gmu, ""),
+    });
+    const sealed = await hearsay("sim", "run", file(story), "--wire", "sealed");
+    expect(untimed(sealed)).toEqual(untimed(bytes));
     const wrong = await hearsay("sim", "run", file(story), "--wire", "paper");
     expect(wrong.status).toBe(2);
     expect(wrong.err).toContain("--wire: expected objects, bytes or sealed");
