@@ -6,7 +6,7 @@ import { firstIllegalCall } from "../test/agreement/linearizability.ts";
 import type { Call } from "../test/agreement/linearizability.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
-const mapOf = (node: HearsayNode) => node.map<number>("numbers", { policy: "majority" });
+const mapOf = (node: HearsayNode) => node.map<number>("leased numbers", { policy: "majority" });
 
 function leaderAt(node: HearsayNode): string | undefined {
   return node.rings().find(({ name }) => name.endsWith("numbers"))?.coordinator ?? undefined;
@@ -29,14 +29,19 @@ async function withLease(size: number) {
 test.each([3, 20])("a read among %i instances is one request and its answer", async (size) => {
   const { cluster, leader, others } = await withLease(size);
   const handle = vi.spyOn(AgreementProtocol.prototype, "handle");
+  // A cluster of an earlier test file may still run in this worker.
+  const ring = leader.rings().find(({ name }) => name.endsWith("numbers"))!.name;
+  const isOurs = (i: number) =>
+    (handle.mock.contexts[i] as AgreementProtocol).ring(ring) !== undefined;
   const messages = (): number =>
-    handle.mock.calls.filter(([{ type }]) => type === "message").length;
+    handle.mock.calls.filter(([{ type }], i) => type === "message" && isOurs(i)).length;
   const [startedMs, { received }] = [cluster.now(), leader.stats().requests];
   await cluster.run(async () => {
     for (let i = 0; i < 200; i++) expect(await mapOf(others[0]!).latest("n")).toBe(1);
   });
   expect(leader.stats().requests.received - received).toBe(200);
   // Beats and their answers go on as at rest.
+  expect(handle.mock.calls.some((_, i) => isOurs(i))).toBe(true);
   const beats = Math.ceil((cluster.now() - startedMs) / 500) + 1;
   expect(messages()).toBeLessThanOrEqual(2 * others.length * beats);
 });
