@@ -8,7 +8,6 @@
  * callbacks of a 1 ms timer: as elapsed time, and as the CPU time of the main thread, which other processes cannot inflate (Linux only).
  * @module
  */
-import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
 import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/promises";
@@ -18,6 +17,7 @@ import { runInNewContext } from "node:vm";
 import { createNode, textEncoding } from "hearsay";
 import { startRedis } from "./beside-redis.mjs";
 import { Child, isChild, option, serve } from "./children.mjs";
+import { watchLoop } from "./event-loop.mjs";
 import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
@@ -112,31 +112,6 @@ async function usedMemory() {
   }
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
-}
-
-function threadCpuMs() {
-  if (process.platform !== "linux") return Number.NaN;
-  return Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10) / 1e6;
-}
-
-/** Returns a function that ends the measurement. */
-function watchLoop() {
-  const started = process.cpuUsage();
-  const figures = { longestMs: 0, longestCpuMs: 0 };
-  let [lastMs, lastCpuMs] = [performance.now(), threadCpuMs()];
-  const look = () => {
-    const [ms, cpuMs] = [performance.now(), threadCpuMs()];
-    figures.longestMs = Math.max(figures.longestMs, ms - lastMs);
-    figures.longestCpuMs = Math.max(figures.longestCpuMs, cpuMs - lastCpuMs);
-    [lastMs, lastCpuMs] = [ms, cpuMs];
-  };
-  const timer = setInterval(look, 1);
-  return () => {
-    look();
-    clearInterval(timer);
-    const { user, system } = process.cpuUsage(started);
-    return { ...figures, cpuMs: (user + system) / 1000 };
-  };
 }
 
 function microsPer(count, run) {

@@ -7,13 +7,14 @@
  * thread, which other processes cannot inflate (Linux only). A second member, which does not open the map, watches the first load.
  * @module
  */
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { createNode, textEncoding } from "hearsay";
 import { Child, isChild, option, serve } from "./children.mjs";
+import { watchLoop } from "./event-loop.mjs";
 import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
@@ -79,11 +80,6 @@ async function lead(args) {
   }
 }
 
-function threadCpuMs() {
-  if (process.platform !== "linux") return Number.NaN;
-  return Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10) / 1e6;
-}
-
 async function measure(work) {
   const [started, startedMs] = [process.cpuUsage(), performance.now()];
   await work();
@@ -92,19 +88,9 @@ async function measure(work) {
 }
 
 async function measureBlocks(work) {
-  const blocks = { longestMs: 0, longestCpuMs: 0 };
-  let [lastMs, lastCpuMs] = [performance.now(), threadCpuMs()];
-  const look = () => {
-    const [ms, cpuMs] = [performance.now(), threadCpuMs()];
-    blocks.longestMs = Math.max(blocks.longestMs, ms - lastMs);
-    blocks.longestCpuMs = Math.max(blocks.longestCpuMs, cpuMs - lastCpuMs);
-    [lastMs, lastCpuMs] = [ms, cpuMs];
-  };
-  const timer = setInterval(look, 1);
+  const end = watchLoop();
   const figures = await measure(work);
-  look();
-  clearInterval(timer);
-  return { ...figures, ...blocks };
+  return { ...end(), ...figures };
 }
 
 function answersOfChild() {

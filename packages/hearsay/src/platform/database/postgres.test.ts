@@ -44,6 +44,6 @@ test("each call is one statement, which has its strings only as parameters", asy
   await rows.changes("secret", 1);
   await rows.cleanUp(1);
   await claimTick({ ring: "secret", key: "secret", claimant: "secret", keepMs: 1 });
-  // One more statement has looked whether the tables exist.
-  expect(texts).toEqual(Array.from({ length: 6 + 1 }, () => expect.not.stringContaining("secret")));
+  // Six calls, and one check that the tables exist.
+  expect(texts).toEqual(Array.from({ length: 7 }, () => expect.not.stringContaining("secret")));
 });

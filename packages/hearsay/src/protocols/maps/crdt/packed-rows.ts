@@ -1,5 +1,5 @@
 /**
- * The rows of a last-writer-wins map of bytes, in a `KeyTable`. A `Row` object exists only while somebody looks at it.
+ * The rows of a last-writer-wins map of bytes, in a `KeyTable`. `Row` objects are created for each read, and not retained.
  * @module
  */
 import type { Row } from "./delta-crdt.ts";

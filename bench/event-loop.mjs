@@ -1,0 +1,30 @@
+/**
+ * Measures how long the event loop is blocked: the longest interval between two callbacks of a 1 ms timer.
+ * @module
+ */
+import { readFileSync } from "node:fs";
+
+/** Returns a function that ends the measurement. */
+export function watchLoop() {
+  const started = process.cpuUsage();
+  const figures = { longestMs: 0, longestCpuMs: 0 };
+  let [lastMs, lastCpuMs] = [performance.now(), threadCpuMs()];
+  const look = () => {
+    const [ms, cpuMs] = [performance.now(), threadCpuMs()];
+    figures.longestMs = Math.max(figures.longestMs, ms - lastMs);
+    figures.longestCpuMs = Math.max(figures.longestCpuMs, cpuMs - lastCpuMs);
+    [lastMs, lastCpuMs] = [ms, cpuMs];
+  };
+  const timer = setInterval(look, 1);
+  return () => {
+    look();
+    clearInterval(timer);
+    const { user, system } = process.cpuUsage(started);
+    return { ...figures, cpuMs: (user + system) / 1000 };
+  };
+}
+
+function threadCpuMs() {
+  if (process.platform !== "linux") return Number.NaN;
+  return Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10) / 1e6;
+}
