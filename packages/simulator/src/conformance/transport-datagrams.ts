@@ -174,9 +174,10 @@ async function nothingInsideSend(fixture: DatagramFixture): Promise<void> {
 }
 
 async function toNobody(fixture: DatagramFixture): Promise<void> {
-  const nobody = await fixture.closedPort();
   const a = await fixture.endpoint();
   const b = await fixture.endpoint();
+  // Chosen last, because the system could give a closed port to one of the endpoints.
+  const nobody = await fixture.closedPort();
   for (let i = 0; i < 5; i++) a.transport.send(nobody, pattern(40));
   await fixture.watch();
   expectThat(
