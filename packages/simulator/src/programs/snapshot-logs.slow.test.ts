@@ -211,6 +211,26 @@ describe("a snapshot that takes several steps to load", () => {
     }, seed),
   );
 
+  test.for(seeds(8, 30))(
+    "is no source for an outdated replica until its last step: seed %d",
+    (seed) =>
+      tell(async ({ cluster, start }) => {
+        const [a] = [await open(await start("a")), await open(await start("b"))];
+        await fill(a, 2 * MANY, 1);
+        await cluster.sleep("5s");
+        await cluster.kill("b");
+        await Promise.all(Array.from({ length: MANY }, (_, i) => a.delete(`key ${2 * i}`)));
+        await cluster.sleep("2s");
+        await cluster.kill("a");
+        const nodes = [await start("a"), await start("b")];
+        await cluster.sleep("1s");
+        // Steps take time, so that a comparison can begin between two of them.
+        cluster.slow("a", 1 + (seed % 4));
+        const sizes = await Promise.all(nodes.map(async (node) => (await open(node)).size));
+        expect(sizes).toEqual([MANY, MANY]);
+      }, seed),
+  );
+
   test("deletes the keys again that an older snapshot has brought back", () =>
     tell(async ({ cluster, start }) => {
       const maps = { forgetAfterMs: 20_000 };

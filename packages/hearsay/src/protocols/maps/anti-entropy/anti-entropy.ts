@@ -434,6 +434,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const hops = this.#config.newsHops;
     const told =
       delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
+    this.searches.loaded(name, context);
     if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
     if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
     notifyApplication(context, { type: "mutated", id, store: name, told });

@@ -33,7 +33,8 @@ interface Answer {
 
 /** What a node knows in its search for the contents of one store. */
 interface SearchState {
-  phase: "opening" | "searching";
+  /** `loading`: the search has ended without a source, and the store merges its own snapshot in steps. */
+  phase: "opening" | "searching" | "loading";
   /** When the next try is due; `NEVER` until the replicas are known. */
   dueAt: Instant;
   /** Tries since the search began, or since contents last arrived. */
@@ -119,9 +120,14 @@ export class Searches {
     return this.states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);
   }
 
-  /** Whether a comparison could end a search before all writers send their changes here. */
+  /**
+   * Whether a comparison could end a search wrongly: here, before all writers send their changes to this node; or at a peer, because the
+   * comparison begins with a part of this node's snapshot and ends after the rest has loaded.
+   */
   isTooEarly(store: string): boolean {
-    return this.#parts.replicas.hasDirectory && this.states.get(store)?.dueAt === NEVER;
+    const state = this.states.get(store);
+    if (state?.phase === "loading") return true;
+    return this.#parts.replicas.hasDirectory && state?.dueAt === NEVER;
   }
 
   setSaved(stores: readonly string[] | undefined): void {
@@ -173,6 +179,11 @@ export class Searches {
     this.#end(store, state, state.sourceGap, context);
   }
 
+  /** The store may have merged the last part of its snapshot. */
+  loaded(store: string, context: InputContext): void {
+    if (this.states.get(store)?.phase === "loading") this.review(store, context);
+  }
+
   onSeek(seek: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
     const { store, isChosen, gap } = seek;
     const state = this.states.get(store);
@@ -200,7 +211,8 @@ export class Searches {
     if (isFull || (said !== "complete" && gap === "lost")) state.doubt = "lost";
     if (said === "searching" && gap === "unread") state.doubt ??= gap;
     // For a node that comes later, the replica's copy is all that the cluster has.
-    const sharesGap = state.doubt !== undefined || state.answers.get(peer)?.state === "searching";
+    const before = state.answers.get(peer)?.state;
+    const sharesGap = state.doubt !== undefined || before === "searching" || before === "opening";
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
     if (answer.state === "complete") {
@@ -394,6 +406,9 @@ export class Searches {
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
     if (search.isOn() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
+    if (search.isOn()) {
+      this.states.set(store, { ...newSearchState(), phase: "loading", askers: state.askers });
+    }
     this.#answerAskers(store, state, context);
   }
 
@@ -433,7 +448,8 @@ export class Searches {
       return { ...CLOSED, store, state: this.saved?.has(store) === false ? "closed" : "opening" };
     }
     const search = this.#searchOf(store);
-    const state = this.states.get(store)?.phase ?? "complete";
+    const phase = this.states.get(store)?.phase ?? "complete";
+    const state = phase === "loading" ? "opening" : phase;
     const ended = this.states.get(store)?.doubt === "unread" ? "unread" : (search?.gap?.() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     return { type: "sought", store, state, rows: writesOf(search), gap };
