@@ -192,7 +192,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   try {
     const ofFile = [...(file?.warnings ?? []), ...(file?.notices ?? [])];
     for (const warning of [...warnings, ...ofFile]) logger.warn(warning);
-    await start(node);
+    if (!(await start(node, signals))) return EXIT.ok;
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();
     await takeover.joinOthers(node);
@@ -316,9 +316,10 @@ function recordingOptions(
   return { sink, payloads: recordPayloads, about, ...bound };
 }
 
-async function start(node: HearsayNode): Promise<void> {
+/** False if the agent must exit first: on a host with several networks, the start can wait for discovery. */
+async function start(node: HearsayNode, signals: Signals): Promise<boolean> {
   try {
-    await node.start();
+    return await Promise.race([node.start().then(() => true), signals.ended.then(() => false)]);
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     throw new CommandError(error.message, { cause: error });

@@ -7,6 +7,7 @@ import type { Address } from "../core/kernel/index.ts";
 import { os } from "./builtins.ts";
 import { defaultInterface } from "./default-route.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
+import type { Family } from "./socket-address.ts";
 
 /**
  * The used fields of `os.networkInterfaces()`. Programs without `@types/node` lack Node's own type.
@@ -26,9 +27,13 @@ export interface AdvertisedAddress {
 const VIRTUAL_INTERFACES =
   /^(?:docker|br-|virbr|veth|lxc|lxd|podman|cni|flannel|cali|cilium|weave|kube|nodelocaldns|vmnet|vboxnet|vEthernet \((?:WSL|Default Switch|nat))/u;
 
-interface Candidate {
+/** An address of this machine that others may reach. */
+export interface RankedAddress {
   readonly address: Address;
-  readonly rank: number;
+  readonly interfaceName: string;
+  readonly isPrivate: boolean;
+  /** Whether the interface is a bridge for this machine's containers or virtual machines. */
+  readonly isVirtual: boolean;
 }
 
 /**
@@ -51,21 +56,7 @@ export function chooseAddress(
   if (addressBytes(bound).some((byte) => byte !== 0)) return { address: bound, others: [] };
   const family = familyOf(bound);
   const port = addressPort(bound);
-  const candidates = Object.entries(interfaces)
-    .flatMap(([name, infos = []]) => {
-      return infos.map(({ address, internal }): Candidate | undefined => {
-        const candidate = internal ? undefined : toAddress(address, port);
-        if (candidate === undefined || familyOf(candidate) !== family) return undefined;
-        const scope = scopeOf(addressBytes(candidate));
-        if (scope === "link") return undefined;
-        const isRouted = name === routed;
-        if (!isRouted && VIRTUAL_INTERFACES.test(name)) return { address: candidate, rank: 5 };
-        return { address: candidate, rank: (scope === "private" ? 1 : 3) + (isRouted ? 0 : 1) };
-      });
-    })
-    .filter((candidate) => candidate !== undefined)
-    .toSorted((a, b) => a.rank - b.rank);
-  const [first, ...others] = candidates;
+  const [first, ...others] = rankedAddresses(family, port, interfaces, routed);
   if (first === undefined && family === 6) {
     // `[::]` serves IPv4 too.
     const other = chooseAddress(`0.0.0.0:${port}` as Address, interfaces);
@@ -73,6 +64,29 @@ export function chooseAddress(
   }
   const loopback = toAddress(family === 4 ? "127.0.0.1" : "::1", port) as Address;
   return { address: first?.address ?? loopback, others: others.map(({ address }) => address) };
+}
+
+/** The machine's addresses of one family, in the order of `chooseAddress`. */
+export function rankedAddresses(
+  family: Family,
+  port: number,
+  interfaces: Interfaces = os().networkInterfaces(),
+  routed: string | undefined = defaultInterface(family),
+): RankedAddress[] {
+  const rankOf = ({ interfaceName, isPrivate, isVirtual }: RankedAddress): number =>
+    isVirtual ? 5 : (isPrivate ? 1 : 3) + (interfaceName === routed ? 0 : 1);
+  return Object.entries(interfaces)
+    .flatMap(([interfaceName, infos = []]) => {
+      const isVirtual = interfaceName !== routed && VIRTUAL_INTERFACES.test(interfaceName);
+      return infos.flatMap(({ address: ip, internal }): RankedAddress[] => {
+        const address = internal ? undefined : toAddress(ip, port);
+        if (address === undefined || familyOf(address) !== family) return [];
+        const scope = scopeOf(addressBytes(address));
+        if (scope === "link") return [];
+        return [{ address, interfaceName, isPrivate: scope === "private", isVirtual }];
+      });
+    })
+    .toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** The address alone: see `chooseAddress`. */

@@ -11,6 +11,7 @@ import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
 import { hostProcess } from "./host-process.ts";
+import { hostNetworks } from "./networks.ts";
 import { nodeNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
@@ -34,6 +35,7 @@ export function nodePorts(): Ports {
     keyOfSecret,
     advertisable: (bound) => chooseAddress(bound).address,
     otherAddresses: (bound) => chooseAddress(bound).others,
+    networks: hostNetworks,
     transport: (host, port, tcpOnly) => {
       const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       return tcpOnly ? tcpAlone({ bind }) : udpTcp({ bind });

@@ -37,6 +37,8 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   ask(addresses: readonly Address[]): void;
   /** For a provider that lists every instance: first `undefined`, and then each of its lists. */
   listed(listing: InstanceListing | undefined): void;
+  /** Gets the addresses of each list, from any provider. */
+  readonly checkList?: ((listed: readonly Address[]) => void) | undefined;
   tried(): void;
   contacted(): void;
   ready(by: ReadyBy, hasUnreached: boolean): void;
@@ -180,6 +182,7 @@ export class BootstrapRunner implements SeedSource {
   #onListing({ addresses, overdue, malformed, unresolved }: Listing): void {
     const { members, trouble } = this.#options;
     this.#listed = addresses;
+    this.#options.checkList?.(addresses);
     for (const address of this.#failures.keys()) {
       if (!addresses.includes(address as Address)) this.#failures.delete(address);
     }

@@ -6,6 +6,7 @@ import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec
 import type { Address, HearsayError, Instant, Rng } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
+import type { HostNetworks } from "./networks.ts";
 import type { Transport } from "./transport.ts";
 
 export interface Clock {
@@ -81,6 +82,8 @@ export interface Ports {
   readonly advertisable: (bound: Address) => Address;
   /** Other addresses that it could announce. @default nothing */
   readonly otherAddresses?: (bound: Address) => readonly Address[];
+  /** `undefined` if a node that binds `host` has only one address. `guess` is the address that `choice` has guessed. @internal */
+  readonly networks?: (host: string, guess: Address | undefined) => HostNetworks | undefined;
   /** UDP and TCP, or TCP alone, or whatever the platform has. */
   readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
   /** Snapshots of maps in a directory. Without it, none are kept there. */
@@ -115,5 +118,10 @@ export interface Ports {
   /** Lets the host warn if its environment asks for encryption. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
-  readonly choice?: { readonly reason: string; readonly doubt?: HearsayError | undefined };
+  readonly choice?: {
+    readonly reason: string;
+    readonly doubt?: HearsayError | undefined;
+    /** Whether the host has filled in `advertise` with a guess, which evidence may replace. */
+    readonly isAddressGuessed?: boolean;
+  };
 }

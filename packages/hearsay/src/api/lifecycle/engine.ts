@@ -4,6 +4,7 @@
  * @module
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
+import { chooseOwnAddress } from "../discovery/own-address.ts";
 import { settle } from "../events/outcomes.ts";
 import { Driver } from "../host/driver.ts";
 import type { NodeOptions } from "../options/node-options.ts";
@@ -16,6 +17,7 @@ import { compose } from "./running-node.ts";
 export interface Engine {
   readonly Driver: typeof Driver;
   readonly StreamEnvelope: typeof StreamEnvelope;
+  readonly chooseOwnAddress: typeof chooseOwnAddress;
   readonly compose: typeof compose;
   readonly settle: typeof settle;
   readonly logChosenAddress: typeof logChosenAddress;
@@ -27,6 +29,7 @@ export interface Engine {
 export const ENGINE: Engine = {
   Driver,
   StreamEnvelope,
+  chooseOwnAddress,
   compose,
   settle,
   logChosenAddress,

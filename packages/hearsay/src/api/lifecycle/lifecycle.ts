@@ -46,6 +46,7 @@ export class Lifecycle implements ShutdownNode {
   readonly #ports: Ports;
   readonly #troubles: Troubles;
   readonly #commands = new OpenCommands();
+  readonly #released = new AbortController();
   #state: State = "new";
   #running: RunningNode | undefined;
   #driver: Driver | undefined;
@@ -179,16 +180,30 @@ export class Lifecycle implements ShutdownNode {
       const given = this.#options.engine;
       const engine = typeof given === "function" ? await given() : given;
       if (this.#isStopped()) throw stopped();
+      const search = engine.chooseOwnAddress(
+        this.#options,
+        this.#ports,
+        this.#troubles,
+        this.#released.signal,
+      );
+      const own = search && (await search);
+      if (this.#isStopped()) throw stopped();
       this.#driver = this.#makeDriver(engine);
       const driver = this.#driver;
       if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
       const bound = await driver.bind();
       if (this.#isStopped()) throw stopped();
       const { readiness } = this.subsystems;
-      const host = { readiness, troubles: this.#troubles, exchange: this.#exchange.bind(this) };
-      this.#running = engine.compose(this.#options, this.#ports, this.wire, driver, bound, host);
+      const host = {
+        readiness,
+        troubles: this.#troubles,
+        exchange: this.#exchange.bind(this),
+        checkList: own?.checkList,
+      };
+      const options = { ...this.#options, ...own };
+      this.#running = engine.compose(options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
-      this.#begin(engine, this.#running, bound);
+      this.#begin(engine, this.#running, bound, options);
     } catch (error) {
       const wasStopped = this.#isStopped();
       this.#state = "stopped";
@@ -199,9 +214,9 @@ export class Lifecycle implements ShutdownNode {
     }
   }
 
-  #begin(engine: Engine, running: RunningNode, bound: Address): void {
+  #begin(engine: Engine, running: RunningNode, bound: Address, options: Options): void {
     const { driver, machine, handler, seeds, warnings } = running;
-    const { advertise, discovery, logger, transport, wire } = this.#options;
+    const { advertise, discovery, logger, transport, wire } = options;
     driver.start(machine, handler);
     running.exits.name(true);
     this.#removeExitHandler = this.#ports.onExit?.(() => {
@@ -263,6 +278,7 @@ export class Lifecycle implements ShutdownNode {
   async #release(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
+    this.#released.abort();
     running?.seeds.stop();
     // Before the sockets close: a timer of a subsystem would find no node.
     this.subsystems.close(stopped());

@@ -74,6 +74,8 @@ export interface RunningNode {
 
 /** What a running node needs of its `Lifecycle`. */
 export interface NodeHost {
+  /** Gets each list of the discovery provider. */
+  readonly checkList: ((listed: readonly Address[]) => void) | undefined;
   readonly readiness: Readiness;
   readonly troubles: Troubles;
   /** Exchanges state with these addresses. */
@@ -220,6 +222,7 @@ function seedSourceOf(
         const command: AgreementCommand = { type: "listed", listing };
         driver.command(agreement.name, command);
       },
+      checkList: host.checkList,
       tried: () => readiness.tried(),
       contacted: () => readiness.markContacted(),
       ready: (by, hasUnreached) => {

@@ -56,6 +56,11 @@ export interface Discovery {
    */
   find(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
   /**
+   * For a registry: lists the instances as `find` does, without registering the caller. A node on a
+   * host with several networks calls it before it starts, to choose its address.
+   */
+  peek?(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
+  /**
    * `host[:port]` of instances that the latest `find` omitted because the platform has given them up,
    * although they may still run, such as pods past their deletion deadline. They do not delay
    * `node.ready()`, but a ring with an explicit policy waits for them.

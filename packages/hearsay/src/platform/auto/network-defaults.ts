@@ -10,12 +10,6 @@ import { chooseAddress } from "../advertised-address.ts";
 import { toAddress } from "../socket-address.ts";
 import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
 
-/**
- * Every IPv4 host accepts 576 bytes (RFC 791), of which headers take 28. Below that, packets are
- * fragmented.
- */
-const MIN_PAYLOAD_BYTES = 548;
-
 /** Leaves wrong options as they are, for their own checks. */
 export function withNetworkDefaults<Metadata>(
   options: NodeOptions<Metadata>,
@@ -44,9 +38,7 @@ function fittingPacketBytes(bind: string, advertise: string | undefined): number
     return address && maxDatagramBytes(chooseAddress(address).address);
   });
   const limit = limits.find((one) => one !== undefined) ?? Infinity;
-  return limit < resolveCompositionConfig().packetBytes
-    ? Math.max(limit, MIN_PAYLOAD_BYTES)
-    : undefined;
+  return limit < resolveCompositionConfig().packetBytes ? limit : undefined;
 }
 
 function ipOf(text: unknown): Uint8Array | undefined {

@@ -12,6 +12,12 @@ import type { Family } from "../socket-address.ts";
 /** Bytes of the headers of IP and UDP. */
 const HEADER_BYTES = { 4: 28, 6: 48 } as const;
 
+/**
+ * Every IPv4 host accepts 576 bytes (RFC 791), of which headers take 28. Below that, packets are
+ * fragmented.
+ */
+const MIN_PAYLOAD_BYTES = 548;
+
 /** The address of this family that other machines may reach, with the port 0. */
 export function outerAddress(family: Family): Address | undefined {
   const { address } = chooseAddress((family === 4 ? "0.0.0.0:0" : "[::]:0") as Address);
@@ -36,7 +42,7 @@ export function maxDatagramBytes(address: Address): number | undefined {
   // The first is of this network namespace, also where `/sys` was mounted in another.
   const mtu =
     numberIn(`/proc/sys/net/ipv6/conf/${name}/mtu`) ?? numberIn(`/sys/class/net/${name}/mtu`);
-  return mtu && mtu - HEADER_BYTES[familyOf(address)];
+  return mtu && Math.max(mtu - HEADER_BYTES[familyOf(address)], MIN_PAYLOAD_BYTES);
 }
 
 function numberIn(path: string): number | undefined {

@@ -56,6 +56,7 @@ export function postgres(
         discovery: {
           ...discovery,
           find: (query) => writing(discovery.find({ ...query, cluster })),
+          peek: (query) => reading(discovery.peek({ ...query, cluster })),
           withdraw: (query) => writing(discovery.withdraw({ ...query, cluster })),
         },
         arbiter: {

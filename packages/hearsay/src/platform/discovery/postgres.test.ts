@@ -26,6 +26,15 @@ test("a node registers before it lists its cluster, and texts are escaped both w
   ]);
 });
 
+test("a peek registers nothing, and the first lookup after it still lists expired rows", async () => {
+  const pool = poolWith([{ address: "192.0.2.2:7946" }]);
+  const provider = postgresDiscovery(pool);
+  expect(await provider.peek?.(queryOf())).toEqual(["192.0.2.2:7946"]);
+  expect(pool.statements).toEqual([[expect.stringMatching(/^SELECT .* expires >= now/u), [""]]]);
+  await provider.find(queryOf());
+  expect(pool.statements.at(-1)?.[0]).not.toContain("expires");
+});
+
 test("a node withdraws only its own row: another may have its address by now", async () => {
   const pool = poolWith([]);
   await postgresDiscovery(pool, { schema: "ops", table: "nodes" }).withdraw?.(queryOf());

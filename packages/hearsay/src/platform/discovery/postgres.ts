@@ -32,6 +32,7 @@ export const NODE_COLUMNS =
 
 interface Registry extends Discovery {
   find(query: DiscoveryQuery): Promise<string[]>;
+  peek(query: DiscoveryQuery): Promise<string[]>;
   withdraw(query: DiscoveryQuery): Promise<void>;
 }
 
@@ -60,6 +61,7 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
   const sql = statementsOf(table);
   const keyOf = ({ cluster = "", address, name }: DiscoveryQuery): string[] =>
     [cluster, address, name].map(escapeText);
+  const addressOf = ({ address }: Record<string, unknown>): string => unescapeText(String(address));
   let hasAnswered = false;
   return {
     name: `the table ${table}`,
@@ -75,7 +77,10 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
       await postgres.rows(sql.register, [...key, `${query.ttlMs}`], query);
       const rows = await postgres.rows(list, key.slice(0, 1), query);
       hasAnswered = true;
-      return rows.map(({ address }) => unescapeText(String(address)));
+      return rows.map(addressOf);
+    },
+    async peek(query) {
+      return (await postgres.rows(sql.listLive, keyOf(query).slice(0, 1), query)).map(addressOf);
     },
     withdraw: async (query) => void (await postgres.rows(sql.withdraw, keyOf(query), query)),
   };
@@ -83,18 +88,21 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
 
 function statementsOf(
   table: string,
-): Record<"register" | "list" | "sweepAndList" | "withdraw", string> {
+): Record<"register" | "list" | "listLive" | "sweepAndList" | "withdraw", string> {
+  const list = `SELECT address FROM ${table} WHERE cluster = $1`;
+  const listLive = `${list} AND expires >= now()`;
   return {
     register:
       `INSERT INTO ${table} (cluster, address, name, expires) ` +
       "VALUES ($1, $2, $3, now() + $4::text::int * interval '1 millisecond') " +
       "ON CONFLICT (cluster, address) DO UPDATE SET name = excluded.name, expires = excluded.expires",
-    list: `SELECT address FROM ${table} WHERE cluster = $1`,
+    list,
+    listLive,
     // Nodes that sweep at once skip each other's rows, so they cannot deadlock.
     sweepAndList:
       `WITH swept AS (DELETE FROM ${table} WHERE (cluster, address) IN (SELECT cluster, address ` +
       `FROM ${table} WHERE cluster = $1 AND expires < now() FOR UPDATE SKIP LOCKED)) ` +
-      `SELECT address FROM ${table} WHERE cluster = $1 AND expires >= now()`,
+      listLive,
     withdraw: `DELETE FROM ${table} WHERE cluster = $1 AND address = $2 AND name = $3`,
   };
 }

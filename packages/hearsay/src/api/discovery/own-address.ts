@@ -1,0 +1,205 @@
+/**
+ * Chooses the address that a node advertises on a host with several networks, before the node starts.
+ *
+ *     1  an address of this host that discovery or the seeds list
+ *     2  the source address of the routes to most listed instances
+ *     3  the host's likeliest address
+ *
+ * @see docs/decisions/0079-the-address-is-chosen-before-the-start.md
+ * @module
+ */
+import { ANSWER_MS } from "../../protocols/membership/discovery/index.ts";
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import { addressHost, HearsayError, later, SECOND_MS } from "../../core/kernel/index.ts";
+import { waitFor, within } from "../../core/kernel/index.ts";
+import type { AbortSignalLike, Address, Discovery } from "../../core/kernel/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import type { Ports } from "../host/clock.ts";
+import type { HostNetworks } from "../host/networks.ts";
+import { resolveAll } from "../lifecycle/seeds.ts";
+import { noop } from "../noop.ts";
+import { DEFAULT_PORT } from "../options/node-options.ts";
+import { advertisedAddress } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { askProvider, providerHangs } from "./listing.ts";
+
+type Options = Pick<
+  CheckedNodeOptions,
+  | "name"
+  | "cluster"
+  | "bind"
+  | "advertise"
+  | "transport"
+  | "discovery"
+  | "seeds"
+  | "composition"
+  | "aloneAfterMs"
+  | "logger"
+>;
+
+/** Replaces these options of the node. @internal */
+export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
+  /** If the address is a guess: reports a later list that contradicts it. */
+  readonly checkList?: (listed: readonly Address[]) => void;
+}
+
+/** How long `start()` waits for a provider's first entry on a host with several networks. CoreDNS caches a denial for 30 s. */
+const MAX_ADDRESS_WAIT_MS = 30 * SECOND_MS;
+/** Listed addresses whose routes a starting node looks up. */
+const MAX_ROUTED = 32;
+const RETRY_MS = 500;
+
+/**
+ * `undefined`, without a wait, if the node has no choice or no source of evidence.
+ * @param signal aborts when the node stops
+ * @internal
+ */
+export function chooseOwnAddress(
+  options: Options,
+  ports: Ports,
+  troubles: Pick<Troubles, "reportThrottled">,
+  signal: AbortSignalLike,
+): Promise<OwnAddress> | undefined {
+  const { advertise, bind, discovery, seeds, transport } = options;
+  if (advertise !== undefined && ports.choice?.isAddressGuessed !== true) return undefined;
+  if (transport !== undefined || (discovery === undefined && seeds.length === 0)) return undefined;
+  const networks = ports.networks?.(bind.host, advertise);
+  return networks && new AddressSearch(options, ports, troubles, networks, signal).run();
+}
+
+class AddressSearch {
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #troubles: Pick<Troubles, "reportThrottled">;
+  readonly #networks: HostNetworks;
+  readonly #signal: AbortSignalLike;
+
+  constructor(
+    options: Options,
+    ports: Ports,
+    troubles: Pick<Troubles, "reportThrottled">,
+    networks: HostNetworks,
+    signal: AbortSignalLike,
+  ) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#troubles = troubles;
+    this.#networks = networks;
+    this.#signal = signal;
+  }
+
+  async run(): Promise<OwnAddress> {
+    const { addresses } = this.#networks;
+    const listed = await this.#awaitList();
+    const own = this.#ownAmong(listed);
+    const routed = await this.#mostRouted(own.length > 0 ? own : addresses, listed);
+    const advertise = routed ?? own[0] ?? addresses[0];
+    const evidence = own.length > 0 ? "listed" : routed === undefined ? "none" : "route";
+    const details = { host: addressHost(advertise), evidence, hosts: addresses.map(addressHost) };
+    this.#options.logger.info(details, "chose the address to advertise; `advertise` sets another");
+    const checkList = (fresh: readonly Address[]): void => this.#checkList(advertise, fresh);
+    const composition = this.#fittingComposition(advertise);
+    return { advertise, composition, ...(own.length === 0 && { checkList }) };
+  }
+
+  /** Only a provider that lists every instance without registration is certain to list this node sooner or later. */
+  async #awaitList(): Promise<readonly Address[]> {
+    const { discovery, aloneAfterMs } = this.#options;
+    const { clock } = this.#ports;
+    const { addresses, isAmbiguous } = this.#networks;
+    const mayWait = isAmbiguous && discovery?.listsAll === true && discovery.isRegistry !== true;
+    const waitMs = mayWait ? Math.min(aloneAfterMs, MAX_ADDRESS_WAIT_MS) : 0;
+    const startedAt = clock.now();
+    for (;;) {
+      const listed = await this.#lookUp();
+      const waitedMs = clock.now() - startedAt;
+      if (listed.length > 0 || waitedMs >= waitMs) return listed;
+      if (waitedMs >= ANSWER_MS) {
+        const message = `start() waits up to ${waitMs} ms for discovery by ${discovery?.name} to list an instance, because this host has several addresses (${addresses.map(addressHost).join(", ")}). It then advertises the first. Check that discovery lists instances that are not ready yet, or set \`advertise\` or HEARSAY_ADVERTISE`;
+        this.#report("waits", new HearsayError("ERR_DISCOVERY", message));
+      }
+      const deadline = { clock, at: later(clock.now(), RETRY_MS), onTimeout: noop };
+      await waitFor<void>(noop, { signal: this.#signal, deadline });
+    }
+  }
+
+  /** A lookup that fails lists nothing. */
+  async #lookUp(): Promise<readonly Address[]> {
+    const { discovery, seeds } = this.#options;
+    const { clock, resolver } = this.#ports;
+    const call = new AbortController();
+    const onTimeout = (): Address[] => {
+      if (discovery !== undefined) this.#report("hangs", providerHangs(discovery));
+      return [];
+    };
+    const deadline = { clock, at: later(clock.now(), ANSWER_MS), onTimeout };
+    const lookup =
+      discovery === undefined
+        ? resolveAll(seeds, resolver).then(({ addresses }) => addresses)
+        : this.#askProvider(discovery, call.signal);
+    try {
+      return await within(lookup, { signal: this.#signal, deadline });
+    } finally {
+      call.abort();
+    }
+  }
+
+  async #askProvider(provider: Discovery, signal: AbortSignalLike): Promise<readonly Address[]> {
+    const { name, cluster, bind } = this.#options;
+    const port = bind.port || DEFAULT_PORT;
+    const [guess] = this.#networks.addresses;
+    const address = advertisedAddress(guess, `0.0.0.0:${port}` as Address, () => guess);
+    // A registry's `find` would publish the guess.
+    const find: Discovery["find"] = (query) =>
+      provider.peek?.(query) ?? (provider.isRegistry === true ? [] : provider.find(query));
+    const query = { name, cluster, address, ttlMs: 0, signal };
+    try {
+      const reader = { name: provider.name, find };
+      return (await askProvider(reader, query, this.#ports.resolver, port)).addresses;
+    } catch (error) {
+      if (!signal.aborted) this.#report("fails", error as HearsayError);
+      return [];
+    }
+  }
+
+  #ownAmong(listed: readonly Address[]): Address[] {
+    const hosts = new Set(listed.map(addressHost));
+    return this.#networks.addresses.filter((address) => hosts.has(addressHost(address)));
+  }
+
+  /** The candidate that reaches most listed addresses. An instance with both families is listed twice, so the likelier family wins. */
+  async #mostRouted(
+    candidates: readonly Address[],
+    listed: readonly Address[],
+  ): Promise<Address | undefined> {
+    const peers = listed.slice(0, MAX_ROUTED);
+    const sources = await Promise.all(peers.map((peer) => this.#networks.sourceFor(peer)));
+    const routes = (address: Address): number => sources.filter((one) => one === address).length;
+    const used = candidates.filter((address) => routes(address) > 0);
+    return used
+      .filter((address) => address.startsWith("[") === used[0]?.startsWith("["))
+      .toSorted((a, b) => routes(b) - routes(a))[0];
+  }
+
+  /** The default packet size was fitted to the guessed interface. A size above the default is the program's own decision. */
+  #fittingComposition(address: Address): Options["composition"] {
+    const { composition, advertise } = this.#options;
+    if (address === advertise) return composition;
+    const { packetBytes } = resolveCompositionConfig(composition);
+    const fitting = this.#networks.maxPacketBytes(address) ?? packetBytes;
+    const isKept = fitting >= packetBytes || packetBytes > resolveCompositionConfig().packetBytes;
+    return isKept ? composition : { ...composition, packetBytes: fitting };
+  }
+
+  #checkList(advertised: Address, listed: readonly Address[]): void {
+    const own = this.#ownAmong(listed);
+    if (own[0] === undefined || own.includes(advertised)) return;
+    const [received, expected] = [addressHost(advertised), addressHost(own[0])];
+    const message = `this node advertises ${received}, but discovery by ${this.#options.discovery?.name} now lists this host as ${expected}, so other instances may not reach the node. Restart the node, or set \`advertise\` or HEARSAY_ADVERTISE`;
+    this.#report("address", new HearsayError("ERR_DISCOVERY", message, { expected, received }));
+  }
+
+  #report(key: string, error: HearsayError): void {
+    this.#troubles.reportThrottled(`discovery ${key}`, () => error);
+  }
+}
