@@ -1,17 +1,19 @@
 /**
- * Promise: each adapter works with the oldest and the newest version of its framework that it claims, and with those in wide use.
+ * Promise: each adapter works with the oldest version of its framework that it claims, with those in wide use, and with the latest
+ * release of each major version.
  *
  * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
- * Run it: `node checks/frameworks/check.mjs [SET…] [PROGRAM…]`. Without arguments, only the nightly run has all pairs.
+ * Run it: `node checks/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's pairs.
+ * `--latest` ignores the lock files, and installs the latest releases. The nightly run has all pairs, with and without `--latest`.
  * @module
  */
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isNightly } from "../../scripts/gate.mjs";
 import { describe, each, run } from "../programs.mjs";
-import { Assertions } from "../report.mjs";
+import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
-import { makeProject, nodeFor, SETS } from "./sets.mjs";
+import { installLatest, makeProject, nodeFor, SETS } from "./sets.mjs";
 
 const FOLDER = join(root, "checks/frameworks/programs");
 const PROGRAMS = readdirSync(FOLDER)
@@ -19,9 +21,10 @@ const PROGRAMS = readdirSync(FOLDER)
   .map((file) => basename(file, ".mjs"));
 
 const asked = process.argv.slice(2);
-const unknown = asked.filter((name) => !SETS.includes(name) && !PROGRAMS.includes(name));
+const known = ["--latest", ...SETS, ...PROGRAMS];
+const unknown = asked.filter((name) => !known.includes(name));
 if (unknown.length > 0) {
-  throw new Error(`unknown: ${unknown.join(", ")}; there are ${[...SETS, ...PROGRAMS].join(", ")}`);
+  throw new Error(`unknown: ${unknown.join(", ")}; there are ${known.join(", ")}`);
 }
 
 /** @param {readonly string[]} names */
@@ -38,23 +41,66 @@ function isInGate(set, program) {
   return set === "newest" || (set === "common" && ["keyv", "bentocache"].includes(program));
 }
 
-const isFull = isNightly || asked.length > 0;
-const assertions = new Assertions();
-for (const set of chosen(SETS)) {
-  const programs = chosen(PROGRAMS).filter((program) => isFull || isInGate(set, program));
-  if (programs.length === 0) continue;
-  const project = await makeProject(set, FOLDER);
+/**
+ * @param {string} set
+ * @param {readonly string[]} programs
+ * @param {string} [latest] The folder with the set's latest releases.
+ */
+async function runPrograms(set, programs, latest) {
+  const project = await makeProject(set, FOLDER, latest);
   try {
     await each(programs, 2, async (program) => {
       const started = performance.now();
       const options = { cwd: project, timeoutMs: 900_000, env: { ...process.env, SET: set } };
       const outcome = await run(nodeFor(set), [`${program}.mjs`], options);
-      const claim = `${program} with the ${set} versions`;
+      const claim = `${program} with the ${set} versions${latest ? " at their latest releases" : ""}`;
       process.stdout.write(`${claim}: ${Math.round((performance.now() - started) / 1000)} s\n`);
       assertions.that(outcome.code === 0, claim, describe(outcome));
     });
   } finally {
     rmSync(project, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Prints the installed versions, so that a failure can be reproduced after the next release.
+ * @type {(set: string, folder: string) => void}
+ */
+function printVersions(set, folder) {
+  const { packages } = JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8"));
+  const versions = Object.keys(packages[""].dependencies).map(
+    (name) => `${name}@${packages[`node_modules/${name}`].version}`,
+  );
+  process.stdout.write(`latest releases of the ${set} versions: ${versions.join(" ")}\n`);
+}
+
+/**
+ * A new major version is not a failure, because no adapter claims it yet.
+ * @param {string} folder
+ */
+async function reportNewMajors(folder) {
+  const outcome = await run("npm", ["outdated", "--json"], { cwd: folder, timeoutMs: 600_000 });
+  const { error, ...outdated } = JSON.parse(outcome.stdout);
+  assertions.that(error === undefined, "npm lists the new major versions", describe(outcome));
+  const majors = Object.entries(outdated).map(([name, { latest }]) => `${name}@${latest}`);
+  reportFigure("major versions of frameworks that no set has", majors.join(" ") || "none");
+}
+
+const isFull = isNightly || asked.length > 0;
+const isLatestOnly = asked.includes("--latest");
+const assertions = new Assertions();
+for (const set of chosen(SETS)) {
+  const programs = chosen(PROGRAMS).filter((program) => isFull || isInGate(set, program));
+  if (programs.length === 0) continue;
+  if (!isLatestOnly) await runPrograms(set, programs);
+  if (!isLatestOnly && !isNightly) continue;
+  const latest = await installLatest(set);
+  try {
+    printVersions(set, latest);
+    if (set === "newest") await reportNewMajors(latest);
+    await runPrograms(set, programs, latest);
+  } finally {
+    rmSync(latest, { recursive: true, force: true });
   }
 }
 assertions.conclude("frameworks");

@@ -4,14 +4,14 @@
  *     oldest   the oldest version that each adapter claims
  *     common   versions in wide use
  *     newest   the newest version that each adapter claims
- *     drivers  the drivers and ORMs of docs/postgres.md, for interop/postgres-drivers.test.ts
  *
+ * Together, these three have every major version that an adapter claims. The other folders of `sets/` belong to single tests.
  * Run it to install all: `node checks/frameworks/sets.mjs`.
  * @module
  */
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
-import { renameSync, rmSync } from "node:fs";
+import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { describe, run } from "../programs.mjs";
@@ -21,9 +21,11 @@ import { root } from "../sources.mjs";
 export const SETS = ["oldest", "common", "newest"];
 
 const CACHE = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "hearsay");
+const INSTALLED = join(CACHE, "frameworks");
+const SOURCES = join(root, "checks/frameworks/sets");
 
 /** Scripts would compile native code that no program uses. The frameworks' peers are not under test. */
-const INSTALL = ["ci", "--ignore-scripts", "--legacy-peer-deps", "--no-audit", "--no-fund"];
+const NPM_FLAGS = ["--ignore-scripts", "--legacy-peer-deps", "--no-audit", "--no-fund"];
 
 /**
  * Installs a set unless the cache has it, and returns its folder.
@@ -31,16 +33,14 @@ const INSTALL = ["ci", "--ignore-scripts", "--legacy-peer-deps", "--no-audit", "
  * @returns {Promise<string>}
  */
 export async function install(set) {
-  const source = join(root, "checks/frameworks/sets", set);
+  const source = join(SOURCES, set);
   const hash = createHash("sha256").update(readFileSync(join(source, "package-lock.json")));
-  const folder = join(CACHE, "frameworks", `${set}-${hash.digest("hex").slice(0, 12)}`);
+  const folder = join(INSTALLED, `${set}-${hash.digest("hex").slice(0, 12)}`);
   if (existsSync(folder)) return folder;
-  mkdirSync(join(CACHE, "frameworks"), { recursive: true });
-  const draft = mkdtempSync(`${folder}-draft-`);
+  const draft = makeDraft(set);
   try {
     cpSync(source, draft, { recursive: true });
-    const outcome = await run("npm", INSTALL, { cwd: draft, timeoutMs: 600_000 });
-    if (outcome.code !== 0) throw new Error(`npm cannot install "${set}": ${describe(outcome)}`);
+    await npm(["ci"], draft);
     if (!existsSync(folder)) renameSync(draft, folder);
   } finally {
     rmSync(draft, { recursive: true, force: true });
@@ -49,13 +49,48 @@ export async function install(set) {
 }
 
 /**
+ * Installs the latest release of each major version in a set, without the lock file. The caller removes the returned folder.
+ * @param {string} set
+ * @returns {Promise<string>}
+ */
+export async function installLatest(set) {
+  const manifest = JSON.parse(readFileSync(join(SOURCES, set, "package.json"), "utf8"));
+  for (const [name, version] of Object.entries(manifest.dependencies)) {
+    manifest.dependencies[name] = `^${version}`;
+  }
+  const folder = makeDraft(set);
+  try {
+    writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
+    await npm(["install", "--prefer-online"], folder);
+    return folder;
+  } catch (error) {
+    rmSync(folder, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+/** @param {string} set */
+function makeDraft(set) {
+  mkdirSync(INSTALLED, { recursive: true });
+  return mkdtempSync(join(INSTALLED, `${set}-draft-`));
+}
+
+/** @type {(command: readonly string[], cwd: string) => Promise<void>} */
+async function npm(command, cwd) {
+  const outcome = await run("npm", [...command, ...NPM_FLAGS], { cwd, timeoutMs: 600_000 });
+  if (outcome.code !== 0)
+    throw new Error(`npm ${command[0]} failed in ${cwd}: ${describe(outcome)}`);
+}
+
+/**
  * Makes a project with a set's frameworks, the built packages, and the files of `folder`. The caller removes it.
  * @param {string} set
  * @param {string} folder
+ * @param {string} [installed] Where the set is installed; by default, in the cache.
  * @returns {Promise<string>}
  */
-export async function makeProject(set, folder) {
-  const project = mkdtempSync(join(await install(set), "project-"));
+export async function makeProject(set, folder, installed) {
+  const project = mkdtempSync(join(installed ?? (await install(set)), "project-"));
   cpSync(folder, project, { recursive: true });
   for (const [name, built] of Object.entries(PACKAGES)) {
     for (const part of ["package.json", "dist"]) {
@@ -81,4 +116,4 @@ export function nodeFor(set) {
   throw new Error(`the set "newest" needs Node 22 or later, and ${node} is missing: run .ci/run`);
 }
 
-if (runsAs(import.meta.url)) for (const set of [...SETS, "drivers"]) await install(set);
+if (runsAs(import.meta.url)) for (const set of readdirSync(SOURCES)) await install(set);
