@@ -23,6 +23,30 @@ async function changeSlowly(session) {
   session.changed = true;
 }
 
+const save = (session) => new Promise((resolve) => session.save(resolve));
+
+/** Routes that are the same in both frameworks. Each returns the body of its response. */
+const ROUTES = {
+  "/read": async ({ user }) => {
+    slow.begun();
+    await slow.held;
+    return user;
+  },
+  "/buy": async (session) => (session.cart = "tea"),
+  "/cart": async (session) => session.cart ?? "empty",
+  "/buy-and-return": async (session) => {
+    session.cart = "coffee";
+    await save(session);
+    return (session.cart = "tea");
+  },
+  "/remember": async ({ cookie: own }) => {
+    own.expires = new Date(Date.now() + 10 * cookie.maxAge);
+    own.originalMaxAge = 10 * cookie.maxAge;
+    return "remembered";
+  },
+  "/json": async (session) => JSON.stringify(session),
+};
+
 /** The id by which the store finds the session. Fastify's plugin encodes it with the generation since 11.2. */
 function idIn(jar) {
   const value = decodeURIComponent(jar.split("=")[1]);
@@ -32,10 +56,18 @@ function idIn(jar) {
 }
 
 const FRAMEWORKS = {
-  async express(node) {
-    const store = createExpressSessionStore(node, { name: "express", timeoutMs });
+  resave: (node) => FRAMEWORKS.express(node, "resave"),
+  async express(node, name = "express") {
+    const store = createExpressSessionStore(node, { name, timeoutMs });
     const app = express();
-    app.use(expressSession({ secret, store, cookie, resave: false, saveUninitialized: false }));
+    const resave = name === "resave";
+    app.use(expressSession({ secret, store, cookie, resave, saveUninitialized: false }));
+    for (const [path, route] of Object.entries(ROUTES)) {
+      app.get(
+        path,
+        (request, response) => void route(request.session).then((body) => response.send(body)),
+      );
+    }
     app.get("/login", (request, response) => response.send((request.session.user = "ann")));
     app.get("/me", (request, response) => response.send(request.session.user ?? "nobody"));
     app.get("/slow", (request, response) => {
@@ -54,6 +86,8 @@ const FRAMEWORKS = {
     const app = fastify();
     app.register(fastifyCookie);
     app.register(fastifySession, { secret, store, cookie, saveUninitialized: false });
+    for (const [path, route] of Object.entries(ROUTES))
+      app.get(path, ({ session }) => route(session));
     app.get("/login", (request, reply) => void reply.send((request.session.user = "ann")));
     app.get("/me", (request, reply) => void reply.send(request.session.user ?? "nobody"));
     app.get("/slow", (request) => changeSlowly(request.session).then(() => "changed"));
@@ -74,7 +108,7 @@ for (const name of ["a", "b", "c"]) {
 }
 
 for (const [name, serve] of Object.entries(FRAMEWORKS)) {
-  const instances = await Promise.all(nodes.map(serve));
+  const instances = await Promise.all(nodes.map((node) => serve(node)));
   await Promise.all(instances.map(({ store }) => store.ready()));
   let jar = "";
   const get = async (index, path) => {
@@ -98,16 +132,29 @@ for (const [name, serve] of Object.entries(FRAMEWORKS)) {
   const id = idIn(jar);
   assert.ok(id.length > 20 && !JSON.stringify([...map]).includes(id), `${name}: the id is hidden`);
 
-  const duringSlowRequest = async (action) => {
+  const duringSlowRequest = async (action, path = "/slow", answer = "changed") => {
     let release;
     slow.held = new Promise((resolve) => (release = resolve));
     const begun = new Promise((resolve) => (slow.begun = resolve));
-    const changed = get(2, "/slow");
+    const slowAnswer = get(2, path);
     await begun;
     await action();
     release();
-    assert.equal(await changed, "changed", name);
+    assert.equal(await slowAnswer, answer, name);
   };
+  await duringSlowRequest(() => get(1, "/buy"), "/read", "ann");
+  assert.equal(await get(0, "/cart"), "tea", `${name}: a read-only request does not undo a change`);
+  await get(1, "/buy-and-return");
+  assert.equal(await get(0, "/cart"), "tea", `${name}: a request can undo its own change`);
+  assert.doesNotMatch(await get(0, "/json"), /hearsay/u, name);
+
+  // After a new login, so that the slow request is the first to load the session.
+  jar = "";
+  await get(0, "/login");
+  await duringSlowRequest(() => get(1, "/remember"), "/read", "ann");
+  const longest = Math.max(...(await stored()).map(({ until }) => until));
+  assert.ok(longest > Date.now() + 5 * cookie.maxAge, `${name}: a longer lifetime stays`);
+
   await duringSlowRequest(async () => assert.equal(await get(1, "/regenerate"), "bob", name));
   assert.equal(await get(0, "/me"), "bob", `${name}: a slow request does not undo the new login`);
   assert.ok(!JSON.stringify([...map]).includes(idIn(jar)), `${name}: the id stays hidden`);

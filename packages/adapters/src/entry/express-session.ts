@@ -17,8 +17,10 @@ import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
 import type { Callback } from "../sessions/callbacks.ts";
+import { LoadedSession } from "../sessions/loaded-session.ts";
 import { SESSION_OPTIONS, Sessions } from "../sessions/sessions.ts";
 import type { SessionOptions } from "../sessions/sessions.ts";
+import type { SessionJson } from "../sessions/stored-session.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { SessionOptions } from "../sessions/sessions.ts";
@@ -44,6 +46,14 @@ class Store extends session.Store {
 
   get(id: string, callback: Callback<SessionData | null>): void {
     callBack(this.#sessions.get(id) as Promise<SessionData | null>, callback);
+  }
+
+  /** express-session calls this method with each session that it has loaded. */
+  override createSession(
+    ...[request, data]: Parameters<session.Store["createSession"]>
+  ): session.Session & SessionData {
+    const loaded = new LoadedSession(request.sessionID, data as object as SessionJson);
+    return loaded.attachTo(super.createSession(request, data), false);
   }
 
   set(id: string, data: SessionData, callback?: Callback): void {

@@ -14,6 +14,7 @@ import type { ReadyOptions } from "hearsay";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { callBack } from "../sessions/callbacks.ts";
+import { LoadedSession } from "../sessions/loaded-session.ts";
 import { SESSION_OPTIONS, Sessions } from "../sessions/sessions.ts";
 import type { SessionOptions } from "../sessions/sessions.ts";
 
@@ -55,8 +56,13 @@ export function createFastifySessionStore(
 ): FastifySessionStore {
   const checked = SESSION_OPTIONS.resolve(options);
   const sessions = new Sessions(programNode(node), checked);
+  const load = async (id: string): Promise<object | null> => {
+    const session = await sessions.get(id);
+    // Fastify builds its own session object from the enumerable fields, and offers no hook for that.
+    return session && new LoadedSession(id, session).attachTo({ ...session }, true);
+  };
   return {
-    get: (id, callback) => callBack(sessions.get(id), callback),
+    get: (id, callback) => callBack(load(id), callback),
     set: (id, session, callback) => callBack(sessions.set(id, session), callback),
     compareAndSet: (id, expectedGeneration, session, callback) => {
       callBack(sessions.compareAndSet(id, expectedGeneration, session), callback);

@@ -11,8 +11,17 @@ import type { OptionTable } from "hearsay/kernel";
 import { passedOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { endsAlike, generationOf, isAlike, keyOf, sessionOf, storedOf } from "./stored-session.ts";
-import type { SessionJson, StoredSession } from "./stored-session.ts";
+import { LoadedSession } from "./loaded-session.ts";
+import {
+  endsAlike,
+  generationOf,
+  isAlike,
+  isCookieChanged,
+  keyOf,
+  sessionOf,
+  storedOf,
+} from "./stored-session.ts";
+import type { Cookie, SessionJson, StoredSession } from "./stored-session.ts";
 
 /** Options of a store for sessions. */
 export interface SessionOptions {
@@ -33,7 +42,11 @@ type Settings = Required<Omit<SessionOptions, "policy">> & {
   readonly policy: RingPolicy | undefined;
 };
 
+/** Returns the value to write, or `undefined` to keep the stored value and its time to live. */
 type Change = (stored: StoredSession | undefined) => StoredSession | undefined;
+
+/** Aborts an update of the map. */
+const NO_WRITE = new Error("the session needs no write");
 
 /** The longest time to live of a map's value. */
 const YEAR_MS: number = 365 * DAY_MS;
@@ -94,12 +107,17 @@ export class Sessions {
   async set(id: string, session: object): Promise<void> {
     const key = keyOf(id);
     const next = storedOf(id, session, this.#nowMs, this.#ttlMs);
-    if (next.until <= this.#nowMs) return this.#end(key);
-    if (await this.#isStored(key, (stored) => isAlike(stored, next, this.#nowMs))) return;
     // A framework saves objects of its own class, also at the end of a request that began before a logout.
     const isDeliberate = Object.getPrototypeOf(session) === Object.prototype;
+    const loaded = LoadedSession.of(id, session);
+    if (loaded?.isReadOnly(next.session) && !isDeliberate)
+      return this.#renew(key, next, loaded.cookie);
+    if (next.until <= this.#nowMs) return this.#end(key);
+    if (await this.#isStored(key, (stored) => isAlike(stored, next, this.#nowMs))) return;
     await this.#update(key, next.until, (stored) => {
-      return isDeliberate || stored === undefined || stored.session !== undefined ? next : stored;
+      return isDeliberate || stored === undefined || stored.session !== undefined
+        ? next
+        : undefined;
     });
   }
 
@@ -115,6 +133,11 @@ export class Sessions {
       const current = sessionOf(stored, this.#nowMs);
       return current !== null && accepted.has(generationOf(id, current));
     };
+    const loaded = LoadedSession.of(id, session);
+    if (loaded?.isReadOnly(next.session)) {
+      if (!matches(await this.#latest(key))) throw new SessionGoneError();
+      return this.#renew(key, next, loaded.cookie, matches);
+    }
     if (await this.#isStored(key, (old) => matches(old) && isAlike(old, next, this.#nowMs))) return;
     const written = next.until > this.#nowMs ? next : { until: this.#nowMs + LOGOUT_MS };
     await this.#update(key, written.until, (stored) => {
@@ -125,16 +148,10 @@ export class Sessions {
     });
   }
 
-  /** Moves the end of a session that exists. */
-  async touch(id: string, { cookie }: { readonly cookie?: unknown }): Promise<void> {
-    const key = keyOf(id);
-    const next = storedOf(id, { cookie }, this.#nowMs, this.#ttlMs);
-    if (next.until <= this.#nowMs) return this.#end(key);
-    if (endsAlike(this.#map.get(key), next, this.#nowMs)) return;
-    await this.#update(key, next.until, (stored) => {
-      if (stored?.session === undefined) return stored;
-      return { session: { ...stored.session, ...next.session }, until: next.until };
-    });
+  /** Changes the expiry of a session that exists. */
+  async touch(id: string, session: { readonly cookie?: unknown }): Promise<void> {
+    const next = storedOf(id, { cookie: session.cookie }, this.#nowMs, this.#ttlMs);
+    await this.#renew(keyOf(id), next, LoadedSession.of(id, session)?.cookie);
   }
 
   async destroy(id: string): Promise<void> {
@@ -164,6 +181,38 @@ export class Sessions {
     return test(this.#map.get(key)) && test(await this.#latest(key));
   }
 
+  /**
+   * Writes only the cookie and the expiry of a session that exists. A request that has not changed the cookie only extends the
+   * session, and only if no other request has changed the cookie.
+   * @param loaded the cookie that the request has loaded, if that is known
+   */
+  async #renew(
+    key: string,
+    next: Required<StoredSession>,
+    loaded: Cookie | undefined,
+    matches: (stored: StoredSession) => boolean = () => true,
+  ): Promise<void> {
+    const { cookie } = next.session;
+    const isChanged = loaded !== undefined && isCookieChanged(loaded, cookie);
+    if (!isChanged && endsAlike(this.#map.get(key), next, this.#nowMs)) return;
+    const onlyExtends = loaded !== undefined && !isChanged;
+    const isExpired = next.until <= this.#nowMs;
+    if (isExpired && onlyExtends) return;
+    const until = isExpired ? this.#nowMs + LOGOUT_MS : next.until;
+    await this.#update(key, until, (stored) => {
+      if (stored?.session === undefined || !matches(stored)) return undefined;
+      if (
+        onlyExtends &&
+        (until <= stored.until || isCookieChanged(loaded, stored.session.cookie))
+      ) {
+        return undefined;
+      }
+      return isExpired
+        ? { until }
+        : { session: { ...stored.session, ...(cookie && { cookie }) }, until };
+    });
+  }
+
   #end(key: string): Promise<void> {
     const until = this.#nowMs + LOGOUT_MS;
     return this.#update(key, until, (stored) => stored && { until });
@@ -182,13 +231,22 @@ export class Sessions {
   async #update(key: string, until: number, change: Change): Promise<void> {
     await this.#program.started;
     const ttlMs = Math.min(Math.max(1, Math.ceil(until - this.#nowMs)), YEAR_MS);
+    const changeOrAbort = (stored: StoredSession | undefined): StoredSession => {
+      const written = change(stored);
+      if (written === undefined) throw NO_WRITE;
+      return written;
+    };
     const update = (): Promise<unknown> => {
-      return this.#map.update(key, change, { ttlMs, timeoutMs: this.#timeoutMs, optimistic: true });
+      return this.#map.update(key, changeOrAbort, {
+        ttlMs,
+        timeoutMs: this.#timeoutMs,
+        optimistic: true,
+      });
     };
     // If the owner is lost on the way, the next one is asked. Each change may be made twice.
     await update()
       .catch((error: RequestError) => (isOwnerLost(error) ? update() : Promise.reject(error)))
-      .catch(unconfirmed);
+      .catch((error: HearsayError) => error === NO_WRITE || unconfirmed(error));
   }
 }
 

@@ -8,9 +8,11 @@ import { jsonEncoding } from "hearsay";
 /** Refuses a session with a value that JSON would lose. */
 const SESSION_JSON = jsonEncoding<object>();
 
+export type Cookie = Readonly<Record<string, unknown>>;
+
 /** A session as JSON. Both frameworks keep its end in its cookie. */
 export interface SessionJson {
-  readonly cookie?: Readonly<Record<string, unknown>>;
+  readonly cookie?: Cookie;
   /** Since `@fastify/session` 11.2, `regenerate` keeps the id in the store and changes the generation. */
   readonly __fastifySessionMetadata?: { readonly generation?: string };
 }
@@ -29,6 +31,9 @@ export interface StoredSession {
 const SLACK = 0.1;
 
 const METADATA = "__fastifySessionMetadata";
+
+/** The property of a session that holds its `LoadedSession`. */
+export const LOADED = "__hearsayLoaded";
 
 /** Fields of a cookie that change with each request. */
 const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
@@ -53,8 +58,9 @@ export function storedOf(
   const session = SESSION_JSON.decode(SESSION_JSON.encode(given)) as SessionJson;
   // The first generation is the id, which must not be stored. Missing metadata means the same.
   if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
-  const expires = session.cookie?.["expires"];
-  const until = typeof expires === "string" ? Date.parse(expires) : Number.NaN;
+  // A deep copy of a session turns this property into an empty object.
+  Reflect.deleteProperty(session, LOADED);
+  const until = expiryOf(session.cookie);
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
 }
 
@@ -81,12 +87,36 @@ export function isAlike(
   return endsAlike(stored, next, nowMs) && contentsOf(stored) === contentsOf(next);
 }
 
-/** The frameworks write the fields of a session in another order after they have read it. */
-function contentsOf(stored: StoredSession | undefined): string {
-  const { cookie, ...fields } = stored?.session ?? {};
-  return JSON.stringify([fields, { ...cookie, ...MOVING }].map(sortedFields));
+/** Whether `next` differs from `earlier` by more than the later expiry that every request gives a cookie. */
+export function isCookieChanged(earlier: Cookie, next: Cookie = {}): boolean {
+  if (attributesOf(earlier) !== attributesOf(next)) return true;
+  const [before, after] = [earlier, next].map((cookie) => Number(cookie["originalMaxAge"] ?? 0));
+  if (!before || !after) return before !== after || !Object.is(expiryOf(earlier), expiryOf(next));
+  // express-session recomputes `originalMaxAge` from the clock, so the value drifts.
+  const slackMs = SLACK * Math.abs(before);
+  return Math.abs(after - before) > slackMs || expiryOf(next) < expiryOf(earlier) - slackMs;
 }
 
+/** The application's data in a session, for comparisons. */
+export function fieldsOf(session: SessionJson): string {
+  return JSON.stringify(sortedFields({ ...session, cookie: null }));
+}
+
+function contentsOf(stored: StoredSession | undefined): string {
+  return fieldsOf(stored?.session ?? {}) + attributesOf(stored?.session?.cookie);
+}
+
+function attributesOf(cookie: Cookie | undefined): string {
+  return JSON.stringify(sortedFields({ ...cookie, ...MOVING }));
+}
+
+/** `NaN` for a cookie without an expiry. */
+function expiryOf(cookie: Cookie | undefined): number {
+  const expires = cookie?.["expires"];
+  return typeof expires === "string" ? Date.parse(expires) : Number.NaN;
+}
+
+/** The frameworks reorder the fields of a session when they load it. */
 function sortedFields(fields: object): [string, unknown][] {
   return Object.entries(fields).sort(([a], [b]) => (a < b ? -1 : 1));
 }

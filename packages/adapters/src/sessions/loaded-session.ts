@@ -1,0 +1,50 @@
+/**
+ * What a request has loaded, so that the store can tell a change from a save of the same data.
+ *
+ * `@fastify/session` with `rolling`, and express-session with `resave`, save the session after every request. Comparing with the
+ * stored session cannot tell whether this request or a concurrent one has made the difference.
+ * @see docs/decisions/0082-sessions-remember-what-was-loaded.md
+ * @module
+ */
+import { fieldsOf, LOADED } from "./stored-session.ts";
+import type { Cookie, SessionJson } from "./stored-session.ts";
+
+export class LoadedSession {
+  readonly #id: string;
+  readonly #cookie: Cookie;
+  /** `undefined` once the request has saved a change: a later save may then restore the loaded data on purpose. */
+  #fields: string | undefined;
+
+  constructor(id: string, session: SessionJson) {
+    this.#id = id;
+    this.#cookie = { ...session.cookie };
+    this.#fields = fieldsOf(session);
+  }
+
+  /** Returns the record that is attached to a framework's session object, unless the session is saved under another id. */
+  static of(id: string, session: object): LoadedSession | undefined {
+    const loaded: unknown = Reflect.get(session, LOADED);
+    return loaded instanceof LoadedSession && loaded.#id === id ? loaded : undefined;
+  }
+
+  get cookie(): Cookie {
+    return this.#cookie;
+  }
+
+  /** @param enumerable whether a framework that copies the fields of `session` copies the record too */
+  attachTo<Session extends object>(session: Session, enumerable: boolean): Session {
+    const property = { value: this, enumerable, configurable: true, writable: true };
+    return Object.defineProperty(session, LOADED, property);
+  }
+
+  /** Records a save, and returns whether the request has changed nothing so far, apart from the cookie. */
+  isReadOnly(saved: SessionJson): boolean {
+    if (this.#fields !== fieldsOf(saved)) this.#fields = undefined;
+    return this.#fields !== undefined;
+  }
+
+  /** Omits the record from JSON, and so from the frameworks' hashes of a session. */
+  toJSON(): undefined {
+    return undefined;
+  }
+}
