@@ -2,9 +2,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIp } from "../../core/kernel/index.ts";
-import { dns } from "../builtins.ts";
+import { dns, fs } from "../builtins.ts";
 import { queryOf } from "../test/discovery-query.ts";
 import { dnsDiscovery } from "./dns.ts";
+import { searchedNames } from "./search-domains.ts";
 
 /** RFC 1035, 3596 and 2782. */
 const TYPES: Record<number, string> = { 1: "A", 28: "AAAA", 33: "SRV" };
@@ -88,6 +89,35 @@ test("without servers it asks the system, which knows search domains", async () 
   onTestFinished(() => lookup.mockRestore());
   expect(await dnsDiscovery("app.test").find(queryOf())).toEqual(["192.0.2.1", "[2001:db8::6]"]);
   expect(lookup).toHaveBeenCalledWith("app.test", expect.objectContaining({ all: true }));
+});
+
+test("an SRV name is completed by the search domains, past one that fails", async () => {
+  const servers = await nameServer({
+    "SRV _gossip._tcp.chat.broken.test": SERVFAIL,
+    "SRV _gossip._tcp.chat.svc.test": [srv(7001, "one", "test")],
+    "SRV _gossip._tcp.none.broken.test": SERVFAIL,
+  });
+  const resolver = new (dns().Resolver)();
+  resolver.setServers(servers);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const resolveSrv = resolver.resolveSrv.bind(resolver);
+  vi.spyOn(dns().Resolver.prototype, "resolveSrv").mockImplementation(resolveSrv);
+  vi.spyOn(dns(), "lookup").mockResolvedValue([{ address: "192.0.2.1" }] as never);
+  vi.spyOn(fs(), "readFileSync").mockReturnValue("search broken.test empty.test svc.test\n");
+  const find = (name: string) => dnsDiscovery(name, { srv: true }).find(queryOf());
+  expect(await find("_gossip._tcp.chat")).toEqual(["192.0.2.1:7001"]);
+  await expect(find("_gossip._tcp.none")).rejects.toThrow("ESERVFAIL");
+});
+
+test.each([
+  ["a.b", "search x y # z\noptions edns0 ndots:5", {}, ["a.b.x", "a.b.y", "a.b"]],
+  ["a.b", "search x\ndomain y", {}, ["a.b", "a.b.y"]],
+  ["a", "search x .", {}, ["a.x", "a"]],
+  ["a.b.", "search x", {}, ["a.b."]],
+  ["a.b", "search x", { LOCALDOMAIN: "y", RES_OPTIONS: "ndots:2" }, ["a.b.y", "a.b"]],
+  ["a.b", "", {}, ["a.b"]],
+])("%s with %j and %j is searched as %j", (name, resolvConf, env, names) => {
+  expect(searchedNames(name, resolvConf, env)).toEqual(names);
 });
 
 test("a name server must be given by its address", () => {

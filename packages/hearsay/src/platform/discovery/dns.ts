@@ -8,6 +8,7 @@ import { isHostPort } from "../../api/index.ts";
 import { dns, dnsFlags } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
+import { searchedNames } from "./search-domains.ts";
 
 /** Options of `dnsDiscovery`. */
 export interface DnsDiscoveryOptions {
@@ -47,7 +48,7 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
     const resolver = resolverOf(servers);
     signal.addEventListener("abort", () => resolver.cancel());
     if (!srv) return withPort(await byServers(resolver, host), port);
-    const records = await orNone(resolver.resolveSrv(host));
+    const records = await firstSrv(resolver, servers ? [host] : searchedNames(host), signal);
     const found = records.map(async ({ name, port: its }) => {
       // RFC 2782: the target "." says that there is no such service.
       if (name === "" || name === ".") return [];
@@ -62,6 +63,26 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
 async function bySystem(name: string): Promise<string[]> {
   const found = await orNone(dns().lookup(name, { all: true, hints: dnsFlags().ADDRCONFIG }));
   return found.map(({ address }) => address);
+}
+
+/** The records of the first name that has some. A failure counts only if no other name has records. */
+async function firstSrv(
+  resolver: Resolver,
+  names: readonly string[],
+  signal: AbortSignalLike,
+): Promise<readonly { name: string; port: number }[]> {
+  let failure: unknown;
+  for (const name of names) {
+    try {
+      const records = await orNone(resolver.resolveSrv(name));
+      if (records.length > 0) return records;
+    } catch (error) {
+      if (signal.aborted) throw error;
+      failure ??= error;
+    }
+  }
+  if (failure !== undefined) throw failure;
+  return [];
 }
 
 async function byServers(resolver: Resolver, name: string): Promise<string[]> {
