@@ -4,7 +4,7 @@
  */
 import { cutText, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
-import { KubernetesApi } from "../services/kubernetes-api.ts";
+import { KubernetesApi, OversizedAnswer } from "../services/kubernetes-api.ts";
 import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -18,10 +18,7 @@ interface ApiObject {
   readonly object?: Pod | null;
 }
 
-/**
- * Pods in one answer. Each has up to some ten kilobytes. A page stays well below
- * `MAX_API_ANSWER_BYTES`.
- */
+/** Pods in one answer, at first. Most have up to 10 kB, but sidecars and many variables can make them far larger. */
 const PAGE_PODS = 50;
 /** A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch is retried then. */
 const WATCH_MS = 5 * MINUTE_MS;
@@ -30,6 +27,7 @@ export class Pods {
   readonly #api: KubernetesApi;
   readonly #namespace: string;
   readonly #observe: (pod: Pod) => void;
+  #pagePods = PAGE_PODS;
   /** The latest watch, until it ends normally or is due for renewal. */
   #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
 
@@ -49,9 +47,9 @@ export class Pods {
   /** Lists the pods, and watches them from then on if the Role allows it. */
   async list(labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
     const pods: Pod[] = [];
-    const query = new URLSearchParams({ labelSelector, limit: `${PAGE_PODS}` });
+    const query = new URLSearchParams({ labelSelector });
     for (;;) {
-      const { items, metadata } = await this.#get(`?${query}`, abort);
+      const { items, metadata } = await this.#page(query, abort);
       if (!Array.isArray(items)) throw this.#failure(200, "no list");
       pods.push(...(items as readonly Pod[]));
       if (metadata?.continue) {
@@ -94,6 +92,19 @@ export class Pods {
     });
     const watch = { until: performance.now() + WATCH_MS, isOpen: true, stop };
     this.#watch = watch;
+  }
+
+  /** Halves the size of this page and all later ones until the answer fits. */
+  async #page(query: URLSearchParams, abort: AbortOptions): Promise<ApiObject> {
+    for (;;) {
+      query.set("limit", `${this.#pagePods}`);
+      try {
+        return await this.#get(`?${query}`, abort);
+      } catch (error) {
+        if (!(error instanceof OversizedAnswer) || this.#pagePods === 1) throw error;
+        this.#pagePods = Math.ceil(this.#pagePods / 2);
+      }
+    }
   }
 
   get #path(): string {

@@ -20,6 +20,33 @@ test("it lists the pods of all pages that have an address and have not ended", a
   expect(calls[1]?.url.searchParams.get("labelSelector")).toBe("app=shop");
 });
 
+function serveLargePods(count: number, bytes: number) {
+  const metadata = { annotations: { note: "x".repeat(bytes) } };
+  const pods = Array.from({ length: count }, (_, i) => pod("Running", `192.0.2.${i + 1}`));
+  return apiServer(({ url: { searchParams } }) => {
+    const from = Number(searchParams.get("continue"));
+    const to = from + Number(searchParams.get("limit"));
+    const items = pods.slice(from, to).map(({ status }) => ({ status, metadata }));
+    return [200, { items, metadata: to < count ? { continue: `${to}` } : {} }];
+  });
+}
+
+test("large pods are listed in smaller pages, whose size is remembered", async () => {
+  const { options, calls } = await serveLargePods(50, 50_000);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  for (let i = 0; i < 2; i++) expect(new Set(await provider.find(queryOf())).size).toBe(50);
+  const limits = calls.map(({ url }) => Number(url.searchParams.get("limit")));
+  expect(limits).toEqual([50, 25, 25, 25, 25]);
+});
+
+test("a single pod that fits no answer is a failure that names the size", async () => {
+  const { options } = await serveLargePods(1, 2_200_000);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  await expect(provider.find(queryOf())).rejects.toThrow(
+    "more than 2097152 bytes; make the object smaller",
+  );
+});
+
 test.each([
   [
     { app: "shop", "app.kubernetes.io/component": "web", team: "red" },

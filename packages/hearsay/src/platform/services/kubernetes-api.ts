@@ -4,9 +4,10 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Agent } from "node:https";
+import type { PeerCertificate } from "node:tls";
 import { describeThrown, later, waitFor } from "../../core/kernel/index.ts";
 import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
-import { https } from "../builtins.ts";
+import { crypto, https } from "../builtins.ts";
 import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import type { KubernetesTarget } from "./kubernetes-options.ts";
@@ -41,13 +42,31 @@ const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
  */
 const IDLE_MS = 30_000;
 
+const WRONG_HOST = "ERR_TLS_CERT_ALTNAME_INVALID";
+
+/** An answer has exceeded `MAX_API_ANSWER_BYTES`. */
+export class OversizedAnswer extends ServiceFailure {
+  constructor(server: string) {
+    super({
+      expected: `an answer of ${server}`,
+      received: `more than ${MAX_API_ANSWER_BYTES} bytes`,
+      cure: "make the object smaller, for example by removing large annotations",
+    });
+  }
+}
+
 export class KubernetesApi {
   readonly #target: KubernetesTarget;
   /** Its idle connections do not keep the process alive. */
-  readonly #agent: Agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS });
+  readonly #agent: Agent;
 
   constructor(target: KubernetesTarget) {
     this.#target = target;
+    const ipv6 = /^https:\/\/\[(.+)\]/u.exec(target.server)?.[1];
+    const identity = ipv6 && {
+      checkServerIdentity: (_: string, cert: PeerCertificate) => checkIpv6Identity(ipv6, cert),
+    };
+    this.#agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS, ...identity });
   }
 
   /** @throws ServiceFailure if no answer comes; the reason of the signal */
@@ -60,7 +79,7 @@ export class KubernetesApi {
     const start = ({ resolve, reject }: Waiter<ApiAnswer>): (() => void) => {
       const sent = this.#begin(request);
       let isPending = true;
-      answerTo(sent)
+      answerTo(sent, server)
         .finally(() => (isPending = false))
         .then(resolve, (cause) => reject(connectionError(cause, server)));
       return () => void (isPending && sent.destroy());
@@ -120,31 +139,54 @@ export class KubernetesApi {
   }
 }
 
-function answerTo(request: ClientRequest): Promise<ApiAnswer> {
+/**
+ * Replaces the check of the host name, which in some versions of Node.js rejects every IPv6 address. TLS has
+ * verified the chain by then.
+ * @see https://github.com/nodejs/node/issues/64144
+ */
+function checkIpv6Identity(ip: string, { raw }: PeerCertificate): Error | undefined {
+  try {
+    if (new (crypto().X509Certificate)(raw).checkIP(ip) !== undefined) return undefined;
+  } catch (error) {
+    return error as Error;
+  }
+  const error = new Error(`the certificate does not list the address ${ip}`);
+  return Object.assign(error, { code: WRONG_HOST });
+}
+
+function answerTo(request: ClientRequest, server: string): Promise<ApiAnswer> {
   return new Promise((resolve, reject) => {
     request.on("error", reject);
     request.once("response", (response: IncomingMessage) => {
-      textOf(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), reject);
+      textOf(response, server).then(
+        (text) => resolve({ status: response.statusCode ?? 0, text }),
+        reject,
+      );
     });
   });
 }
 
-async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
+async function textOf(response: AsyncIterable<Buffer>, server: string): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response) {
     bytes += chunk.length;
-    if (bytes > MAX_API_ANSWER_BYTES) throw new Error(`more than ${MAX_API_ANSWER_BYTES} bytes`);
+    if (bytes > MAX_API_ANSWER_BYTES) throw new OversizedAnswer(server);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
 }
 
 function connectionError(cause: unknown, server: string): Error {
+  if (cause instanceof OversizedAnswer) return cause;
   const { message, code } = describeThrown(cause);
-  const cure = /CERT|SIGNATURE/u.test(String(code))
-    ? "check that ca.crt of the service account belongs to this server"
-    : "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
+  let cure = "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
+  if (code === WRONG_HOST) {
+    cure =
+      "set the option server to a name in its certificate, such as https://kubernetes.default.svc";
+  } else if (/CERT|SIGNATURE/u.test(String(code))) {
+    cure = "check that ca.crt of the service account belongs to this server";
+  }
   const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
   return new ServiceFailure({ expected: `an answer of ${server}`, received, cure, cause });
 }
