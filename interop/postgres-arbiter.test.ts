@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { postgresArbiter } from "hearsay/arbiters";
 import { arbiterConformance } from "hearsay/conformance";
+import { postgresDiscovery } from "hearsay/discovery";
 import { Client } from "pg";
 import type { Pool } from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -126,6 +127,41 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
     await admin.query("DROP TABLE dropped");
     expect(await arbiter.swap("a", undefined, "1")).toBeDefined();
     expect(await arbiter.swap("a", old, "2")).toBeUndefined();
+  });
+
+  test("the default tables survive a tool that empties the schema public", async () => {
+    await admin.query("CREATE DATABASE pushed");
+    const pool = postgres.pool({ database: "pushed" });
+    const arbiters = Array.from({ length: 5 }, () => postgresArbiter(pool));
+    const versions = await Promise.all(arbiters.map((one) => one.swap("a", undefined, "1")));
+    const query = {
+      name: "a",
+      cluster: undefined,
+      ttlMs: 600_000,
+      signal: new AbortController().signal,
+    };
+    const find = (address: string) => postgresDiscovery(pool).find({ ...query, address });
+    await find("192.0.2.1:1");
+    await pool.query("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+    const record = { version: versions.find((one) => one !== undefined), value: "1" };
+    expect(await postgresArbiter(pool).read("a")).toEqual(record);
+    expect(await find("192.0.2.2:1")).toHaveLength(2);
+  });
+
+  test("a role that may create no schema, and a program with its own, get a plain table", async () => {
+    await admin.query("CREATE DATABASE plain");
+    const owner = postgres.pool({ database: "plain" });
+    await owner.query(
+      "CREATE ROLE modest; GRANT CREATE ON SCHEMA public TO modest; CREATE SCHEMA own",
+    );
+    for (const options of ["-c role=modest", "-c search_path=own"]) {
+      const arbiter = postgresArbiter(postgres.pool({ database: "plain", options }));
+      expect(await arbiter.swap("a", undefined, "1")).toBeDefined();
+    }
+    const { rows } = await owner.query(
+      "SELECT schemaname FROM pg_tables WHERE tablename ~ 'arbiter$' ORDER BY 1",
+    );
+    expect(rows).toEqual([{ schemaname: "own" }, { schemaname: "public" }]);
   });
 
   test("a table of another shape is named", async () => {

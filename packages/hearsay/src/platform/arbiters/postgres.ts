@@ -7,7 +7,8 @@ import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
-import { resultError, tableObjects } from "../services/postgres-errors.ts";
+import { standaloneObjects } from "../services/postgres-default-tables.ts";
+import { resultError } from "../services/postgres-errors.ts";
 import { POSTGRES_ARBITER_OPTIONS, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
 import { withArbiterErrors } from "./arbiter-error.ts";
@@ -40,7 +41,10 @@ export function arbiterIn(
   const { cluster, ...names } = POSTGRES_ARBITER_OPTIONS.resolve(options);
   const table = quotedTable(names);
   const { read, insert, update } = postgresStatements(table);
-  const postgres = new PostgresDatabase(database, tableObjects(table, ARBITER_COLUMNS));
+  const postgres = new PostgresDatabase(
+    database,
+    standaloneObjects(table, "arbiter", ARBITER_COLUMNS),
+  );
   return {
     async read(name, abort = {}) {
       const [row] = await postgres.rows(read, [cluster, name].map(escapeText), abort);

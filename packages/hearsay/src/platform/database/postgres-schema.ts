@@ -6,6 +6,7 @@
 import { ARBITER_COLUMNS } from "../arbiters/postgres-statements.ts";
 import { NODE_COLUMNS } from "../discovery/postgres.ts";
 import { DURABLE_COMMIT } from "../services/postgres-database.ts";
+import { MIGRATION_LOCK, tableBehindView } from "../services/postgres-default-tables.ts";
 import { SQLSTATE } from "../services/postgres-errors.ts";
 import { quotedName } from "../services/postgres-options.ts";
 import { lacksRows, postgresFunctions, RAISE_LOST_TABLES } from "./postgres-functions.ts";
@@ -20,9 +21,6 @@ import type { PostgresSchemaOptions } from "./postgres-options.ts";
 const MIGRATIONS: readonly ((schema: string) => string)[] = [firstTables];
 
 export const SCHEMA_VERSION: number = MIGRATIONS.length;
-
-/** "hearsay" in ASCII. */
-const MIGRATION_LOCK = "29384913928675705";
 
 /**
  * The SQL that creates or migrates the tables of `postgres(pool)`, for teams that migrate by hand.
@@ -90,12 +88,7 @@ END `;
  * that the planner never prefers them to the primary key.
  */
 function firstTables(schema: string): string {
-  const shared = (name: string, columns: string): string => `
-IF to_regclass('hearsay_${name}') IS NULL THEN
-  CREATE TABLE IF NOT EXISTS ${schema}.${name} ${columns};
-  CREATE VIEW hearsay_${name} AS SELECT * FROM ${schema}.${name};
-END IF;`;
-  return `${shared("arbiter", ARBITER_COLUMNS)}${shared("nodes", NODE_COLUMNS)}
+  return `${tableBehindView(schema, "arbiter", ARBITER_COLUMNS)}${tableBehindView(schema, "nodes", NODE_COLUMNS)}
 IF to_regclass('${schema}.rows') IS NULL THEN
   CREATE TABLE ${schema}.rows (
     cluster text COLLATE "C",

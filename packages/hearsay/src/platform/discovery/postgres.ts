@@ -7,7 +7,7 @@ import type { Discovery, DiscoveryQuery, OptionTable } from "../../core/kernel/i
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
-import { tableObjects } from "../services/postgres-errors.ts";
+import { standaloneObjects } from "../services/postgres-default-tables.ts";
 import { identifier, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresTable } from "../services/postgres-options.ts";
 
@@ -53,7 +53,10 @@ export function postgresDiscovery(
 ): Discovery {
   const given = { ...options, table: options.table ?? undefined };
   const table = quotedTable(POSTGRES_DISCOVERY_OPTIONS.resolve(given));
-  return discoveryIn(new PostgresDatabase(database, tableObjects(table, NODE_COLUMNS)), table);
+  return discoveryIn(
+    new PostgresDatabase(database, standaloneObjects(table, "nodes", NODE_COLUMNS)),
+    table,
+  );
 }
 
 /** @param table quoted */

@@ -59,6 +59,9 @@ const MISSING: ReadonlySet<unknown> = new Set([
   SQLSTATE.olderSchema,
 ]);
 
+/** The SQLSTATE classes of missing privileges, unknown syntax and unsupported features. */
+const REFUSED = /^(?:42|0A)/u;
+
 export class PostgresDatabase {
   readonly #query: PostgresQuery;
   readonly #objects: PostgresObjects;
@@ -140,11 +143,22 @@ export class PostgresDatabase {
   async #create(): Promise<{ readonly error?: unknown }> {
     const { create, repair } = this.#objects;
     try {
+      await this.#prepare();
       await this.#query(repair && this.#hasExisted ? repair.statement : create, []);
       this.#hasExisted = true;
       return {};
     } catch (error) {
       return { error };
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    const { prepare } = this.#objects;
+    try {
+      if (prepare !== undefined) await this.#query(prepare, []);
+    } catch (error) {
+      // After any other failure, `create` could hide a table that has lost only its view.
+      if (!REFUSED.test(driverError(error).code ?? "")) throw error;
     }
   }
 

@@ -33,15 +33,21 @@ test.each([
   ["this process", undefined],
   ["another process at the same time", "23505"],
 ])("a statement runs again when %s has created the missing table", async (_, code) => {
-  const { arbiter, texts } = failing(NO_TABLE, code);
+  const { arbiter, texts } = failing(NO_TABLE, undefined, code);
   expect(await arbiter.read("a")).toEqual({ version: "1", value: "v" });
-  expect(texts).toEqual([texts[0], expect.stringMatching(/^CREATE TABLE/u), texts[0]]);
+  expect(texts.slice(2)).toEqual([expect.stringMatching(/^CREATE TABLE/u), texts[0]]);
+});
+
+test("a lost connection creates no plain table, which would hide the records", async () => {
+  const { arbiter, texts } = failing(NO_TABLE, "ECONNRESET", NO_TABLE);
+  await expect(arbiter.read("a")).rejects.toThrow("ECONNRESET");
+  expect(texts).toEqual([texts[0], expect.stringMatching(/^DO /u), texts[0]]);
 });
 
 test("a role that may not create the table gets the statements for an administrator", async () => {
-  const { arbiter, texts } = failing(NO_TABLE, "42501", NO_TABLE);
+  const { arbiter, texts } = failing(NO_TABLE, "42501", "42501", NO_TABLE);
   const error = await arbiter.read("a").catch((cause: unknown) => cause);
-  const cure = `(42501); check the schema, and let an administrator run: ${texts[1]}; ${GRANT}`;
+  const cure = `(42501); check the schema, and let an administrator run: ${texts[2]}; ${GRANT}`;
   expect(error).toMatchObject({ code: "ERR_ARBITER", message: expect.stringContaining(cure) });
 });
 

@@ -26,6 +26,8 @@ export interface PostgresObjects {
   readonly name: string;
   /** The statement that creates the objects. */
   readonly create: string;
+  /** Runs before `create`, and may create the objects in a safer place. The server may refuse it. */
+  readonly prepare?: string;
   /** `statement` replaces `create` once the query `exists` has returned a row. */
   readonly repair?: { readonly exists: string; readonly statement: string };
   /** What an administrator runs if privileges are missing. */

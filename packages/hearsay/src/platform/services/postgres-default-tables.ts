@@ -1,0 +1,45 @@
+/**
+ * Where the default tables of the arbiter and of discovery are created: in a schema of their own, behind
+ * a view. Migration tools such as `drizzle-kit push` drop what they do not know from the schema `public`,
+ * and a dropped view loses no rows.
+ * @see docs/decisions/0067-postgres-schema.md
+ * @module
+ */
+import { tableObjects } from "./postgres-errors.ts";
+import type { PostgresObjects } from "./postgres-errors.ts";
+
+/** The advisory lock of all statements that create tables: "hearsay" in ASCII. */
+export const MIGRATION_LOCK = "29384913928675705";
+
+type TableName = "arbiter" | "nodes";
+
+/** PL/pgSQL that creates the table `schema.name` and its view, unless the view's name is taken. */
+export function tableBehindView(schema: string, name: TableName, columns: string): string {
+  return `
+IF to_regclass('hearsay_${name}') IS NULL THEN
+  CREATE TABLE IF NOT EXISTS ${schema}.${name} ${columns};
+  CREATE VIEW hearsay_${name} AS SELECT * FROM ${schema}.${name};
+END IF;`;
+}
+
+/**
+ * The objects of `postgresArbiter` or `postgresDiscovery`. Programs with a schema of their own on the
+ * `search_path` must not share a table, and for a role named hearsay a new schema would hide `public`.
+ * @param table quoted
+ */
+export function standaloneObjects(
+  table: string,
+  name: TableName,
+  columns: string,
+): PostgresObjects {
+  const objects = tableObjects(table, columns);
+  if (table !== `"hearsay_${name}"`) return objects;
+  const block = `BEGIN
+PERFORM pg_advisory_xact_lock(${MIGRATION_LOCK});
+IF current_schema() = 'public' AND current_user <> 'hearsay' THEN
+IF to_regnamespace('hearsay') IS NULL THEN CREATE SCHEMA hearsay; END IF;${tableBehindView("hearsay", name, columns)}
+END IF;
+END`;
+  // Sequelize takes dollar quotes for parameters.
+  return { ...objects, prepare: `DO '${block.replaceAll("'", "''")}'` };
+}
