@@ -3,11 +3,24 @@
  * @module
  */
 import type { HearsayNode } from "hearsay";
+import { latestHalts } from "../http/latest-halts.ts";
 import { LABEL_NAMES, nodeFamilies } from "../http/metrics.ts";
 import type { Family } from "../http/metrics.ts";
 import { checkArgument, checkNode } from "./arguments.ts";
 
 type Labels = Record<string, string>;
+
+/**
+ * prom-client's `AggregatorRegistry` adds up the workers' values by default. These gauges describe the
+ * whole cluster or a worst case, so their sum would mean nothing.
+ */
+const AGGREGATED_BY_MAX: ReadonlySet<string> = new Set([
+  "hearsay_members",
+  "hearsay_halts",
+  "hearsay_halt_seconds",
+  "hearsay_local_health",
+  "hearsay_worst_lateness_seconds",
+]);
 
 interface PromMetric {
   reset(): void;
@@ -44,7 +57,8 @@ export function registerMetrics(node: HearsayNode, client: PromClient, registry?
       for (const { labels = {}, value } of read().get(name)?.samples ?? []) this.inc(labels, value);
     }
     const registers = registry && { registers: [registry] };
-    const options = { name, help, labelNames: LABEL_NAMES, collect, ...registers };
+    const aggregator = AGGREGATED_BY_MAX.has(name) ? "max" : "sum";
+    const options = { name, help, labelNames: LABEL_NAMES, aggregator, collect, ...registers };
     void new (type === "counter" ? client.Counter : client.Gauge)(options as never);
   }
 }
@@ -62,10 +76,16 @@ export function observeMetrics(node: HearsayNode, meter: Meter): void {
       type === "counter"
         ? meter.createObservableCounter(name.replace(/_total$/u, ""), { description })
         : meter.createObservableGauge(name, { description });
+    let previous: Family["samples"] = [];
     instrument.addCallback((result) => {
-      for (const { labels = {}, value } of read().get(name)?.samples ?? []) {
-        result.observe(value, labels);
+      const samples = read().get(name)?.samples ?? [];
+      // The SDK keeps exporting a gauge's last value, so a halt that has ended would keep its alert firing.
+      const current = new Set(samples.map(({ labels }) => JSON.stringify(labels)));
+      for (const { labels } of previous) {
+        if (!current.has(JSON.stringify(labels))) result.observe(0, labels ?? {});
       }
+      for (const { labels = {}, value } of samples) result.observe(value, labels);
+      if (type === "gauge") previous = samples;
     });
   }
 }
@@ -79,12 +99,13 @@ function readerOf(node: HearsayNode): () => ReadonlyMap<string, Family> {
       events.set(type, (events.get(type) ?? 0) + 1);
     }
   })();
+  const halts = latestHalts(node);
   let families: ReadonlyMap<string, Family> | undefined;
   return () => {
     if (families !== undefined) return families;
     const [stats, name] = [node.stats(), node.name];
     const localHealth = stats.members.alive === 0 ? 0 : (node.explain(name)?.localHealth ?? 0);
-    const all = nodeFamilies({ stats, name, events, localHealth });
+    const all = nodeFamilies({ stats, name, events, localHealth, halts: halts() });
     process.nextTick(() => (families = undefined));
     return (families = new Map(all.map((family) => [family.name, family])));
   };

@@ -6,18 +6,18 @@
  *
  * @module
  */
-import type { HearsayNode, ReportedHalt } from "hearsay";
+import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { ApiError } from "./errors.ts";
 import { eventSchema } from "./event-json.ts";
 import type { EventRing } from "./event-ring.ts";
 import { EventStream } from "./event-stream.ts";
+import { latestHalts } from "./latest-halts.ts";
 import { membersJson } from "./member-routes.ts";
 import { METRICS_TYPE, metricsText } from "./metrics.ts";
 import { eventsRoute, readingRoute, textRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-import { nextTurn } from "../turns.ts";
 
 /** What the agent's own routes need of a node. */
 export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats"> &
@@ -134,20 +134,4 @@ function healthRoutes(
       },
     }),
   ];
-}
-
-/** A scrape must not wait for the network. So each gets what the one before has asked for. */
-function latestHalts(node: AgentNode): () => readonly ReportedHalt[] {
-  let latest: readonly ReportedHalt[] = [];
-  let isAsking = false;
-  const ask = async (): Promise<void> => {
-    isAsking = true;
-    await nextTurn();
-    latest = (await node.halts?.().catch(() => undefined)) ?? [];
-    isAsking = false;
-  };
-  return () => {
-    if (!isAsking) void ask();
-    return latest;
-  };
 }

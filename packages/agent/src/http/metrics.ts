@@ -67,19 +67,19 @@ interface Sample {
   readonly value: number;
 }
 
-type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events">;
+type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events" | "halts">;
 
 /** All that `nodeFamilies` uses. */
-export const LABEL_NAMES: readonly string[] = ["name", "reason", "state", "tenant", "type"];
+export const LABEL_NAMES: readonly string[] = ["kind", "name", "reason", "state", "tenant", "type"];
 
 export function metricsText(figures: AgentFigures): string {
-  const families = [...nodeFamilies(figures), ...haltsOf(figures), ...processOf(figures)];
+  const families = [...nodeFamilies(figures), ...processOf(figures)];
   return families.map(familyText).join("");
 }
 
-/** What a node knows by itself. */
+/** The metrics that need no agent. */
 export function nodeFamilies(figures: NodeFigures): readonly Family[] {
-  return [...trafficOf(figures), ...membershipOf(figures), ...workOf(figures)];
+  return [...trafficOf(figures), ...membershipOf(figures), ...workOf(figures), ...haltsOf(figures)];
 }
 
 function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): readonly Family[] {
@@ -211,7 +211,7 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
 }
 
 /** One sample for each ring and job, however many members report it. */
-function haltsOf({ halts = [] }: AgentFigures): readonly Family[] {
+function haltsOf({ halts = [] }: NodeFigures): readonly Family[] {
   const shortestFirst = halts.toSorted((a, b) => a.forMs - b.forMs);
   const longest = [
     ...new Map(shortestFirst.map((one) => [`${one.kind} ${one.name}`, one])).values(),
