@@ -160,8 +160,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     eventLog.follow(node);
   }
   if (keys.length > 0) confirmKeys(node, agentKeys, settings, logger);
-  const hasDiscovery =
-    settings.discovery !== undefined || (node.hasDatabase && settings.join.length === 0);
+  const seeksCluster =
+    settings.discovery !== undefined || node.hasDatabase || settings.join.length > 0;
   const api = createApi(node, {
     onLeft: () => signals.end("left"),
     keys: agentKeys,
@@ -170,7 +170,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     logger,
     access: accessOf(settings, credentials),
     readyMembers: settings.readyMembers,
-    whyNotReady: hasDiscovery ? readinessOf(node) : undefined,
+    whyNotReady: seeksCluster ? readinessOf(node) : undefined,
     routes: [
       ...pageRoutes(),
       ...mapBrowserRoutes(node),
