@@ -29,11 +29,13 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
   const rivals = candidates.filter(({ address, isVirtual }) => {
     return !isVirtual && familyOf(address) === familyOf(best.address);
   });
-  const first = namedAfterHost(rivals) ?? best;
+  const named = namedAfterHost(rivals);
+  const first = named[0] ?? best;
+  const possible = named.length > 0 && fs().existsSync("/.dockerenv") ? named : rivals;
   const others = candidates.filter((candidate) => candidate !== first);
   return {
     addresses: [first.address, ...others.map(({ address }) => address)],
-    isAmbiguous: rivals.some(({ interfaceName }) => interfaceName !== best.interfaceName),
+    isAmbiguous: possible.some(({ interfaceName }) => interfaceName !== first.interfaceName),
     sourceFor,
     maxPacketBytes: maxDatagramBytes,
   };
@@ -44,12 +46,12 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
  * `ingress` and `docker_gwbridge`, which block traffic between tasks.
  * @see moby, libnetwork/endpoint.go, `doUpdateHostsFile`
  */
-function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress | undefined {
+function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress[] {
   let hosts: string;
   try {
     hosts = fs().readFileSync("/etc/hosts", "latin1");
   } catch {
-    return undefined;
+    return [];
   }
   const name = os().hostname();
   const ips = hosts.split("\n").flatMap((line) => {
@@ -57,7 +59,7 @@ function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress | u
     return names.includes(name) ? [toAddress(ip, 0)] : [];
   });
   const named = new Set(ips);
-  return candidates.find(({ address, isPrivate }) => isPrivate && named.has(address));
+  return candidates.filter(({ address, isPrivate }) => isPrivate && named.has(address));
 }
 
 /** Connecting a UDP socket makes the kernel choose a route, and sends no packet. */

@@ -69,8 +69,8 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly bind?: string;
   /**
    * `ip:port` at which others reach this node, if that is not `bind`; port 0 stands for the bound
-   * one. @default the bound address; for 0.0.0.0 or :: the
-   * address of this machine on its default route, which the log names
+   * one. @default the bound address; for 0.0.0.0 or ::, the address of this machine that discovery
+   * or the seeds list or are reached from, or else the one on its default route
    */
   readonly advertise?: string;
   /**
