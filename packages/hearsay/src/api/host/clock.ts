@@ -123,5 +123,7 @@ export interface Ports {
     readonly doubt?: HearsayError | undefined;
     /** Whether the host has filled in `advertise` with a guess, which evidence may replace. */
     readonly isAddressGuessed?: boolean;
+    /** Reports settings of the platform that prevent a graceful leave, until the returned function is called. */
+    readonly watch?: (closeTimeoutMs: number, report: (error: HearsayError) => void) => () => void;
   };
 }

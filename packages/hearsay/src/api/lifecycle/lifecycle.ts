@@ -54,6 +54,7 @@ export class Lifecycle implements ShutdownNode {
   #hasRun = false;
   #removeSignalHandlers: (() => void) | undefined;
   #removeExitHandler: (() => void) | undefined;
+  #unwatchPlatform: (() => void) | undefined;
 
   constructor(options: Options, ports: Ports) {
     this.#options = options;
@@ -234,6 +235,8 @@ export class Lifecycle implements ShutdownNode {
     for (const warning of warnings) this.trouble(warning);
     const doubt = this.#ports.choice?.doubt;
     if (doubt !== undefined) this.trouble(doubt);
+    const { closeTimeoutMs } = this.#options;
+    this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
     const { withdraw } = seeds;
     if (withdraw !== undefined) this.shutdown.onClose("discovery", () => withdraw.call(seeds));
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
@@ -280,6 +283,7 @@ export class Lifecycle implements ShutdownNode {
     this.#running = undefined;
     this.#released.abort();
     running?.seeds.stop();
+    this.#unwatchPlatform?.();
     // Before the sockets close: a timer of a subsystem would find no node.
     this.subsystems.close(stopped());
     this.#removeExitHandler?.();
