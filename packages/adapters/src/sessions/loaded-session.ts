@@ -3,7 +3,7 @@
  *
  * `@fastify/session` with `rolling`, and express-session with `resave`, save the session after every request. Comparing with the
  * stored session cannot tell whether this request or a concurrent one has made the difference.
- * @see docs/decisions/0082-sessions-remember-what-was-loaded.md
+ * @see docs/decisions/0082-adapters-observe-their-frameworks.md
  * @module
  */
 import { fieldsOf, LOADED } from "./stored-session.ts";
