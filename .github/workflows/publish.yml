@@ -36,11 +36,4 @@ jobs:
       - name: Upload with provenance
         env:
           NPM_CONFIG_PROVENANCE: "true"
-          # Only for the first release: a package must exist before it can trust a workflow.
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          if [ -n "$NPM_TOKEN" ]; then
-            registry=$(npm config get registry)
-            npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          fi
-          sh dist/release/upload.sh
+        run: sh dist/release/upload.sh
