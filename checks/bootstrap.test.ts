@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isSupported, satisfies } from "../scripts/bootstrap.mjs";
+import { isSupported, neededBy, satisfies } from "../scripts/bootstrap.mjs";
 
 test("Node 20.19 and everything newer is supported", () => {
   const versions = ["18.20.4", "20.9.0", "20.18.3", "20.19.0", "20.20.2", "22.1.0", "100.0.0"];
@@ -26,4 +26,23 @@ test("a missing package, another version and another content ask for an install"
     const other = { "node_modules/a": { ...installed["node_modules/a"], ...change } };
     expect(satisfies(other, wanted), JSON.stringify(change)).toBe(false);
   }
+});
+
+test("a workspace needs its transitive dependencies, at the paths where Node finds them", () => {
+  const lock = {
+    "": { devDependencies: { compiler: "1" } },
+    agent: { dependencies: { a: "2" } },
+    "agent/node_modules/a": { dependencies: { "@scope/b": "1" } },
+    checks: { devDependencies: { a: "1" } },
+    "node_modules/@scope/b": {},
+    "node_modules/a": {},
+    "node_modules/compiler": {},
+  };
+  expect(Object.keys(neededBy(["", "agent"], lock))).toEqual([
+    "",
+    "agent",
+    "agent/node_modules/a",
+    "node_modules/@scope/b",
+    "node_modules/compiler",
+  ]);
 });

@@ -33,6 +33,7 @@ const tests = (name, ...projects) => {
 const first = [
   tests("tests"),
   { name: "frameworks' versions", command: ["node", "checks/frameworks/sets.mjs"], counts: false },
+  check("ways to install", "checks/installs/ways.mjs"),
 ];
 
 const realTime = tests("tests in real time", "interop", "processes");

@@ -267,7 +267,7 @@ if (runsAs(import.meta.url)) {
   const folder = join(root, "docs", "guides");
   const named = process.argv.slice(2).map((path) => basename(path));
   const guides = readdirSync(folder).filter((file) => file.endsWith(".md"));
-  const pages = [...guides.map((file) => `docs/guides/${file}`), "docs/ownership.md"];
+  const pages = [...guides.map((file) => `docs/guides/${file}`), "docs/ownership.md", "README.md"];
   const unknown = named.filter((name) => !pages.some((page) => basename(page) === name));
   if (unknown.length > 0) throw new Error(`no such guide: ${unknown.join(", ")}`);
   const assertions = new Assertions();

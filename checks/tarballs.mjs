@@ -65,7 +65,7 @@ async function checkTarballs(assertions) {
       agent.manifest.version,
       agent.manifest.optionalDependencies?.["@hearsay/lab"],
       adapters.manifest.version,
-      adapters.manifest.dependencies?.["hearsay"],
+      adapters.manifest.peerDependencies?.["hearsay"],
     ];
     assertions.that(
       versions.every((version) => version === library.manifest.version),

@@ -8,23 +8,37 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 const MINIMUM_NODE = [20, 19];
 
-/** Node, dependencies, build: each only if it is needed. Ends the process when a step fails. */
-export function bootstrap() {
-  install();
-  build();
+/** The workspaces whose dependencies the build needs. The other workspaces only add test tools and frameworks. */
+const BUILD_WORKSPACES = ["hearsay", "simulator", "terminal", "lab", "agent", "pages"].map(
+  (name) => `packages/${name}`,
+);
+
+/**
+ * @typedef {"build" | "development"} Purpose
+ *   `build` is enough to run and to pack hearsay. `development` adds the test tools, and checks types.
+ */
+
+/**
+ * Installs and builds what is out of date. Exits the process when a step fails.
+ * @param {Purpose} [purpose]
+ * @param {readonly string[]} [parts] The arguments of `bundle.mjs`; by default it bundles everything.
+ */
+export function bootstrap(purpose = "development", parts = []) {
+  install(purpose);
+  build(purpose, parts);
 }
 
-/** The same without the build. */
-export function install() {
+/** @param {Purpose} [purpose] */
+export function install(purpose = "development") {
   requireNode(process.versions.node);
-  installDependencies();
+  installDependencies(purpose);
 }
 
 /** @param {string} version */
@@ -46,29 +60,47 @@ export function isSupported(version) {
   return major > needMajor || (major === needMajor && minor >= needMinor);
 }
 
-function installDependencies() {
-  if (isInstalled()) return;
-  say("Installing dependencies (npm ci) ...");
+/** @param {Purpose} purpose */
+function installDependencies(purpose) {
+  if (isInstalled(purpose)) return;
+  say(`Installing ${purpose === "build" ? "the build tools" : "all dependencies"} (npm ci) ...`);
   // `--include=dev`: with NODE_ENV=production npm would not install the compiler.
-  const flags = ["--include=dev", "--no-audit", "--no-fund", "--loglevel=error"];
-  const { status, output } = run(npm(), ["ci", ...flags]);
-  if (status === 0) return;
-  fail(
+  // `--ignore-scripts`: `prepare` would build, and the caller does that next.
+  const flags = [
+    "--include=dev",
+    "--ignore-scripts",
+    "--no-audit",
+    "--no-fund",
+    "--loglevel=error",
+  ];
+  if (purpose === "build") {
+    flags.push("--include-workspace-root", ...BUILD_WORKSPACES.map((one) => `--workspace=${one}`));
+  }
+  npm(
+    ["ci", ...flags],
     "npm ci failed, so the dependencies are not installed. The usual reasons are no network " +
-      `or a package-lock.json that does not match package.json. npm said:\n\n${output.trim()}`,
+      "or a package-lock.json that does not match package.json.",
   );
 }
 
-/** @returns {boolean} */
-function isInstalled() {
+/**
+ * @param {Purpose} purpose
+ * @returns {boolean}
+ */
+function isInstalled(purpose) {
   // npm writes this file last, after every kind of installation.
   const stamp = join(root, "node_modules", ".package-lock.json");
   if (!existsSync(stamp)) return false;
-  return satisfies(readLock(stamp), readLock(join(root, "package-lock.json")));
+  const lock = readLock(join(root, "package-lock.json"));
+  const wanted = purpose === "build" ? neededBy(["", ...BUILD_WORKSPACES], lock) : lock;
+  return satisfies(readLock(stamp), wanted);
 }
 
 /**
- * @typedef {{ version?: string, integrity?: string, optional?: boolean, devOptional?: boolean }} Locked
+ * @typedef {{
+ *   version?: string, integrity?: string, optional?: boolean, devOptional?: boolean,
+ *   dependencies?: Record<string, string>, devDependencies?: Record<string, string>,
+ * }} Locked
  * @typedef {Record<string, Locked>} Lock Packages by the path they are installed at.
  */
 
@@ -78,6 +110,27 @@ function isInstalled() {
  */
 function readLock(path) {
   return JSON.parse(readFileSync(path, "utf8")).packages || {};
+}
+
+/**
+ * The part of a lock file that some workspaces need: the workspaces and their transitive dependencies.
+ * @param {readonly string[]} workspaces
+ * @param {Lock} lock
+ * @returns {Lock}
+ */
+export function neededBy(workspaces, lock) {
+  const paths = new Set(workspaces);
+  // The set grows during the iteration.
+  for (const path of paths) {
+    const { dependencies, devDependencies } = lock[path] || {};
+    for (const name of Object.keys({ ...dependencies, ...devDependencies })) {
+      let folder = path;
+      const candidate = () => posix.join(folder, "node_modules", name);
+      while (!(candidate() in lock) && folder !== ".") folder = posix.dirname(folder);
+      paths.add(candidate());
+    }
+  }
+  return Object.fromEntries(Object.entries(lock).filter(([path]) => paths.has(path)));
 }
 
 /**
@@ -96,14 +149,20 @@ export function satisfies(installed, wanted) {
   });
 }
 
-function build() {
+/**
+ * @param {Purpose} purpose
+ * @param {readonly string[]} [parts]
+ */
+export function build(purpose, parts = []) {
   // `tsc -b` needs a tenth of a second if all is up to date, so it always runs. Only a first build
   // takes long enough for a message.
   if (!existsSync(join(root, "packages", "agent", "dist"))) say("Building ...");
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
+  // The output is the same without the type check, which needs the types of all frameworks.
+  const flags = purpose === "build" ? ["--noCheck"] : [];
   for (const step of [
-    [compiler, "-b", "tsconfig.build.json"],
-    [join(root, "scripts", "bundle.mjs")],
+    [compiler, "-b", "tsconfig.build.json", ...flags],
+    [join(root, "scripts", "bundle.mjs"), ...parts],
   ]) {
     const { status, output } = run(process.execPath, step);
     if (status !== 0) fail(`The build failed:\n\n${output.trim()}`);
@@ -130,8 +189,14 @@ function run(command, args) {
   };
 }
 
-function npm() {
-  return process.platform === "win32" ? "npm.cmd" : "npm";
+/**
+ * Runs npm in the root, and exits the process if npm fails.
+ * @param {string[]} args
+ * @param {string} failure The message in that case.
+ */
+export function npm(args, failure) {
+  const { status, output } = run(process.platform === "win32" ? "npm.cmd" : "npm", args);
+  if (status !== 0) fail(`${failure} npm said:\n\n${output.trim()}`);
 }
 
 /** @param {string} text */

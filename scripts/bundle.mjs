@@ -7,7 +7,7 @@
  *     packages/adapters/dist  a file for each subpath, for `import` and for `require`; declarations
  *
  * A package whose `dist/` is newer than its sources is skipped. `npm run build` runs this after the
- * compiler; `node scripts/bundle.mjs library` only makes the library.
+ * compiler. Arguments choose some of the parts: `node scripts/bundle.mjs agent pages`.
  * @module
  */
 import { bundleAdapters } from "./bundle/adapters.mjs";
@@ -16,10 +16,16 @@ import { bundleLab } from "./bundle/lab.mjs";
 import { bundleLibrary } from "./bundle/library.mjs";
 import { bundlePages } from "./bundle/pages.mjs";
 
-await bundleLibrary();
-if (process.argv[2] !== "library") {
-  await bundleLab();
-  await bundleAgent();
-  await bundleAdapters();
-  await bundlePages();
+const parts = {
+  library: bundleLibrary,
+  lab: bundleLab,
+  agent: bundleAgent,
+  adapters: bundleAdapters,
+  pages: bundlePages,
+};
+const chosen = process.argv.slice(2);
+const unknown = chosen.filter((name) => !(name in parts));
+if (unknown.length > 0) throw new Error(`unknown parts of the bundle: ${unknown.join(", ")}`);
+for (const [name, bundle] of Object.entries(parts)) {
+  if (chosen.length === 0 || chosen.includes(name)) await bundle();
 }

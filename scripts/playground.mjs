@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { bootstrap, root } from "./bootstrap.mjs";
 
-bootstrap();
+bootstrap("build", ["pages"]);
 const folder = join(root, "packages/pages/dist/playground");
 /** @type {Readonly<Record<string, string>>} */
 const types = { html: "text/html", js: "text/javascript", css: "text/css" };

@@ -28,8 +28,9 @@ const FEATURES = [
 
 export function frontPage() {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  const program = /^```js run\n(?<code>[^]*?)^```$/mu.exec(readme)?.groups?.["code"];
-  if (program === undefined) throw new Error("README.md needs a block `js run` for the front page");
+  const program = /^```js title=.*\n(?<code>[^]*?)^```$/mu.exec(readme)?.groups?.["code"];
+  if (program === undefined)
+    throw new Error("README.md needs a `js` block with a title for the front page");
   const head = {
     layout: "home",
     titleTemplate: "gossip for TypeScript",

@@ -1,9 +1,6 @@
 /**
- * Promise: `npm install` of a git address brings the library, built. npm installs what is at the root of a repository, so the
- * workspace's own package.json names the library's files.
- *
- * It takes under a minute, and fetches only the compiler and the bundler. npm builds in a clone inside its cache, and there the
- * last pattern of `workspaces` excludes all workspaces, with their tools.
+ * Promise: `npm install` of a git address, without a name, installs the library with all its subpaths and types, in under a minute.
+ * `ways.mjs` tests the commands that also install the adapters and the agent.
  * @module
  */
 import { join } from "node:path";
@@ -14,9 +11,6 @@ import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
 const MAX_SECONDS = 60;
-/** The compiler with Node's types, the bundler, and what these depend on. */
-const BUILD_TOOLS =
-  /^(?:typescript|@typescript\/.+|@types\/node|undici-types|rolldown|@rolldown\/.+|@oxc-project\/types)$/u;
 
 /**
  * @param {import("./project.mjs").Job} job
@@ -29,16 +23,8 @@ export async function checkGit({ folder, library }, assertions) {
   // npm 12 refuses git addresses without the first option.
   if (!(await project.install(["--allow-git=root", emptyCache, `git+file://${root}`]))) return;
   const seconds = Math.round((performance.now() - started) / 1000);
-  const { stdout } = await project.run(["npm", "cache", "ls", emptyCache]);
-  const tarballs = stdout.matchAll(/\/(?<name>(?:@[^/\s]+\/)?[^/\s]+)\/-\/\S+\.tgz$/gmu);
-  const fetched = Array.from(tarballs, ({ groups }) => groups?.["name"] ?? "");
-  process.stdout.write(`The install from git took ${seconds} s for ${fetched.length} packages.\n`);
+  process.stdout.write(`The install from git took ${seconds} s.\n`);
   assertions.that(seconds < MAX_SECONDS, `an install from git takes under ${MAX_SECONDS} s`);
-  assertions.that(
-    fetched.includes("typescript") && fetched.every((name) => BUILD_TOOLS.test(name)),
-    "an install from git fetches only the compiler and the bundler",
-    fetched.join(" "),
-  );
   assertions.that(
     manifestOf(join(folder, "node_modules", "hearsay")).version === library.manifest.version,
     "the workspace has the version of the library",

@@ -6,7 +6,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { runnableBlocks } from "../examples.mjs";
+import { checkGuide, guideBlocks } from "../guides.mjs";
 import { pack, publishedFolders } from "../packages.mjs";
 import { Assertions } from "../report.mjs";
 import { root } from "../sources.mjs";
@@ -27,16 +27,9 @@ async function tryPacks(project, destination, assertions) {
   }
   if (!(await project.install(packs.map(({ tarball }) => tarball)))) return;
 
-  const programs = runnableBlocks(readFileSync(join(root, "README.md"), "utf8"));
-  assertions.that(programs.length > 0, "the README has a program");
-  for (const { line, code } of programs) {
-    project.write("readme.mjs", code);
-    await project.runs(
-      `the program of README.md:${line} runs`,
-      [process.execPath, "readme.mjs"],
-      /\S/u,
-    );
-  }
+  const readme = readFileSync(join(root, "README.md"), "utf8");
+  assertions.that(guideBlocks(readme).length > 0, "the README has a program");
+  await checkGuide("README.md", readme, join(project.folder, "node_modules"), assertions);
 
   const bin = join(project.folder, "node_modules", ".bin");
   const agent = packs.find(({ manifest }) => manifest.name === "@hearsay/agent");

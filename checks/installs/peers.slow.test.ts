@@ -11,13 +11,13 @@ import { describe, run } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { root } from "../sources.mjs";
 
-const { peerDependencies } = JSON.parse(
+const { peerDependenciesMeta } = JSON.parse(
   readFileSync(join(root, "packages/adapters/package.json"), "utf8"),
-) as { peerDependencies: Record<string, string> };
+) as { peerDependenciesMeta: Record<string, unknown> };
 
 /** No range but `*` takes a prerelease. */
 const FRAMEWORKS: Record<string, string> = {
-  ...Object.fromEntries(Object.keys(peerDependencies).map((name) => [name, "0.0.1-alpha.1"])),
+  ...Object.fromEntries(Object.keys(peerDependenciesMeta).map((name) => [name, "0.0.1-alpha.1"])),
   next: "15.6.0-canary.1",
   "node-cron": "3.0.3",
   moleculer: "0.13.13",

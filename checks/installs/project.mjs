@@ -17,6 +17,8 @@ import { describe, run } from "../programs.mjs";
 const minutes = 60_000;
 
 export class Project {
+  /** The environment of the programs that it runs. */
+  env = process.env;
   #assertions;
 
   /**
@@ -59,7 +61,7 @@ export class Project {
    * @returns {Promise<Outcome>}
    */
   run([program = "", ...args]) {
-    return run(program, args, { cwd: this.folder, timeoutMs: 5 * minutes });
+    return run(program, args, { cwd: this.folder, env: this.env, timeoutMs: 10 * minutes });
   }
 
   /**

@@ -1,0 +1,24 @@
+/** An install from git gets the root package under the name of each published package (decision 0081). */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { manifestOf } from "../packages.mjs";
+import { root } from "../sources.mjs";
+
+const { exports, bin } = manifestOf(root);
+
+test.each(["hearsay", "adapters", "agent"])("the root exports the files of packages/%s", (name) => {
+  const folder = `packages/${name}`;
+  const { "./package.json": _, ...subpaths } = manifestOf(join(root, folder)).exports;
+  for (const [subpath, target] of Object.entries(subpaths)) {
+    const fromRoot =
+      subpath in exports
+        ? JSON.stringify(exports[subpath])
+        : JSON.stringify(exports["./*"]).replaceAll("*", subpath.slice(2));
+    expect(fromRoot, subpath).toBe(JSON.stringify(target).replaceAll('"./', `"./${folder}/`));
+  }
+});
+
+test("the root has the agent's command", () => {
+  const agent = manifestOf(join(root, "packages/agent"));
+  expect(bin).toEqual({ hearsay: `packages/agent/${agent.bin?.["hearsay"]}` });
+});

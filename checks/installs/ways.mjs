@@ -1,0 +1,132 @@
+/**
+ * Runs the commands of docs/install.md as they are written: npm and pnpm, from git and from packs, each in an empty project that
+ * then runs the example chat. The packs come from a fresh clone, which first runs `npm start`.
+ *
+ * It tests the last commit, and needs the registry. Run it: `node checks/installs/ways.mjs`, or some ways: `… npm-git pnpm-packs`.
+ * @module
+ */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { isNightly } from "../../scripts/gate.mjs";
+import { manifestOf } from "../packages.mjs";
+import { each } from "../programs.mjs";
+import { Assertions, reportFigure } from "../report.mjs";
+import { root } from "../sources.mjs";
+import { checkChat } from "./chat.mjs";
+import { Project } from "./project.mjs";
+import { Service } from "./service.mjs";
+
+const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
+const WAYS = ["npm-git", "npm-packs", "pnpm-git", "pnpm-packs"];
+const MAX_START_SECONDS = 30;
+/** One package of each workspace that the build does not need. */
+const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
+
+const assertions = new Assertions();
+const work = mkdtempSync(join(tmpdir(), "hearsay-ways-"));
+const clone = join(work, "clone");
+
+/**
+ * The shell blocks of a page that install from git or from packs, by way.
+ * @param {string} page
+ * @returns {Map<string, string>}
+ */
+function commandsOf(page) {
+  const block = /^```sh\n(?<code>(?<manager>p?npm) .*\$(?<source>REPO|PACKS)[^`]*)```$/gmu;
+  const matches = readFileSync(join(root, page), "utf8").matchAll(block);
+  return new Map(
+    Array.from(matches, ({ groups = {} }) => {
+      const { code = "", manager, source } = groups;
+      return [`${manager}-${source === "REPO" ? "git" : "packs"}`, code];
+    }),
+  );
+}
+
+/** @returns {Promise<boolean>} Whether the clone has made its packs. */
+async function checkFreshClone() {
+  const project = new Project(work, assertions);
+  if (!(await project.runs("git clones", ["git", "clone", "--quiet", root, clone]))) return false;
+  const started = performance.now();
+  const env = { ...process.env, npm_config_cache: join(work, "cache") };
+  const demo = new Service(["npm", "start"], clone, env);
+  const isUp = await Service.until([demo], () => demo.output.match(/ is up at /gu)?.length === 5);
+  const seconds = Math.round((performance.now() - started) / 1000);
+  await demo.stop("SIGTERM");
+  assertions.that(isUp, "in a fresh clone, npm start shows five nodes", demo.output);
+  reportFigure("npm start in a fresh clone", `${seconds} s`);
+  if (isNightly) {
+    assertions.that(seconds < MAX_START_SECONDS, `npm start takes under ${MAX_START_SECONDS} s`);
+  }
+
+  const inClone = (/** @type {string} */ command) => ["sh", "-ec", `cd clone; ${command}`];
+  const hasPacks = await project.runs("npm run packs succeeds", inClone("npm run packs"));
+  const installed = readFileSync(join(clone, "node_modules", ".package-lock.json"), "utf8");
+  checkNoTestTools("a fresh clone", Object.keys(JSON.parse(installed).packages).join("\n"));
+  if (isNightly) {
+    await project.runs("npm test installs the rest", inClone("npm test -- root-package"));
+  }
+  return hasPacks;
+}
+
+/**
+ * @param {string} way
+ * @param {string} packages The names of the packages that were downloaded.
+ */
+function checkNoTestTools(way, packages) {
+  const holds = packages.includes("typescript") && !TEST_TOOLS.test(packages);
+  assertions.that(holds, `${way}: the compiler is downloaded, and no test tool`, packages);
+}
+
+/**
+ * @param {string} way
+ * @param {string} commands
+ */
+async function checkWay(way, commands) {
+  const home = join(work, way);
+  const project = new Project(join(home, "project"), assertions);
+  const globals = [join(home, "npm", "bin"), join(home, "pnpm", "bin")];
+  const pnpm = join(work, "tools", "node_modules", ".bin");
+  const isGit = way.endsWith("git");
+  // Global installs stay in the temporary folder.
+  project.env = {
+    ...process.env,
+    REPO: `git+file://${root}`,
+    PACKS: join(clone, "dist", "packs"),
+    PATH: [...globals, pnpm, process.env["PATH"]].join(delimiter),
+    PNPM_HOME: join(home, "pnpm"),
+    npm_config_prefix: join(home, "npm"),
+    ...(isGit && { npm_config_cache: join(home, "cache") }),
+  };
+  if (!(await project.runs(`${way}: the commands succeed`, ["sh", "-ec", commands]))) return;
+  if (isGit) checkNoTestTools(way, (await project.run(["npm", "cache", "ls"])).stdout);
+
+  const agent = join(globals[way.startsWith("npm") ? 0 : 1] ?? "", "hearsay");
+  const version = new RegExp(`^${manifestOf(root).version}$`, "mu");
+  await project.runs(`${way}: the agent's command runs`, [agent, "--version"], version);
+  const add = way.startsWith("npm") ? ["npm", "install", "--allow-git=root"] : ["pnpm", "add"];
+  await checkChat(project, way, add, assertions);
+}
+
+const chosen = process.argv.length > 2 ? process.argv.slice(2) : WAYS;
+try {
+  const documented = commandsOf("docs/install.md");
+  const readme = [...commandsOf("README.md")];
+  assertions.that(
+    readme.length > 0 && readme.every(([way, code]) => documented.get(way) === code),
+    "the README has the commands of docs/install.md",
+  );
+  const needsPacks = chosen.some((way) => way.endsWith("packs"));
+  // The clone runs alone, because its time is measured.
+  const isReady =
+    (!needsPacks || (await checkFreshClone())) &&
+    (await new Project(join(work, "tools"), assertions).install([PNPM]));
+  await each(isReady ? chosen : [], 2, async (way) => {
+    const commands = documented.get(way);
+    assertions.that(commands !== undefined, `docs/install.md has the commands for ${way}`);
+    if (commands !== undefined) await checkWay(way, commands);
+  });
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
+assertions.conclude("ways to install");

@@ -1,0 +1,17 @@
+/**
+ * `npm run packs`: builds a clone, without installing the test tools, and writes a pack of each published package to `dist/packs`.
+ * @module
+ */
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { bootstrap, npm, root } from "./bootstrap.mjs";
+
+const PUBLISHED = ["hearsay", "adapters", "agent", "lab"];
+
+bootstrap("build");
+const folder = join(root, "dist", "packs");
+rmSync(folder, { recursive: true, force: true });
+mkdirSync(folder, { recursive: true });
+const workspaces = PUBLISHED.map((name) => `--workspace=packages/${name}`);
+npm(["pack", "--pack-destination=dist/packs", ...workspaces], "npm pack failed.");
+for (const file of readdirSync(folder)) process.stdout.write(`${join(folder, file)}\n`);

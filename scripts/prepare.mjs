@@ -1,0 +1,15 @@
+// The script `prepare`: npm and pnpm run it to build an install from git (docs/decisions/0081-one-package-from-git.md).
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { build, root } from "./bootstrap.mjs";
+
+// Before version 12, npm passes `--global` on to the install that should provide the compiler.
+if (process.env["npm_config_global"] && !existsSync(join(root, "node_modules", "typescript"))) {
+  process.stderr.write(
+    "This version of npm cannot build a global install from git. Run `npm pack` with the same " +
+      "address, and install the resulting file globally. See docs/install.md.\n",
+  );
+  process.exit(1);
+}
+
+build("build");
