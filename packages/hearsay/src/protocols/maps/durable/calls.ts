@@ -41,6 +41,6 @@ export function noteFailure({ state, now }: Step, message: string): void {
 }
 
 /** The database's clock, in ms since 1970; 0 before its first answer. */
-export function databaseMs({ state, now }: Step): number {
+export function databaseMs({ state, now }: Pick<Step, "state" | "now">): number {
   return state.origin === undefined ? 0 : state.origin + now;
 }

@@ -70,6 +70,11 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.maps.get(map)?.table;
   }
 
+  /** The database's clock, by which values expire. */
+  databaseMs(now: Instant): number {
+    return databaseMs({ state: this.state, now });
+  }
+
   isReady(map: string): boolean {
     return this.state.maps.get(map)?.isReady === true;
   }

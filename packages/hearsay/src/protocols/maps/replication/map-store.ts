@@ -300,6 +300,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     }
   }
 
+  /** @internal The time by which values expire, in whole ms since 1970. */
+  clusterMsAt(wallMs: number, now: Instant): number {
+    return Math.floor(this.time.read(wallOf({ wallMs }), now).clusterMs);
+  }
+
   /**
    * The row that a write would make now; without a value, a deletion. Nothing changes.
    * @throws HearsayError as the write would
@@ -314,7 +319,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     now: Instant,
   ): Row<unknown> {
     if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
-    const writeMs = Math.floor(this.time.read(wallOf({ wallMs }), now).clusterMs);
+    const writeMs = this.clusterMsAt(wallMs, now);
     const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
     const row = this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
     this.room.checkWrite(key, value?.length, expires !== undefined, this.map.rowsAt(key));
