@@ -52,11 +52,16 @@ const RESET_MS = 60_000;
 
 /** `undefined` if the window is over. */
 export function hitsIn(window: HitWindow | undefined, now: number): Hits | undefined {
+  const balance = balanceOf(window, now);
+  // Both sides of a partition can refund the same hit.
+  return balance && { ...balance, total: Math.max(0, balance.total) };
+}
+
+/** Like `hitsIn`, but the total is negative if more was refunded than counted. */
+export function balanceOf(window: HitWindow | undefined, now: number): Hits | undefined {
   if (window === undefined || window.shares.length === 0 || endOf(window) <= now) return undefined;
-  const total = window.shares.reduce((sum, [, hits, refunds]) => sum + hits - refunds, 0);
-  // Two sides of a cut network can both take back the same hit.
   return {
-    total: Math.max(0, total),
+    total: window.shares.reduce((sum, [, hits, refunds]) => sum + hits - refunds, 0),
     leftMs: Math.min(LONGEST_MS, Math.round(endOf(window) - now)),
   };
 }

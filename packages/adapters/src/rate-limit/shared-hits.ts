@@ -18,7 +18,7 @@ import { LONGEST_MS } from "./hit-window.ts";
 import type { Hits, HitWindow } from "./hit-window.ts";
 import { REQUEST_TIMEOUT_MS, WindowCopies } from "./window-copies.ts";
 import { afterStep } from "./window-steps.ts";
-import type { Outcome, Penalty, Step } from "./window-steps.ts";
+import type { Outcome, Penalty, PointsStep, Step } from "./window-steps.ts";
 import { MAX_CLIENTS, WindowTable } from "./window-table.ts";
 
 interface CountRequest {
@@ -104,6 +104,20 @@ export class SharedHits {
     });
   }
 
+  /**
+   * Resolves with the key's total; `undefined` if the key has no window.
+   * @param mayEstimate whether to estimate, instead of rejecting, if the instances that count the key do not answer
+   * @throws HearsayError `ERR_OPTION` if the window is no number, `ERR_TIMEOUT`
+   */
+  points(key: string, given: PointsStep, mayEstimate: boolean): Promise<Hits | undefined> {
+    return this.#whenReady(async () => {
+      const step = "windowMs" in given ? { ...given, windowMs: lengthOf(given.windowMs) } : given;
+      const hits = await this.#apply(shortKey(key), step, mayEstimate);
+      if (step.type === "delete") this.#copies.publish(shortKey(key));
+      return hits;
+    });
+  }
+
   /** Forgets all hits, at all instances. */
   resetAll(): Promise<void> {
     return this.#whenReady(() => this.#copies.resetAll());
@@ -120,17 +134,20 @@ export class SharedHits {
     }
   }
 
-  async #apply(key: string, step: Step): Promise<Hits | undefined> {
+  async #apply(key: string, step: Step, mayEstimate = true): Promise<Hits | undefined> {
     const { node } = this.#program;
     const request = { key, step, run: this.#run, known: this.#table.get(key) };
     for (const instance of this.#copies.answering(key)) {
       const outcome =
         instance === node.name ? this.#countHere(request) : await this.#ask(instance, request);
       if (outcome === undefined) continue;
-      if (step.type !== "read") this.#copies.share(key, instance);
+      if (!isRead(step)) this.#copies.share(key, instance);
       return outcome.hits;
     }
-    return this.#estimate(request);
+    if (mayEstimate) return this.#estimate(request);
+    const text = "the instances that count a client do not answer";
+    this.#report("ERR_TIMEOUT", `${text}, so it uses its insuranceLimiter`);
+    throw new HearsayError("ERR_TIMEOUT", text);
   }
 
   /** `undefined` if the instance does not answer. */
@@ -162,8 +179,8 @@ export class SharedHits {
     const { key, step } = request;
     this.#report("ERR_TIMEOUT", "the instances that count a client do not answer, so it estimates");
     const { window, hits } = this.#countHere(request);
-    if (step.type !== "read") this.#copies.share(key, this.#program.node.name);
-    if (hits === undefined || step.type !== "hit") return hits;
+    if (!isRead(step)) this.#copies.share(key, this.#program.node.name);
+    if (hits === undefined || (step.type !== "hit" && step.type !== "add")) return hits;
     const [, own = 0, refunds = 0] = window?.shares.find(([run]) => run === this.#run) ?? [];
     return { ...hits, total: Math.max(hits.total, (own - refunds) * this.#copies.size) };
   }
@@ -177,6 +194,10 @@ export class SharedHits {
     const error = new HearsayError(code, `the rate limit "${this.name}" is not exact: ${text}`);
     node.dispatchEvent({ type: "trouble", error });
   }
+}
+
+function isRead({ type }: Step): boolean {
+  return type === "read" || type === "balance";
 }
 
 /** A program's `keyGenerator` may return anything, such as a number or a whole header. */

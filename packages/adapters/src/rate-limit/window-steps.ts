@@ -1,8 +1,8 @@
 /**
- * What a hit, a refund and a reset do to the window of a client.
+ * What a hit, a refund, a reset and a change of points do to the window of a client.
  * @module
  */
-import { added, begun, cleared, held, hitsIn, LONGEST_MS } from "./hit-window.ts";
+import { added, balanceOf, begun, cleared, held, hitsIn, LONGEST_MS } from "./hit-window.ts";
 import type { Hits, HitWindow } from "./hit-window.ts";
 
 /**
@@ -22,7 +22,19 @@ interface Hit {
   readonly penalty?: Penalty | undefined;
 }
 
-export type Step = Hit | { readonly type: "refund" | "read" | "reset" };
+/**
+ * A step for limiters that count points. A total may be negative.
+ *
+ *     add      adds points, which may be negative, and begins a window if there is none
+ *     set      replaces the window
+ *     balance  reads the total
+ *     delete   removes the window, and answers with its last total
+ */
+export type PointsStep =
+  | { readonly type: "add" | "set"; readonly points: number; readonly windowMs: number }
+  | { readonly type: "balance" | "delete" };
+
+export type Step = Hit | PointsStep | { readonly type: "refund" | "read" | "reset" };
 
 /** The window after a step, and the answer for the framework. Both are missing if the client has no window. */
 export interface Outcome {
@@ -38,8 +50,21 @@ export function afterStep(
   now: number,
 ): Outcome {
   if (step.type === "reset") return { window: cleared(window, now, now) };
+  if (step.type === "balance") return { window, hits: balanceOf(window, now) };
+  if (step.type === "delete") {
+    return { window: cleared(window, now, now), hits: balanceOf(window, now) };
+  }
   const hits = hitsIn(window, now);
   const open = hits === undefined ? undefined : window;
+  if (step.type === "add" || step.type === "set") {
+    const { type, points, windowMs } = step;
+    const before =
+      type === "set"
+        ? begun(cleared(window, now, now), windowMs, now)
+        : (open ?? begun(window, windowMs, now));
+    const changed = added(before, [run, Math.max(0, points), Math.max(0, -points)]);
+    return { window: changed, hits: balanceOf(changed, now) };
+  }
   if (step.type === "hit")
     return afterHit(open ?? begun(window, step.windowMs, now), step, run, now);
   if (step.type === "read" || open === undefined || hits?.total === 0) return { window, hits };
