@@ -3,9 +3,11 @@
  * servers as an operation.
  * @module
  */
-import type { BroadcastOptions } from "socket.io-adapter";
+import type { BroadcastOptions, Session } from "socket.io-adapter";
 import { BaseAdapter } from "./base-adapter.ts";
 import type { Cluster, ClusterNamespace, Operation, Selection } from "./cluster.ts";
+import { RecoverableSockets } from "./recovery/recoverable-sockets.ts";
+import type { Packet, SocketNamespace, SocketState } from "./recovery/recoverable-sockets.ts";
 
 /** How long socket.io's own adapters wait for the answers of servers, ms. */
 const ANSWER_MS = 5000;
@@ -27,6 +29,8 @@ interface LocalSocket {
 export class HearsayAdapter extends BaseAdapter {
   readonly #cluster: Cluster;
   readonly #namespace: ClusterNamespace;
+  /** Only if the server has the option `connectionStateRecovery`. */
+  readonly #recoverable: RecoverableSockets | undefined;
   /** What `serverCount` returns next: socket.io calls it right after `broadcastWithAck`, and waits for so many counts of clients. */
   #counts: number | undefined;
 
@@ -38,11 +42,24 @@ export class HearsayAdapter extends BaseAdapter {
     this.#namespace = {
       name,
       hasSocket: (id) => this.rooms.get(id)?.has(id) === true,
-      apply: (operation, answer) => this.#apply(operation, answer),
+      apply: (operation, answer, position) => this.#apply(operation, answer, position),
+      release: (pid) => this.#recoverable?.release(pid) ?? [],
     };
     cluster.add(namespace, this.#namespace);
     this.on("join-room", (room: string, id: string) => cluster.joined(name, room, id));
     this.on("leave-room", (room: string, id: string) => cluster.left(name, room, id));
+    const options = this.nsp.server.opts?.connectionStateRecovery as
+      | { readonly maxDisconnectionDuration: number }
+      | undefined;
+    if (!options) return;
+    const recoverable = new RecoverableSockets(
+      namespace as SocketNamespace,
+      cluster.enableRecovery(),
+      options.maxDisconnectionDuration,
+    );
+    this.#recoverable = recoverable;
+    this.on("join-room", (room: string, id: string) => recoverable.roomChanged(id, room, true));
+    this.on("leave-room", (room: string, id: string) => recoverable.roomChanged(id, room, false));
   }
 
   /** Does nothing: the adapter works from its construction on. */
@@ -51,6 +68,30 @@ export class HearsayAdapter extends BaseAdapter {
   /** Ends this namespace. The last one also ends the connection to the other servers. */
   override close(): Promise<void> {
     return this.#cluster.remove(this.nsp as object, this.#namespace);
+  }
+
+  /** Adds a socket to rooms. */
+  override addAll(id: string, rooms: Set<string>): void {
+    this.#recoverable?.joining(id);
+    void super.addAll(id, rooms);
+  }
+
+  /** Removes a socket from all its rooms. */
+  override delAll(id: string): void {
+    this.#recoverable?.forget(id);
+    super.delAll(id);
+  }
+
+  /** Keeps the state of a socket that has lost its connection. */
+  override persistSession(session: SocketState): void {
+    this.#recoverable?.persist(session);
+  }
+
+  /** Fetches the state of a reconnecting client from whichever server has it, unless the client would miss events. */
+  override async restoreSession(pid: string, offset: string): Promise<Session> {
+    const state = await this.#recoverable?.restore(pid, offset);
+    // socket.io's own adapters also return `null`, in spite of the type.
+    return (state === undefined ? null : { ...state, missedPackets: [] }) as Session;
   }
 
   /** The number of servers with the same `key`, as soon as they are known. */
@@ -62,8 +103,8 @@ export class HearsayAdapter extends BaseAdapter {
 
   /** Sends an event to the selected clients of all servers. */
   override broadcast(packet: unknown, options: BroadcastOptions): void {
-    this.#dispatch(options, { type: "emit", to: selectionOf(options), packet });
-    super.broadcast(packet, options);
+    const position = this.#dispatch(options, { type: "emit", to: selectionOf(options), packet });
+    this.#emit(packet, options, position);
   }
 
   /** The same, for an event that clients acknowledge. The other servers report their clients as one count. */
@@ -108,22 +149,22 @@ export class HearsayAdapter extends BaseAdapter {
   override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
     const own = super.fetchSockets(options);
     if (options.flags?.local === true) return own;
-    const others = await new Promise<unknown[]>((resolve, reject) => {
-      const lists: unknown[] = [];
-      const operation: Operation = { type: "fetch", to: selectionOf(options) };
-      this.#cluster.ask(this.#namespace, operation, options.flags?.timeout || ANSWER_MS, {
-        value: (list) => void lists.push(list),
-        end: (error) => (error === undefined ? resolve(lists.flat()) : reject(error)),
-      });
-    });
+    const others = await this.#fetchFromOthers(options, false);
     return [...(await own), ...others];
+  }
+
+  /** The ids of the sockets of all servers in these rooms, for `allSockets()`. */
+  override async sockets(rooms: Set<string>): Promise<Set<string>> {
+    const own = super.sockets(rooms);
+    const others = (await this.#fetchFromOthers({ rooms }, true)) as { id: string }[];
+    return new Set([...(await own), ...others.map(({ id }) => id)]);
   }
 
   /** Emits an event at the other servers that have this namespace. A function at the end of `packet` gets their answers. */
   override serverSideEmit(packet: unknown[]): void {
     const ack = packet.at(-1);
     if (typeof ack !== "function") {
-      return this.#cluster.dispatch(this.#namespace, { type: "serverEmit", args: packet });
+      return void this.#cluster.dispatch(this.#namespace, { type: "serverEmit", args: packet });
     }
     const answers: unknown[] = [];
     const operation: Operation = { type: "serverEmitWithAck", args: packet.slice(0, -1) };
@@ -133,15 +174,42 @@ export class HearsayAdapter extends BaseAdapter {
     });
   }
 
-  #dispatch({ flags }: BroadcastOptions, operation: Operation): void {
-    if (flags?.local !== true) this.#cluster.dispatch(this.#namespace, operation);
+  /** Servers of 0.3 ignore `onlyIds`, and answer with all details. */
+  #fetchFromOthers(options: BroadcastOptions, onlyIds: boolean): Promise<unknown[]> {
+    return new Promise((resolve, reject) => {
+      const lists: unknown[] = [];
+      const operation: Operation = { type: "fetch", to: selectionOf(options), onlyIds };
+      this.#cluster.ask(this.#namespace, operation, options.flags?.timeout || ANSWER_MS, {
+        value: (list) => void lists.push(list),
+        end: (error) => (error === undefined ? resolve(lists.flat()) : reject(error)),
+      });
+    });
   }
 
-  #apply(operation: Operation, answer: (value: unknown) => void): number {
+  /** Returns the position of an event in the journal, if it has one. */
+  #dispatch({ flags }: BroadcastOptions, operation: Operation): number | undefined {
+    if (flags?.local === true) return this.#cluster.keepLocal(this.#namespace, operation);
+    return this.#cluster.dispatch(this.#namespace, operation);
+  }
+
+  /** Sends an event to the selected clients of this server. */
+  #emit(packet: unknown, options: BroadcastOptions, position: number | undefined): void {
+    if (this.#recoverable === undefined || position === undefined) {
+      return super.broadcast(packet, options);
+    }
+    const ids: string[] = [];
+    // The base class selects the recipients with this private method.
+    this["apply"](options, ({ id }: LocalSocket) => ids.push(id));
+    this.#recoverable.deliver(packet as Packet, position, ids, (withOffset) =>
+      super.broadcast(withOffset, options),
+    );
+  }
+
+  #apply(operation: Operation, answer: (value: unknown) => void, position?: number): number {
     let count = 0;
     switch (operation.type) {
       case "emit":
-        super.broadcast(operation.packet, optionsOf(operation.to));
+        this.#emit(operation.packet, optionsOf(operation.to), position);
         break;
       case "emitWithAck":
         super.broadcastWithAck(
@@ -161,7 +229,9 @@ export class HearsayAdapter extends BaseAdapter {
         super.disconnectSockets(optionsOf(operation.to), operation.close);
         break;
       case "fetch":
-        void super.fetchSockets(optionsOf(operation.to)).then((all) => answer(all.map(detailsOf)));
+        void super
+          .fetchSockets(optionsOf(operation.to))
+          .then((all) => answer(all.map(operation.onlyIds === true ? idOf : detailsOf)));
         return 1;
       case "serverEmit":
         this.#emitAtServer(operation.args);
@@ -186,6 +256,10 @@ function selectionOf({ rooms, except = new Set(), flags = {} }: BroadcastOptions
 
 function optionsOf({ rooms, except, flags }: Selection): BroadcastOptions {
   return { rooms: new Set(rooms), except: new Set(except), flags };
+}
+
+function idOf({ id }: LocalSocket): object {
+  return { id };
 }
 
 function detailsOf({ id, handshake, rooms, data }: LocalSocket): object {

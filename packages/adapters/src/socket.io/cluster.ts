@@ -12,9 +12,12 @@ import { RESPONSE_MS } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
-import { roomKey } from "./own-rooms.ts";
+import { roomKey, SOCKET_ID } from "./own-rooms.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import type { Answer, Requester } from "./pending-requests.ts";
+import type { Stamp } from "./recovery/journal.ts";
+import { Recovery } from "./recovery/recovery.ts";
+import type { Greeting, RecoveryCall, RecoveryPorts, Transport } from "./recovery/recovery.ts";
 import { RoomChannel } from "./room-channel.ts";
 
 /**
@@ -22,9 +25,6 @@ import { RoomChannel } from "./room-channel.ts";
  * seconds that `node.stop()` allows.
  */
 const LAST_ROOMS_MS = RESPONSE_MS;
-
-/** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
-const SOCKET_ID = /^(?=.*[A-Z])[\w-]{20}$/u;
 
 /** Which sockets of a namespace are meant. */
 export interface Selection {
@@ -38,20 +38,25 @@ export type Operation =
   | { readonly type: "emit" | "emitWithAck"; readonly to: Selection; readonly packet: unknown }
   | { readonly type: "join" | "leave"; readonly to: Selection; readonly rooms: string[] }
   | { readonly type: "disconnect"; readonly to: Selection; readonly close: boolean }
-  | { readonly type: "fetch"; readonly to: Selection }
+  | { readonly type: "fetch"; readonly to: Selection; readonly onlyIds?: boolean }
   | { readonly type: "serverEmit" | "serverEmitWithAck"; readonly args: unknown[] };
 
 /** A namespace, as the cluster sees it. */
 export interface ClusterNamespace {
   readonly name: string;
   hasSocket(id: string): boolean;
-  /** Returns how often it will call `answer`. */
-  apply(order: Operation, answer: (value: unknown) => void): number;
+  /**
+   * Returns how often it will call `answer`.
+   * @param position of an event in the journal
+   */
+  apply(order: Operation, answer: (value: unknown) => void, position?: number): number;
+  /** With recovery: ends the socket with this private id, or all sockets, and returns their connections. */
+  release(pid: string | undefined): Transport[];
 }
 
 /**
  * An `order` carries an operation. With an `id`, it is a request. A `ping` is answered with the
- * count 0.
+ * count 0. So is a `recovery` call at a server without recovery, because no namespace has its name.
  */
 type Message =
   | {
@@ -59,9 +64,17 @@ type Message =
       readonly nsp: string;
       readonly order: Operation;
       readonly id?: number;
+      readonly stamp?: Stamp | undefined;
+      readonly recovery?: RecoveryCall;
     }
+  | Greeting
   | { readonly type: "ping"; readonly id: number }
   | Answer;
+
+type Order = Extract<Message, { type: "order" }>;
+
+/** socket.io's `PacketType.EVENT`. */
+const EVENT = 2;
 
 /** Stands for this process, if several of its servers share the adapter. No member has this name. */
 const HERE = "";
@@ -74,6 +87,9 @@ export class Cluster {
   /** By name, and by socket.io's object: `io.adapter()` replaces the adapter of a namespace without closing it. */
   readonly #namespaces = new Map<string, Map<object, ClusterNamespace>>();
   readonly #program: ProgramNode;
+  /** Only if a server has the option `connectionStateRecovery`. */
+  #recovery: Recovery | undefined;
+  #hasDispatched = false;
 
   constructor(program: ProgramNode, key: string) {
     const name = `sockets ${key}`;
@@ -81,15 +97,21 @@ export class Cluster {
     this.#requests = new PendingRequests(program.platform, () => this.#channel.ready());
     this.#channel = new RoomChannel(program, name, {
       up: (server) => {
+        this.#recovery?.greet(server);
         // If it has got the request, its count comes before that of the ping.
         for (const id of this.#requests.include(server)) this.#send(server, { type: "ping", id });
       },
-      down: (server) => this.#requests.lose(server),
+      down: (server) => {
+        this.#recovery?.down(server);
+        this.#requests.lose(server);
+      },
       message: (bytes, server) => this.#receive(bytes, server),
     });
     this.close = endWithNode(program, name, async () => {
       this.#channel.stopWithholding();
+      if (this.#recovery !== undefined) await this.#recovery.handOver();
       if (this.#channel.mayOweMessages) await this.#pingAll();
+      this.#recovery?.sayGoodbye();
       await this.#channel.close();
     });
   }
@@ -105,6 +127,20 @@ export class Cluster {
     if (all?.get(owner) === namespace) all.delete(owner);
     if (all?.size === 0) this.#namespaces.delete(namespace.name);
     if (this.#namespaces.size === 0) await this.close();
+  }
+
+  /** From now on, this server sends its events to all servers, and keeps a journal. */
+  enableRecovery(): Recovery {
+    const ports: RecoveryPorts = {
+      servers: () => this.#channel.servers,
+      greet: (greeting, server) => this.#sendOrPublish(server, greeting),
+      call: this.#callForRecovery.bind(this),
+      release: (pid) => {
+        const all = [...this.#namespaces.values()].flatMap((some) => Array.from(some.values()));
+        return all.flatMap((namespace) => callApplication(() => namespace.release(pid)) ?? []);
+      },
+    };
+    return (this.#recovery ??= new Recovery(this.#program, ports, this.#hasDispatched));
   }
 
   /** This server included. */
@@ -123,17 +159,41 @@ export class Cluster {
     else this.#channel.dropSocket(id);
   }
 
-  /** @throws TypeError for a value that JSON cannot write */
-  dispatch(from: ClusterNamespace, order: Operation): void {
-    const bytes = encodeMessage({ type: "order", nsp: from.name, order }, isForClients(order));
+  /**
+   * Returns the position of an event in the journal, if it has one.
+   * @throws TypeError for a value that JSON cannot write
+   */
+  dispatch(from: ClusterNamespace, order: Operation): number | undefined {
     const rooms = "to" in order ? order.to.rooms : [];
-    if (rooms.length === 0) this.#channel.publish(bytes);
+    const ids = rooms.filter((room) => SOCKET_ID.test(room) && !from.hasSocket(room));
+    // Any server may be the one to which a client returns. `socket.emit` is for a client that is here.
+    const isDirect = rooms.length === 1 && ids.length === 0 && SOCKET_ID.test(rooms[0] as string);
+    const stamp = isReplayable(order) && !isDirect ? this.#recovery?.nextStamp : undefined;
+    const message = { type: "order", nsp: from.name, order, stamp } as const;
+    const bytes = encodeMessage(message, isForClients(order));
+    const position = this.#record(message, bytes);
+    this.#hasDispatched = true;
+    if (rooms.length === 0 || stamp !== undefined) this.#channel.publish(bytes);
     else {
       const keys = rooms.map((room) => roomKey(from.name, room));
-      const ids = rooms.filter((room) => SOCKET_ID.test(room) && !from.hasSocket(room));
       this.#channel.sendToRooms(keys, ids, bytes);
     }
-    if (this.#hasSiblings(from)) this.#receive(bytes, HERE, from);
+    if (this.#hasSiblings(from)) this.#receive(bytes, HERE, from, position);
+    return position;
+  }
+
+  /** Like `dispatch`, for an operation with the flag `local`. */
+  keepLocal({ name: nsp }: ClusterNamespace, order: Operation): number | undefined {
+    if (this.#recovery === undefined || !isReplayable(order)) return undefined;
+    const message = { type: "order", nsp, order } as const;
+    try {
+      return this.#record(message, encodeMessage(message, true));
+    } catch (error) {
+      // The server's parser may still be able to send it.
+      this.#recovery.report("cannot keep a local event that is not JSON", error);
+      this.#recovery.journal.lose();
+      return undefined;
+    }
   }
 
   /**
@@ -159,6 +219,38 @@ export class Cluster {
     return false;
   }
 
+  #record({ nsp, order, stamp }: Order, bytes: Uint8Array): number | undefined {
+    if (this.#recovery === undefined || !isReplayable(order)) return undefined;
+    const { rooms, except } = order.to;
+    // A copy, so that the journal does not keep a larger network buffer in memory.
+    return this.#recovery.journal.add({ nsp, rooms, except, stamp, bytes: new Uint8Array(bytes) });
+  }
+
+  #callForRecovery(
+    recovery: RecoveryCall,
+    timeoutMs: number,
+    server?: string,
+  ): Promise<unknown[] | undefined> {
+    return new Promise((resolve) => {
+      const id = this.#requests.nextId();
+      const answers: unknown[] = [];
+      const requester: Requester = {
+        value: (answer) => void answers.push(answer),
+        end: (error) => resolve(error === undefined ? answers : undefined),
+      };
+      const servers = server === undefined ? this.#channel.servers : [server];
+      if (!this.#requests.open(id, servers, timeoutMs, requester)) return;
+      const order: Operation = { type: "serverEmit", args: [] };
+      this.#sendOrPublish(server, { type: "order", nsp: "", order, id, recovery });
+    });
+  }
+
+  async #answerForRecovery(call: RecoveryCall, id: number, server: string): Promise<void> {
+    const value = await this.#recovery?.answer(call);
+    if (value !== undefined) this.#send(server, { type: "value", id, value });
+    this.#send(server, { type: "count", id, count: value === undefined ? 0 : 1 });
+  }
+
   /** A server announces its new rooms before it answers. */
   #pingAll(): Promise<void> {
     return new Promise((resolve) => {
@@ -175,12 +267,23 @@ export class Cluster {
     else this.#channel.send(server, bytes);
   }
 
-  #receive(bytes: Uint8Array, server: string, sender?: ClusterNamespace): void {
+  #sendOrPublish(server: string | undefined, message: Message): void {
+    if (server === undefined) this.#channel.publish(encodeMessage(message, false));
+    else this.#send(server, message);
+  }
+
+  #receive(bytes: Uint8Array, server: string, sender?: ClusterNamespace, position?: number): void {
     try {
       const message = decodeMessage(bytes) as Message;
-      if (message.type === "order") this.#apply(message, server, sender);
-      else if (message.type !== "ping") this.#requests.take(message, server);
-      else this.#send(server, { type: "count", id: message.id, count: 0 });
+      if (message.type === "ping") this.#send(server, { type: "count", id: message.id, count: 0 });
+      else if (message.type === "hello" || message.type === "bye") {
+        this.#recovery?.greeted(message, server);
+      } else if (message.type !== "order") this.#requests.take(message, server);
+      else if (message.recovery === undefined) {
+        if (message.stamp !== undefined && server !== HERE)
+          this.#recovery?.meet(server, message.stamp);
+        this.#apply(message, server, sender, position ?? this.#record(message, bytes));
+      } else void this.#answerForRecovery(message.recovery, message.id as number, server);
     } catch (error) {
       // The application has not caused this error, and later messages must still be delivered.
       this.#program.node.dispatchEvent({ type: "trouble", error: error as Error });
@@ -188,9 +291,10 @@ export class Cluster {
   }
 
   #apply(
-    { nsp, order, id }: Extract<Message, { type: "order" }>,
+    { nsp, order, id }: Order,
     server: string,
     sender: ClusterNamespace | undefined,
+    position: number | undefined,
   ): void {
     const answer = (value: unknown): void => {
       if (id === undefined) return;
@@ -211,7 +315,7 @@ export class Cluster {
       }
       // Encoding a packet for the clients changes it. A listener that has thrown still owes its answer.
       const own = "packet" in order ? { ...order, packet: { ...(order.packet as object) } } : order;
-      count += callApplication(() => namespace.apply(own, answer)) ?? 1;
+      count += callApplication(() => namespace.apply(own, answer, position)) ?? 1;
     }
     if (id !== undefined) this.#send(server, { type: "count", id, count });
   }
@@ -220,6 +324,13 @@ export class Cluster {
 /** What clients get and answer keeps the types that their parser may have. Between servers values are JSON, as with Redis. */
 function isForClients({ type }: Operation): boolean {
   return type === "emit" || type === "emitWithAck";
+}
+
+/** As in socket.io's own adapters, recovery leaves out volatile events and those with an acknowledgement. */
+function isReplayable(order: Operation): order is Extract<Operation, { packet: unknown }> {
+  if (order.type !== "emit" || order.to.flags.volatile !== undefined) return false;
+  const { type, id } = order.packet as { type: number; id?: number };
+  return type === EVENT && id === undefined;
 }
 
 /** An exception becomes an unhandled rejection, as with socket.io's Redis adapter. */

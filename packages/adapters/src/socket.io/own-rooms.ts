@@ -9,6 +9,9 @@
  */
 const MAX_ROOM_KEYS: number = 2 ** 24;
 
+/** The ids that socket.io makes. Nearly all have a capital letter, and few names of rooms with this length have one. */
+export const SOCKET_ID: RegExp = /^(?=.*[A-Z])[\w-]{20}$/u;
+
 /** What has changed since the last announcement. */
 export interface RoomChanges {
   readonly added: readonly number[];

@@ -145,3 +145,13 @@ test("a sender that is declared dead with a withheld event is named, and sends i
     expect(codes).toContain("ERR_MISSED");
   });
 });
+
+test("allSockets lists the sockets of all servers, and fails if one does not answer", async () => {
+  await withServers(async ([a, b, c], cluster) => {
+    const [here, there, elsewhere] = [connect(a, "tea"), connect(b, "tea"), connect(c)];
+    expect(await a.in("tea").allSockets()).toEqual(new Set([here.id, there.id]));
+    expect(await a.allSockets()).toEqual(new Set([here.id, there.id, elsewhere.id]));
+    cluster.slow("c", "6s");
+    await expect(a.allSockets()).rejects.toMatchObject({ code: "ERR_TIMEOUT" });
+  });
+});

@@ -1,0 +1,235 @@
+/**
+ * Connection state recovery between servers.
+ *
+ *     server a                               server b
+ *     holds the session  ◀──── claim ─────── the client reconnects
+ *     missed events, and how much a ───────▶ adds the events that a had not seen yet
+ *     has seen of each sender
+ *
+ * A server that shuts down gives its sessions to another one in the same way.
+ * @see docs/decisions/0083-each-server-keeps-a-journal-for-recovery.md
+ * @module
+ */
+import { randomBytes } from "node:crypto";
+import { HearsayError } from "hearsay";
+import { RESPONSE_MS } from "hearsay/kernel";
+import type { ProgramNode } from "../../node/program-node.ts";
+import { reportTrouble } from "../../node/troubles.ts";
+import { Journal } from "./journal.ts";
+import type { EventEntry, Progress, Stamp } from "./journal.ts";
+import { eventsFor } from "./missed-events.ts";
+import type { Session } from "./missed-events.ts";
+import { SavedSessions } from "./saved-sessions.ts";
+import type { Archive } from "./saved-sessions.ts";
+
+/** How long a reconnecting client waits for each round of answers. Then it gets a new session. */
+const CLAIM_MS = 2 * RESPONSE_MS;
+
+/** Servers without recovery ignore these messages. */
+export type Greeting = { readonly type: "hello"; readonly stamp: Stamp } | { readonly type: "bye" };
+
+interface Claim {
+  readonly type: "claim";
+  readonly nsp: string;
+  readonly pid: string;
+  readonly offset: string;
+}
+
+interface Adoption {
+  readonly type: "adopt";
+  readonly archives: readonly Archive[];
+  readonly progress: Progress;
+  readonly mark: number;
+}
+
+/** `mark` asks for the position of a server that can adopt sessions. `sync` only waits for the events before its answer. */
+export type RecoveryCall = Claim | Adoption | { readonly type: "mark" | "sync" };
+
+interface Claimed {
+  readonly session: Session;
+  readonly packets: readonly Uint8Array[];
+  readonly progress: Progress;
+}
+
+/** A session, and the encoded packets that its client has missed up to a position of this server. */
+export interface Restored {
+  readonly session: Session;
+  readonly packets: readonly Uint8Array[];
+  readonly position: number;
+}
+
+/** A client's connection. The client reconnects when it closes. */
+export interface Transport {
+  close(): void;
+}
+
+export interface RecoveryPorts {
+  servers(): string[];
+  /** Sends to one server or to all. */
+  greet(greeting: Greeting, server?: string): void;
+  /** Asks one server or all. Resolves with their answers, or with `undefined` after the timeout. */
+  call(call: RecoveryCall, timeoutMs: number, server?: string): Promise<unknown[] | undefined>;
+  /** Ends the socket with this private id, or all sockets, so that their sessions are saved. Returns their connections. */
+  release(pid?: string): Transport[];
+}
+
+export class Recovery {
+  readonly run: string = randomBytes(6).toString("base64url");
+  readonly journal: Journal;
+  readonly sessions: SavedSessions;
+  readonly #program: ProgramNode;
+  readonly #ports: RecoveryPorts;
+  /** The servers that stamp their events. */
+  readonly #peers = new Map<string, { readonly run: string; hasClosed: boolean }>();
+  readonly #reported = new Set<string>();
+  #isClosing = false;
+
+  /** @param hasEmitted whether events without stamps have left this server already */
+  constructor(program: ProgramNode, ports: RecoveryPorts, hasEmitted: boolean) {
+    const now = (): number => program.platform.now();
+    this.#program = program;
+    this.#ports = ports;
+    this.journal = new Journal(now);
+    this.journal.expect([this.run, hasEmitted ? 1 : 0]);
+    this.sessions = new SavedSessions(this.journal, now);
+    this.greet();
+  }
+
+  /** The stamp for this server's next event. */
+  get nextStamp(): Stamp {
+    return [this.run, this.journal.countOf(this.run) + 1];
+  }
+
+  /** Tells a server, or all, how many events this one has emitted. */
+  greet(server?: string): void {
+    this.#ports.greet({ type: "hello", stamp: [this.run, this.journal.countOf(this.run)] }, server);
+  }
+
+  down(server: string): void {
+    const peer = this.#peers.get(server);
+    this.#peers.delete(server);
+    if (peer?.hasClosed === true) this.journal.end(peer.run);
+    else this.journal.vanish(peer?.run);
+    if (peer === undefined && !this.#isClosing) this.#reportUnstamped();
+  }
+
+  greeted(greeting: Greeting, server: string): void {
+    const peer = this.#peers.get(server);
+    if (greeting.type === "hello") {
+      this.journal.expect(greeting.stamp);
+      this.meet(server, greeting.stamp);
+    } else if (peer !== undefined) peer.hasClosed = true;
+  }
+
+  /** A server has shown that it stamps its events. */
+  meet(server: string, [run]: Stamp): void {
+    if (this.#peers.has(server)) return;
+    this.#peers.set(server, { run, hasClosed: false });
+    // The server may have enabled recovery after it got the first greeting.
+    this.greet(server);
+  }
+
+  /** `undefined` is no answer. */
+  async answer(call: RecoveryCall): Promise<unknown> {
+    if (call.type === "claim") return this.#claim(call);
+    if (call.type === "adopt") return this.#adopt(call);
+    return call.type === "mark" && !this.#isClosing ? this.journal.position : undefined;
+  }
+
+  /** `undefined` unless the client can get every event that it has missed. */
+  async restore(nsp: string, pid: string, offset: string): Promise<Restored | undefined> {
+    if (this.#isClosing) return undefined;
+    const mark = this.journal.position;
+    const claim: Claim = { type: "claim", nsp, pid, offset };
+    const asked = this.#ports.servers();
+    const own = this.#claim(claim);
+    // Also for a session of this server: the answers prove that no sender has crashed unnoticed.
+    const answers = await this.#ports.call(own === undefined ? claim : { type: "sync" }, CLAIM_MS);
+    if (answers === undefined) return undefined;
+    if (this.#unstamped().some((server) => asked.includes(server))) this.#reportUnstamped();
+    const claimed = own ?? (answers[0] as Claimed | undefined);
+    if (claimed === undefined) return undefined;
+    const { session, packets, progress } = claimed;
+    return this.#withEventsBeyond(progress, mark, (later) => ({
+      session,
+      packets: [...packets, ...eventsFor(session, later).map(({ bytes }) => bytes)],
+      position: this.journal.position,
+    }));
+  }
+
+  /** Disconnects the clients, and gives their sessions to a server that stays. */
+  async handOver(): Promise<void> {
+    this.#isClosing = true;
+    const transports = this.#ports.release();
+    if (!this.sessions.isEmpty) await this.#transferSessions();
+    // Only now, so that no client looks for a session that is in flight.
+    for (const transport of transports) transport.close();
+  }
+
+  async #transferSessions(): Promise<void> {
+    // The first to answer, so that a paused server does not hold up the shutdown.
+    const successor = await Promise.any(
+      this.#ports.servers().map(async (server) => {
+        const [mark] = (await this.#ports.call({ type: "mark" }, RESPONSE_MS, server)) ?? [];
+        return typeof mark === "number" ? { server, mark } : Promise.reject();
+      }),
+    ).catch(() => {});
+    if (successor === undefined || this.#unstamped().length > 0) return;
+    const { server, mark } = successor;
+    const { progress } = this.journal;
+    const archives = this.sessions.takeAll();
+    await this.#ports.call({ type: "adopt", archives, progress, mark }, CLAIM_MS, server);
+  }
+
+  /** Tells the other servers that they have all events of this one. */
+  sayGoodbye(): void {
+    this.#ports.greet({ type: "bye" });
+  }
+
+  /** Reports each problem once. */
+  report(text: string, cause?: unknown): void {
+    if (this.#reported.has(text)) return;
+    this.#reported.add(text);
+    const message = `socket.io's connection state recovery ${text}`;
+    reportTrouble(this.#program, new HearsayError("ERR_MISSED", message, { cause }));
+  }
+
+  #claim({ nsp, pid, offset }: Claim): Claimed | undefined {
+    // The client may notice a broken connection long before its server does.
+    for (const transport of this.#ports.release(pid)) transport.close();
+    const [session, events] = this.sessions.take(nsp, pid, offset) ?? [];
+    if (session === undefined || events === undefined || this.#unstamped().length > 0)
+      return undefined;
+    return { session, packets: events.map(({ bytes }) => bytes), progress: this.journal.progress };
+  }
+
+  async #adopt({ archives, progress, mark }: Adoption): Promise<undefined> {
+    await this.#withEventsBeyond(progress, mark, (later) => {
+      for (const archive of archives) this.sessions.adopt(archive, later);
+    });
+  }
+
+  /** Calls `use` before another event can arrive. */
+  async #withEventsBeyond<T>(
+    progress: Progress,
+    mark: number,
+    use: (events: EventEntry[]) => T,
+  ): Promise<T | undefined> {
+    const isUnsure = this.journal.isBehind(progress) || this.#unstamped().length > 0;
+    if (isUnsure) await this.#ports.call({ type: "sync" }, CLAIM_MS);
+    const events = this.#unstamped().length > 0 ? undefined : this.journal.beyond(progress, mark);
+    return events && use(events);
+  }
+
+  /** Servers that send events only to the rooms of connected clients, or have not greeted this one yet. */
+  #unstamped(): string[] {
+    return this.#ports.servers().filter((server) => !this.#peers.has(server));
+  }
+
+  #reportUnstamped(): void {
+    this.report(
+      "is suspended while a server lacks the option connectionStateRecovery or runs hearsay 0.3: " +
+        "set the option on all servers with this key, also on those that only emit",
+    );
+  }
+}
