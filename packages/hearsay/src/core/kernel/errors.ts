@@ -35,6 +35,8 @@ export type ErrorCode =
    * other here. See the message.
    */
   | "ERR_DISCOVERY"
+  /** A setting of PM2, Railway or Fly.io makes deployments crash this process. The message has the setting to change. */
+  | "ERR_PLATFORM"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
   | "ERR_META_TOO_LARGE"
   /** A payload exceeds its size limit. Split it, or send it reliably or on a topic. */

@@ -2,7 +2,7 @@
  * Which processes of a machine belong together.
  * @module
  */
-import { basename, dirname, join, resolve, sep } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { fs } from "../builtins.ts";
 import type { Variables } from "./platforms.ts";
 
@@ -29,9 +29,36 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
 }
 
 /**
- * `node .` names a folder. Symbolic links are not resolved, so all releases behind a link `current`
- * are one application.
+ * Other paths of an application's folder, through a link that each deployment moves to its release.
+ * After `cd current`, the system reports the working directory with the link resolved. A shell
+ * keeps the link in `PWD`; systemd does not, so a link named `current` is also looked for.
  */
+export function linksTo(folder: string, { env }: Launch): string[] {
+  const links = foldersAbove(folder).map((above) => join(above, "current"));
+  const shell = env["PWD"];
+  if (shell) links.push(shell, ...foldersAbove(shell));
+  const paths = links.flatMap((link) => {
+    const target = realPathOf(link);
+    const leadsHere = target !== undefined && `${folder}${sep}`.startsWith(`${target}${sep}`);
+    return leadsHere ? join(link, relative(target, folder)) : [];
+  });
+  return [...new Set(paths)].filter((path) => path !== folder);
+}
+
+function foldersAbove(path: string): string[] {
+  const above = dirname(path);
+  return above === path ? [] : [above, ...foldersAbove(above)];
+}
+
+function realPathOf(path: string): string | undefined {
+  try {
+    return fs().realpathSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** `node .` names a folder. Links in the script's path stay, so that all releases behind one link are one application. */
 function folderOf(main: string): string {
   return fs().existsSync(join(main, "package.json")) ? main : dirname(main);
 }

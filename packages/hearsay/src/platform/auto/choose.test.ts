@@ -60,17 +60,21 @@ describe("without options", () => {
     ["AWS_LAMBDA_FUNCTION_NAME", "cannot reach each other"],
     ["VERCEL", "cannot reach each other"],
     ["K_SERVICE", "cannot reach each other"],
+    ["CLOUD_RUN_JOB", "cannot reach each other"],
+    ["CLOUD_RUN_WORKER_POOL", "set HEARSAY_DISCOVERY, such as"],
     ["DYNO", "cannot reach each other"],
-    ["ECS_CONTAINER_METADATA_URI_V4", "Set HEARSAY_DISCOVERY"],
-    ["NOMAD_ALLOC_ID", "Set HEARSAY_DISCOVERY"],
+    ["ECS_CONTAINER_METADATA_URI_V4", "set HEARSAY_DISCOVERY, such as"],
+    ["NOMAD_ALLOC_ID", "set HEARSAY_DISCOVERY, such as"],
   ])("with %s it says that instances stay apart", (variable, words) => {
     const doubt = { code: "ERR_DISCOVERY", message: expect.stringContaining(words) };
     expect(chosen({ [variable]: "1" })).toMatchObject({ bind: "127.0.0.1:0", doubt });
     expect(chosen({ [variable]: "1", HEARSAY_DISCOVERY: "local" }).doubt).toBeUndefined();
   });
 
-  test("a container in production says so too", () => {
-    expect(platformOf({ NODE_ENV: "production" }, () => true).doubt).toBeDefined();
+  test("a container in production warns about other containers, not about its own workers", () => {
+    expect(platformOf({ NODE_ENV: "production" }, () => true).doubt).toMatch(
+      /finds only the processes in its own container\. With several containers/u,
+    );
     expect(platformOf({}, () => true).doubt).toBeUndefined();
   });
 });

@@ -16,9 +16,10 @@ import { localDiscovery } from "../discovery/local.ts";
 import { providerFromText } from "../discovery/provider-text.ts";
 import { keyOfSecret } from "../secret-key.ts";
 import { toAddress } from "../socket-address.ts";
-import { applicationFolder, testRunOf } from "./application.ts";
+import { applicationFolder, linksTo, testRunOf } from "./application.ts";
 import type { Launch } from "./application.ts";
 import { isLoopback, outerAddress } from "./network.ts";
+import { watchSettings } from "./platform-settings.ts";
 import { platformOf } from "./platforms.ts";
 import type { Platform } from "./platforms.ts";
 import { withVariables } from "./variables.ts";
@@ -48,6 +49,7 @@ export function choose<Metadata>(
   const localHint = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
   requireSecret({ ...given, ...addresses }, providerName, reason, localHint);
   const { region } = platform;
+  const { closeTimeoutMs = platform.closeTimeoutMs } = given;
   const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
   const seeds = option === "seeds" ? { seeds: [] } : {};
   return {
@@ -56,12 +58,17 @@ export function choose<Metadata>(
       ...addresses,
       ...tags,
       ...seeds,
+      ...(closeTimeoutMs !== undefined && { closeTimeoutMs }),
       name,
       discovery,
     } as NodeOptions<Metadata>,
     choice: {
       reason,
       doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
+      watch: (timeoutMs, report) => {
+        const host = { env: launch.env, folder: applicationFolder(launch), isNetworked: !isLocal };
+        return watchSettings(host, timeoutMs, report);
+      },
     },
     mayMove: given.bind === undefined && given.advertise === undefined,
   };
@@ -108,8 +115,9 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
   const run = testRunOf(launch);
   const secrets = typeof secret === "string" ? secretsIn(secret) : [];
   const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
-  const identities = (keys.length > 0 ? keys : [""]).map((key) =>
-    [application, run, key].join("\n"),
+  const names = [application, ...(cluster === undefined ? linksTo(application, launch) : [])];
+  const identities = (keys.length > 0 ? keys : [""]).flatMap((key) =>
+    names.map((one) => [one, run, key].join("\n")),
   );
   const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
   return localDiscovery(identities, name);

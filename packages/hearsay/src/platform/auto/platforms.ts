@@ -17,14 +17,16 @@ export interface Platform {
   readonly ip?: string | undefined;
   readonly prefersIpv6?: boolean;
   readonly region?: string | undefined;
+  /** Replaces the default of the option, where the platform's default grace period is shorter and no variable shows the actual one. */
+  readonly closeTimeoutMs?: number;
   /** Why the instances may not find each other, and what to do. */
   readonly doubt?: string;
 }
 
 const ISOLATED =
-  "its instances cannot reach each other, so each is a cluster of its own, and runs every job. Run one instance, or use a platform with a private network; HEARSAY_DISCOVERY=local ends this warning";
+  "its instances cannot reach each other, so this node finds only the processes of its own instance, and each instance runs every job. Use a platform with a private network, or run one instance and set HEARSAY_DISCOVERY=local to turn this warning off";
 const UNLISTED =
-  "it does not say where the other instances are, so each is a cluster of its own, and runs every job. Set HEARSAY_DISCOVERY, such as to dns:NAME, or give the option `discovery`; HEARSAY_DISCOVERY=local ends this warning";
+  "nothing lists other containers, so this node finds only the processes in its own container. With several containers, each runs every job: set HEARSAY_DISCOVERY, such as to dns:NAME, or the option `discovery`. With one container, set HEARSAY_DISCOVERY=local to turn this warning off";
 
 type Traits = Omit<Platform, "reason" | "discovery"> & { readonly discovery?: string };
 
@@ -46,6 +48,8 @@ const PLATFORMS: readonly (readonly [
       ip: env["FLY_PRIVATE_IP"],
       prefersIpv6: true,
       region: env["FLY_REGION"],
+      // `kill_timeout` is 5 s by default.
+      closeTimeoutMs: 4500,
     }),
   ],
   [
@@ -82,6 +86,8 @@ const PLATFORMS: readonly (readonly [
   ["AWS_LAMBDA_FUNCTION_NAME", "AWS Lambda", () => ({ doubt: ISOLATED })],
   ["VERCEL", "Vercel", () => ({ doubt: ISOLATED })],
   ["K_SERVICE", "Cloud Run", () => ({ doubt: ISOLATED })],
+  ["CLOUD_RUN_JOB", "a job of Cloud Run", () => ({ doubt: ISOLATED })],
+  ["CLOUD_RUN_WORKER_POOL", "a worker pool of Cloud Run", () => ({ doubt: UNLISTED })],
   ["DYNO", "Heroku's common runtime", () => ({ doubt: ISOLATED })],
 ];
 
