@@ -5,8 +5,10 @@ import { discoveryConformance } from "hearsay/conformance";
 import type { StagedProcess } from "hearsay/conformance";
 import { kubernetesDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { DEPLOYMENT, fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
+import { DEPLOYMENT, fileOfChat, mounting, START_MS } from "./test/chat.ts";
+import { blockOf, callsOf, slowChat, variablesOf } from "./test/deploy-pages.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
+import { playRollout } from "./test/rollout.ts";
 import { until } from "./test/until.ts";
 
 const PODS = "/api/v1/namespaces/shop/pods";
@@ -88,10 +90,26 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
   const query = () => ({ ...QUERY, signal: new AbortController().signal });
   const ask = async (directory: string) => connect("app=none", directory).find(query());
 
+  /** Does what kubectl would. */
+  async function kubectl(call: string): Promise<void> {
+    const [, file] = /^apply -f (\S+)$/u.exec(call) ?? [];
+    const [, name, literal] =
+      /^create secret generic (\S+) --from-literal=(\S+)$/u.exec(call) ?? [];
+    if (file !== undefined) {
+      await kubernetes.apply("shop", readFileSync(new URL(`../${file}`, import.meta.url), "utf8"));
+    } else if (literal !== undefined) {
+      const secret = JSON.stringify({ metadata: { name }, stringData: variablesOf(literal) });
+      await kubernetes.call("POST", "/api/v1/namespaces/shop/secrets", secret);
+    } else throw new Error(`this test cannot play kubectl ${call}`);
+  }
+
+  const stored = async (group: string, path: string) =>
+    JSON.parse(await kubernetes.call("GET", `${group}/namespaces/shop/${path}`));
+
   beforeAll(async () => {
     kubernetes = await KubernetesServer.create(4);
     await kubernetes.createNamespace("shop");
-    await kubernetes.apply("shop", fileOfChat("kubernetes.yaml"));
+    for (const call of callsOf("kubectl", blockOf("kubernetes", "Deploy"))) await kubectl(call);
     account = await kubernetes.mountAccount("shop", "chat");
     await until("the Role counts", START_MS, () => ask(account).then(Boolean, () => false));
   });
@@ -170,25 +188,46 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     await expect(kubernetes.apply("shop", readFileSync(path, "utf8"))).resolves.toBeUndefined();
   });
 
-  test(
-    "the chat goes through a deployment, with no variable but its secret",
-    DEPLOYMENT,
-    async () => {
-      const { network } = kubernetes;
-      const mount = `mount -t tmpfs none /run && mkdir -p ${ACCOUNT} && mount --bind "$1" ${ACCOUNT}`;
-      const service = {
-        KUBERNETES_SERVICE_HOST: network.address(0),
-        KUBERNETES_SERVICE_PORT: `${API_PORT}`,
-      };
-      await playChat({
+  test("the headless service of the page selects the chat's pods, also before they are ready", async () => {
+    await kubernetes.apply("shop", blockOf("kubernetes", "headless.yaml"));
+    const { template } = (await stored("/apis/apps/v1", "deployments/chat")).spec;
+    expect((await stored("/api/v1", "services/chat-gossip")).spec).toMatchObject({
+      clusterIP: "None",
+      publishNotReadyAddresses: true,
+      selector: template.metadata.labels,
+    });
+  });
+
+  test("the chat goes through a rollout of the stored Deployment", DEPLOYMENT, async () => {
+    const { network } = kubernetes;
+    const { replicas, strategy, template } = (await stored("/apis/apps/v1", "deployments/chat"))
+      .spec;
+    const [{ envFrom, readinessProbe }] = template.spec.containers;
+    const { data } = await stored("/api/v1", `secrets/${envFrom[0].secretRef.name}`);
+    const env = {
+      HEARSAY_SECRET: atob(data.HEARSAY_SECRET),
+      KUBERNETES_SERVICE_HOST: network.address(0),
+      KUBERNETES_SERVICE_PORT: `${API_PORT}`,
+    };
+    const mount = `mount -t tmpfs none /run && mkdir -p ${ACCOUNT} && mount --bind "$1" ${ACCOUNT}`;
+    const line = [process.execPath, join(slowChat(), "server.mjs")];
+    expect(strategy.rollingUpdate.maxUnavailable).toBe(0);
+    await playRollout(
+      {
         list: (places) =>
           show("chat", new Map(places.map((i) => [`chat-${i}`, network.address(1 + i)]))),
-        at(place, line) {
+        at(place) {
           const named = mounting(`${mount} && hostname chat-${place}`, account, ...line);
-          return { line: network.within(1 + place)("unshare", "--uts", ...named), env: service };
+          return { line: network.within(1 + place)("unshare", "--uts", ...named), env };
         },
         says: /chat-\d-\w{8} is at 10\.77\.0\.\d:7946, encrypts, and finds others by the Kubernetes API/u,
-      });
-    },
-  );
+      },
+      {
+        replicas,
+        surge: strategy.rollingUpdate.maxSurge,
+        readyPath: readinessProbe?.httpGet.path,
+        graceMs: 1000 * template.spec.terminationGracePeriodSeconds,
+      },
+    );
+  });
 });

@@ -1,55 +1,19 @@
-/** examples/chat on one machine: under PM2, and with a table in PostgreSQL. */
+/** examples/chat on one machine, with a table in PostgreSQL. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
 import { postgresDiscovery } from "hearsay/discovery";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { freePort } from "../scripts/free-port.mjs";
-import { sized } from "../scripts/gate.mjs";
-import {
-  call,
-  CHAT,
-  CHAT_ENV,
-  DEPLOYMENT,
-  fileOfChat,
-  mute,
-  playChat,
-  START_MS,
-  ticksIn,
-} from "./test/chat.ts";
-import { usePm2 } from "./test/pm2.ts";
+import { DEPLOYMENT, fileOfChat, HEARSAY_SECRET } from "./test/chat.ts";
+import { blockOf, slowChat } from "./test/deploy-pages.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
-import { until } from "./test/until.ts";
-
-const WORKERS = sized(2, 4);
+import { playRollout } from "./test/rollout.ts";
+import type { CommandLine } from "./test/within.ts";
 
 test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   const lines = fileOfChat("chat.mjs").split("\n");
   const ofHearsay = /hearsay|\bnode\.|create(?:Node|Adapter|ExpressStore|Coordinator)/u;
   expect(lines.filter((line) => !line.startsWith("//") && ofHearsay.test(line))).toHaveLength(12);
-});
-
-test("workers of PM2 are one cluster, through a reload", DEPLOYMENT, async () => {
-  const door = { port: await freePort() };
-  const { pm2, output } = usePm2({ PORT: `${door.port}`, ...CHAT_ENV });
-  const started = (count: number) =>
-    until(output, START_MS, () => output().match(/^listening/gmu)?.length === count);
-  const patience = ["--kill-timeout", `${START_MS}`, "--listen-timeout", `${START_MS}`];
-  await pm2("start", CHAT, "-i", `${WORKERS}`, ...patience);
-  await started(WORKERS);
-  // PM2 gives connections to its workers in turn.
-  await mute([door, ...Array.from({ length: WORKERS }, () => door)]);
-  let isReloaded = false;
-  const reload = pm2("reload", "chat").finally(() => (isReloaded = true));
-  const answers = new Set<string>();
-  await until("PM2 has reloaded", 2 * START_MS, async () => {
-    answers.add(await call(door, "GET").catch(String));
-    return isReloaded;
-  });
-  await reload;
-  await started(2 * WORKERS);
-  const before = ticksIn(output()).length;
-  await until("the task runs", START_MS, () => ticksIn(output()).length > before + 1);
-  expect([...answers]).toEqual(["200 true"]);
-  expect(ticksIn(output())).toEqual([...new Set(ticksIn(output()))]);
 });
 
 describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {
@@ -72,9 +36,24 @@ describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {
   });
   test.each(cases)("$name", ({ run }) => run());
 
-  test("the chat goes through a deployment", DEPLOYMENT, async () => {
+  const rollout = { replicas: 2, surge: 1, readyPath: "/ready", graceMs: 30_000 };
+  const says = /by the table "hearsay_nodes"/u;
+
+  test("the chat goes through a deployment with a database", DEPLOYMENT, async () => {
     const DATABASE_URL = `postgres://postgres@127.0.0.1:${postgres.connection.port}/postgres`;
     const env = { DATABASE_URL, HEARSAY_BIND: "127.0.0.1:0" };
-    await playChat({ at: (_, line) => ({ line, env }), says: /by the table "hearsay_nodes"/u });
+    await playRollout({ at: (_, line) => ({ line, env }), says }, rollout);
+  });
+
+  test("the chat goes through a deployment with the node of the page", DEPLOYMENT, async () => {
+    const folder = slowChat();
+    writeFileSync(join(folder, "node.mjs"), blockOf("platforms", "node.mjs"));
+    const ownNode = /^const node = createNode.*$/mu;
+    const chat = fileOfChat("chat.mjs").replace(ownNode, 'import { node } from "./node.mjs";');
+    writeFileSync(join(folder, "chat.mjs"), chat);
+    const pg = { PGHOST: "127.0.0.1", PGPORT: `${postgres.connection.port}`, PGUSER: "postgres" };
+    const env = { ...pg, HEARSAY_SECRET, HEARSAY_BIND: "127.0.0.1:0" };
+    const at = () => ({ line: [process.execPath, join(folder, "server.mjs")] as CommandLine, env });
+    await playRollout({ at, says }, rollout);
   });
 });

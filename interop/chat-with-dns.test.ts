@@ -1,21 +1,33 @@
-/** examples/chat in network namespaces, where dnsmasq plays the DNS of Compose and of Fly.io. */
+/** examples/chat in network namespaces, where dnsmasq plays the DNS of Compose, Fly.io and Railway. */
 import { execFileSync, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { discoveryConformance } from "hearsay/conformance";
 import { dnsDiscovery } from "hearsay/discovery";
+import { parse as parseToml } from "smol-toml";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { parse as parseYaml } from "yaml";
 import { freePort } from "../scripts/free-port.mjs";
 import { lacksProgram } from "../scripts/gate.mjs";
-import { DEPLOYMENT, fileOfChat, mounting, playChat, START_MS } from "./test/chat.ts";
+import { DEPLOYMENT, fileOfChat, mounting, START_MS } from "./test/chat.ts";
 import type { Platform } from "./test/chat.ts";
+import { blockOf, callsOf, slowChat, variablesOf } from "./test/deploy-pages.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { removeFolder } from "./test/remove-folder.ts";
+import { playRollout } from "./test/rollout.ts";
 import { until } from "./test/until.ts";
 import type { Within } from "./test/within.ts";
+
+interface FlyToml {
+  readonly app: string;
+  readonly kill_signal?: NodeJS.Signals;
+  readonly kill_timeout?: number;
+  readonly deploy: { readonly max_unavailable: number };
+  readonly http_service: { readonly checks?: readonly { readonly path: string }[] };
+}
 
 const lacksDnsmasq = lacksProgram("dnsmasq", "dnsmasq-base");
 
@@ -84,57 +96,127 @@ describe.skipIf(lacksDnsmasq).each([
 });
 
 describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deployment", () => {
+  /** The places before it are for instances. */
+  const NAME_SERVER = 6;
+  const NODE = ["node", "server.mjs"];
   let network: Namespaces;
-  beforeEach(() => void (network = new Namespaces(5)));
+  beforeEach(() => void (network = new Namespaces(NAME_SERVER + 1)));
   afterEach(() => network.remove());
 
+  const ipv6Of = (place: number) => `fdaa::${place + 1}`;
+  const inside = (place: number, ...line: [string, ...string[]]) => {
+    const [program, ...more] = network.within(place)(...line);
+    return execFileSync(program, more, { encoding: "utf8" });
+  };
+
+  function addIpv6(): void {
+    for (let place = 0; place <= NAME_SERVER; place++) {
+      inside(place, "ip", "address", "add", `${ipv6Of(place)}/64`, "dev", "eth0", "nodad");
+    }
+  }
+
+  /** Instances run `command` in the folder `app`, and `name` lists them. */
   function platformOf(
-    name: string,
+    { name, app, command = NODE }: { name: string; app: string; command?: string[] },
     ipOf: (place: number) => string,
-  ): Pick<Platform, "list"> & {
-    within(place: number): Within;
-  } {
+    envOf: (place: number) => Record<string, string>,
+  ): Omit<Platform, "says"> {
     const resolver = join(folder, "resolv.conf");
-    writeFileSync(resolver, `nameserver ${ipOf(4)}\n`);
+    writeFileSync(resolver, `nameserver ${ipOf(NAME_SERVER)}\n`);
     const mount = 'mount --bind "$1" /etc/resolv.conf';
+    const line = mounting(mount, resolver, "env", "--chdir", app, ...command);
     return {
-      list: (places) => serve(network.within(4), hostsOf(name, places.map(ipOf))),
-      within:
-        (place) =>
-        (...line) =>
-          network.within(place)(...mounting(mount, resolver, ...line)),
+      list: (places) => serve(network.within(NAME_SERVER), hostsOf(name, places.map(ipOf))),
+      at: (place) => ({ line: network.within(place)(...line), env: envOf(place) }),
     };
   }
 
-  test("as Compose runs it", DEPLOYMENT, async () => {
-    const [, HEARSAY_DISCOVERY = ""] =
-      /HEARSAY_DISCOVERY: (\S+)/u.exec(fileOfChat("compose.yaml")) ?? [];
-    const { list, within } = platformOf("chat", (place) => network.address(place));
-    await playChat({
-      list: list as NonNullable<typeof list>,
-      at: (place, line) => ({ line: within(place)(...line), env: { HEARSAY_DISCOVERY } }),
-      says: /is at 10\.77\.0\.\d:7946, encrypts, and finds others by the DNS name chat,/u,
-    });
+  test("as the page for Compose says", DEPLOYMENT, async () => {
+    const [app, file] = [slowChat(), blockOf("compose", "compose.yaml")];
+    expect(fileOfChat("compose.yaml")).toContain(file);
+    const { deploy, environment, healthcheck } = parseYaml(file).services.chat;
+    expect(callsOf("docker", blockOf("compose", "Start"), app)).toEqual([
+      "compose up --detach --wait",
+    ]);
+    // Twice the replicas start, and then all old ones stop together.
+    expect(callsOf("docker", blockOf("compose", "Deploy"), app)).toEqual([
+      "compose ps --quiet chat",
+      `compose up --detach --wait --build --no-recreate --scale chat=${2 * deploy.replicas}`,
+      "stop OUTPUT",
+      "rm OUTPUT",
+    ]);
+    const dotEnv = variablesOf(readFileSync(join(app, ".env"), "utf8"));
+    const env: Record<string, string> = { NODE_ENV: "production" };
+    for (const [name, value] of Object.entries<string>(environment)) {
+      env[name] = value.replace(/\$\{(\w+).*\}/u, (_, variable: string) => dotEnv[variable] ?? "");
+    }
+    await playRollout(
+      {
+        ...platformOf(
+          { name: "chat", app },
+          (place) => network.address(place),
+          () => env,
+        ),
+        says: /is at 10\.77\.0\.\d:7946, encrypts, and finds others by the DNS name chat,/u,
+      },
+      {
+        replicas: deploy.replicas,
+        surge: deploy.replicas,
+        readyPath: /localhost:3000([\w/]+)/u.exec(healthcheck.test.join(" "))?.[1],
+        graceMs: 10_000,
+      },
+    );
   });
 
-  test("as Fly.io runs it: IPv6 only, with a small MTU", DEPLOYMENT, async () => {
-    const ipOf = (place: number) => `fdaa::${place + 1}`;
-    const inside = (place: number, ...line: [string, ...string[]]) => {
-      const [program, ...more] = network.within(place)(...line);
-      return execFileSync(program, more, { encoding: "utf8" });
-    };
-    for (let place = 0; place < 5; place++) {
+  test("as the page for Railway says", DEPLOYMENT, async () => {
+    addIpv6();
+    const settings = parseYaml(blockOf("railway", "Service settings"));
+    const calls = callsOf("railway", blockOf("railway", "Deploy"));
+    expect(calls).toEqual([expect.stringMatching(/^variable set /u), "up"]);
+    const name = "chat.railway.internal";
+    const env = variablesOf(`${calls[0]} RAILWAY_PRIVATE_DOMAIN=${name}`);
+    const command = settings["Custom Start Command"].split(" ");
+    await playRollout(
+      {
+        ...platformOf({ name, app: slowChat(), command }, ipv6Of, () => env),
+        says: /is at \[fdaa::\d\]:7946, .* because this is Railway/u,
+      },
+      {
+        replicas: 1,
+        surge: 1,
+        readyPath: settings["Healthcheck Path"],
+        graceMs: 1000 * Number(env["RAILWAY_DEPLOYMENT_DRAINING_SECONDS"] ?? 0),
+      },
+    );
+  });
+
+  test("as the page for Fly.io says: IPv6 only, with a small MTU", DEPLOYMENT, async () => {
+    for (let place = 0; place <= NAME_SERVER; place++) {
       inside(place, "ip", "-4", "address", "flush", "dev", "eth0");
       inside(place, "ip", "link", "set", "eth0", "mtu", "1280");
-      inside(place, "ip", "address", "add", `${ipOf(place)}/64`, "dev", "eth0", "nodad");
     }
-    const { list, within } = platformOf("chat.internal", ipOf);
-    const envOf = (place: number) => ({ FLY_APP_NAME: "chat", FLY_PRIVATE_IP: ipOf(place) });
-    await playChat({
-      list: list as NonNullable<typeof list>,
-      at: (place, line) => ({ line: within(place)(...line), env: envOf(place) }),
-      says: /is at \[fdaa::\d\]:7946, .* because this is Fly\.io/u,
-    });
+    addIpv6();
+    const [app, file] = [slowChat(), blockOf("fly", "fly.toml")];
+    writeFileSync(join(app, "fly.toml"), file);
+    const toml = parseToml(file) as unknown as FlyToml;
+    const calls = callsOf("fly", blockOf("fly", "Deploy"));
+    expect(calls).toEqual([expect.stringMatching(/^secrets set /u), "deploy"]);
+    expect(toml.deploy.max_unavailable).toBe(1);
+    const envOf = (place: number) =>
+      variablesOf(`${calls[0]} FLY_APP_NAME=${toml.app} FLY_PRIVATE_IP=${ipv6Of(place)}`);
+    await playRollout(
+      {
+        ...platformOf({ name: `${toml.app}.internal`, app }, ipv6Of, envOf),
+        says: /is at \[fdaa::\d\]:7946, .* because this is Fly\.io/u,
+      },
+      {
+        replicas: 2,
+        surge: 0,
+        readyPath: toml.http_service.checks?.[0]?.path,
+        signal: toml.kill_signal ?? "SIGINT",
+        graceMs: 1000 * (toml.kill_timeout ?? 5),
+      },
+    );
     // 1,233 bytes and the headers of IPv6 and UDP exceed the MTU.
     const program = `import { createNode } from "hearsay";
       const a = createNode({ name: "a" });

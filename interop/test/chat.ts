@@ -1,20 +1,17 @@
-/** Instances of examples/chat, and the story that each platform must pass. */
+/** Instances of examples/chat. */
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { io } from "socket.io-client";
 import type { Socket } from "socket.io-client";
 import { expect } from "vitest";
-import { sized } from "../../scripts/gate.mjs";
-import { removeFolder } from "./remove-folder.ts";
 import { until } from "./until.ts";
 import type { CommandLine } from "./within.ts";
 
@@ -32,7 +29,7 @@ export function fileOfChat(name: string): string {
   return readFileSync(join(CHAT, "..", name), "utf8");
 }
 
-/** A platform with four places, of which at most three stay in use. */
+/** A platform with numbered places, each for one instance at a time. */
 export interface Platform {
   /** The command that runs a program at a place, and its variables. */
   at(place: number, program: CommandLine): { line: CommandLine; env: Record<string, string> };
@@ -67,14 +64,16 @@ export async function mute(doors: readonly [Door, ...Door[]]): Promise<void> {
 
 /** Sends a request such as `GET /me`. */
 export async function ask(
-  { door }: Instance,
+  { door }: { readonly door: Door },
   route: string,
   cookie = "",
   body?: object,
 ): Promise<{ status: number | undefined; body: string; cookie: string }> {
   const [method, path] = route.split(" ");
   const headers = { "content-type": "application/json", cookie };
-  const sent = request({ ...door, method, path, headers, agent: false }).end(JSON.stringify(body));
+  const sent = request({ host: "127.0.0.1", ...door, method, path, headers, agent: false }).end(
+    JSON.stringify(body),
+  );
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   const given = response.headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
   return { status: response.statusCode, body: await text(response), cookie: given };
@@ -115,56 +114,6 @@ export class Instance {
   }
 }
 
-/** Three instances, or two in the gate, start at once, and are replaced one by one while requests go on. */
-export async function playChat(platform: Platform): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "hearsay-chat-"));
-  const all: Instance[] = [];
-  const serving = new Map<number, Instance>();
-  const start = async (place: number): Promise<void> => {
-    const instance = new Instance(platform, place, join(folder, `${all.length}`));
-    all.push(instance);
-    await instance.listens();
-    expect(instance.output).toMatch(platform.says);
-    serving.set(place, instance);
-  };
-  const ticks = (): string[] => all.flatMap(({ output }) => ticksIn(output));
-  const answers = new Set<string>();
-  const ticksAgain = async (): Promise<void> => {
-    const before = ticks().length;
-    await until("the task runs", START_MS, async () => {
-      for (const { door } of serving.values()) answers.add(await call(door, "GET").catch(String));
-      return ticks().length > before;
-    });
-    expect([...answers]).toEqual(["200 true"]);
-  };
-  try {
-    const places = sized([0, 1], [0, 1, 2]);
-    await platform.list?.(places);
-    await Promise.all(places.map(start));
-    const [first, second] = all as [Instance, Instance];
-    await chat(first, second);
-    await mute([first.door, ...all.slice(1).map(({ door }) => door)]);
-    await ticksAgain();
-    for (const stale of places) {
-      // The first new instance has a place of its own, and each further one takes that of the last old one.
-      const fresh = stale === 0 ? places.length : stale - 1;
-      const old = serving.get(stale) as Instance;
-      await platform.list?.([...serving.keys(), fresh]);
-      await start(fresh);
-      serving.delete(stale);
-      old.child.kill("SIGTERM");
-      await ticksAgain();
-      expect(await old.ended, old.output).toEqual([0, null]);
-    }
-    await ticksAgain();
-    expect(ticks()).toEqual([...new Set(ticks())]);
-  } finally {
-    for (const { child } of all) child.kill("SIGKILL");
-    await Promise.all(all.map(({ ended }) => ended));
-    removeFolder(folder);
-  }
-}
-
 /** A client of socket.io. */
 export function connectTo(socketPath: string, more: Parameters<typeof io>[1]): Socket {
   const agent = Object.assign(new Agent(), { createConnection: () => connect(socketPath) });
@@ -173,7 +122,7 @@ export function connectTo(socketPath: string, more: Parameters<typeof io>[1]): S
 }
 
 /** What a client says at one instance reaches its room at another, and no other room. */
-async function chat(here: Instance, there: Instance): Promise<void> {
+export async function chat(here: Instance, there: Instance): Promise<void> {
   const heard: string[] = [];
   const clients = (
     [

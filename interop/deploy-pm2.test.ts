@@ -1,0 +1,70 @@
+/** The PM2 commands of docs/deploy/one-machine.md, under a real PM2. */
+import { appendFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { freePort } from "../scripts/free-port.mjs";
+import { sized } from "../scripts/gate.mjs";
+import { CHAT_ENV, DEPLOYMENT, START_MS } from "./test/chat.ts";
+import { blockOf, slowChat } from "./test/deploy-pages.ts";
+import { usePm2 } from "./test/pm2.ts";
+import { until } from "./test/until.ts";
+import { underLoad } from "./test/visitors.ts";
+
+/** Returns PM2's own log. */
+async function deployUnderLoad(app: string, start: string, deploy: string): Promise<string> {
+  const door = { port: await freePort() };
+  const { pm2, shell, output, ownLog } = usePm2({ PORT: `${door.port}`, ...CHAT_ENV });
+  await shell(start, app);
+  const workers = JSON.parse((await pm2("jlist")).stdout).length;
+  const started = (count: number) =>
+    until(output, START_MS, () => output().match(/^listening/gmu)?.length === count);
+  await started(workers);
+  await underLoad(
+    (send) => send(door),
+    output,
+    async () => {
+      for (let round = 1; round <= sized(1, 2); round++) {
+        await shell(deploy, app);
+        await started((1 + round) * workers);
+      }
+    },
+  );
+  return ownLog();
+}
+
+test("a reload fails no request and logs nobody out", DEPLOYMENT, async () => {
+  const start = blockOf("one-machine", "Start with PM2");
+  const log = await deployUnderLoad(slowChat(), start, blockOf("one-machine", "Deploy with PM2"));
+  expect(log).not.toContain("SIGKILL");
+});
+
+test("the commands for Windows stop every worker by a message", DEPLOYMENT, async () => {
+  const app = slowChat();
+  // Windows has no signals. Only a real one has a second argument, its number.
+  const refuse = 'process.prependListener("SIGINT", (_, number) => number && process.exit(9));\n';
+  const lines = blockOf("one-machine", "End of server.mjs on Windows");
+  appendFileSync(join(app, "server.mjs"), refuse + lines);
+  const start = blockOf("one-machine", "Start on Windows");
+  const log = await deployUnderLoad(app, start, blockOf("one-machine", "Deploy on Windows"));
+  expect(new Set(log.match(/exited with code \[\d+\]|SIGKILL/gu))).toEqual(
+    new Set(["exited with code [0]"]),
+  );
+});
+
+test("without the flags, a worker names those of the page", DEPLOYMENT, async () => {
+  const app = slowChat();
+  writeFileSync(join(app, "server.mjs"), 'import { sharedNode } from "hearsay"; sharedNode();');
+  const { shell, output } = usePm2({});
+  await shell("pm2 start server.mjs -i 1", app);
+  await until(output, START_MS, () => output().includes("[ERR_PLATFORM]"));
+  const flags = /--\w+-timeout \d+/gu;
+  expect(output().match(flags)).toEqual(blockOf("one-machine", "Start with PM2").match(flags));
+});
+
+test("a worker that listens after the listen timeout says so", DEPLOYMENT, async () => {
+  const app = slowChat();
+  const { shell, output } = usePm2({ PORT: `${await freePort()}` });
+  await shell("pm2 start server.mjs -i 1 --kill-timeout 10000 --listen-timeout 5000", app);
+  await until(output, START_MS, () => output().includes("[ERR_PLATFORM]"));
+  expect(output()).toMatch(/took about \d+ ms to listen, but PM2 waits only 5000 ms/u);
+});
