@@ -65,6 +65,7 @@ export function choose<Metadata>(
     choice: {
       reason,
       doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
+      isAddressGuessed: given.advertise === undefined && parseIp(platform.ip ?? "") === undefined,
       watch: (timeoutMs, report) => {
         const host = { env: launch.env, folder: applicationFolder(launch), isNetworked: !isLocal };
         return watchSettings(host, timeoutMs, report);
