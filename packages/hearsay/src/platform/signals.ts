@@ -9,6 +9,7 @@
  * @see docs/guides/shutdown.md
  * @module
  */
+import { ProgramExit } from "./program-exit.ts";
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
@@ -51,6 +52,10 @@ class Signals {
   readonly #nodes = new Set<ListeningNode>();
   /** Signals that lost a listener in this tick. A `once` listener that ran before ours is no longer counted. */
   readonly #justRemoved = new Set<Signal>();
+  readonly #exit = new ProgramExit({
+    count: () => this.#nodes.size,
+    closeAll: () => this.#nodes.forEach((node) => closeOnce(node)),
+  });
   #isListening = false;
   /** The last signal that the program handled, and may raise again. */
   #handled: Signal | undefined;
@@ -60,7 +65,8 @@ class Signals {
   add(close: () => void, isByDefault = false): () => void {
     const node = { close, isByDefault, isClosing: false };
     const isLate = !isByDefault && [...this.#nodes].some(({ isClosing }) => isClosing);
-    if (isLate || this.#termination !== undefined) process.nextTick(closeOnce, node);
+    const isExiting = this.#termination !== undefined || this.#exit.isPostponed;
+    if (isLate || isExiting) process.nextTick(closeOnce, node);
     this.#nodes.add(node);
     this.#listen();
     return () => {
@@ -78,6 +84,7 @@ class Signals {
 
   #leaveToProgram(signal: Signal): void {
     this.#handled = signal;
+    this.#exit.expect();
     for (const node of this.#nodes) if (!node.isByDefault) closeOnce(node);
     // Some libraries terminate the process only if theirs is the only listener, so ours is absent while they run.
     if (process.listenerCount(signal) === 1) return;
@@ -120,6 +127,7 @@ class Signals {
   }
 
   #afterLastNode(): void {
+    this.#exit.resume();
     const [termination, handled] = [this.#termination, this.#handled];
     if (termination?.keepsStatus === true) {
       // Warnings about the shutdown are printed first.

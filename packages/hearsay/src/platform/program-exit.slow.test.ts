@@ -1,0 +1,30 @@
+/** A real process whose signal handler calls `process.exit()`. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { expect, test } from "vitest";
+
+const PROGRAM = join(import.meta.dirname, "test/exits-after-signal.mjs");
+const WARNING = "the process exits before its node has closed";
+
+test.skipIf(process.platform === "win32").each<[string, number, string, string]>([
+  ["a framework's exit closes the node first", 0, "framework", "closed"],
+  ["a framework's exit waits for a node that is closing", 143, "framework explicit", "closed"],
+  ["a framework's exit works after the node has closed", 0, "framework awaits-close", "closed"],
+  ["an exit that reports a failure does not wait", 1, "framework", WARNING],
+  ["another program exits at once, with a warning", 0, "explicit", WARNING],
+  ["a program that closes its node gets no warning", 0, "awaits-close", "closed"],
+])("%s, and the status is %i", async (_, status, traits, last) => {
+  const child = spawn(process.execPath, [PROGRAM, String(status), ...traits.split(" ")], {
+    timeout: 120_000,
+    killSignal: "SIGKILL",
+  });
+  const lines: string[] = [];
+  createInterface(child.stdout).on("line", (line) => {
+    lines.push(line);
+    if (line === "ready") child.kill("SIGTERM");
+  });
+  expect(await once(child, "close")).toEqual([status, null]);
+  expect(lines).toEqual(["ready", last]);
+});
