@@ -11,7 +11,7 @@
 import type { HeartbeatDetection, Judgement } from "../protocols/membership/detection/index.ts";
 import { refusalSentence } from "../protocols/membership/diagnosis/index.ts";
 import type { NodeReport, ReportedHalt } from "../protocols/membership/diagnosis/index.ts";
-import { checkOptions, abortable, HearsayError, optionError } from "../core/kernel/index.ts";
+import { checkOptions, abortable, HearsayError, later, optionError } from "../core/kernel/index.ts";
 import type { AbortOptions, Address, Command } from "../core/kernel/index.ts";
 import {
   explainInWords,
@@ -28,13 +28,9 @@ import type { Aggregate } from "./aggregates/aggregate.ts";
 import type { AggregateOptions, AggregateValue } from "./aggregates/aggregates.ts";
 import type { ChannelListener } from "./channels/listener-calls.ts";
 import type { ReliableChannel } from "./channels/reliable-channel.ts";
-import {
-  checkedRequest,
-  checkedStream,
-  nameAndHandler,
-  nameAndOptions,
-} from "./definitions/defined-calls.ts";
+import { DefinedCalls, nameAndOptions } from "./definitions/defined-calls.ts";
 import type { RequestDefinition, ValueDefinition } from "./definitions/definitions.ts";
+import type { Written } from "./definitions/schema.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
 import type { Ports } from "./host/clock.ts";
@@ -106,6 +102,9 @@ export class HearsayNode<Metadata = unknown> {
   readonly keys: NodeKeys;
   readonly #options: CheckedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
+  readonly #defined = new DefinedCalls((ms, callback) =>
+    this.#clock.wake(later(this.#clock.now(), ms), callback),
+  );
   readonly #life: Lifecycle;
   readonly #resolver: Ports["resolver"];
   #examining: Promise<NodeReport> | undefined;
@@ -585,33 +584,35 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * Answers the requests with this name, from other members and from this node. `fn(value,
    * request)` gets the value, and the member that asks. It returns the answer or a promise of it.
-   * An async generator answers with a stream of values.
+   * An async generator answers with a stream of values. Values travel as in `requestTo`: a `Date` arrives as a string.
    * @returns a function that removes the handler; requests that it has begun go on
    * @throws HearsayError `ERR_OPTION`, also for a name that has a handler; `ERR_STATE` with the
    * option `requests: false`
    */
-  handle<Value = unknown, Answer = unknown>(
-    name: string | RequestDefinition<Value, Answer>,
-    fn: RequestHandler<Value, Answer>,
+  handle<Value = unknown, Answer = unknown, AnswerInput = any>(
+    name: string | RequestDefinition<Value, Answer, any, AnswerInput>,
+    fn: RequestHandler<Value, NoInfer<Written<Answer, AnswerInput>>>,
   ): Unsubscribe {
-    return this.#life.subsystems.need("requests").handle(...nameAndHandler(name, fn));
+    return this.#life.subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn));
   }
 
   /**
    * Asks the member that owns `key` in the ring `name`, and resolves with the answer of its handler. If the owner dies or changes
    * before the handler has begun, the request goes to the next one. The handler runs once at most, unless the option `retry` is set.
-   * Members without the handler are skipped, unless the ring has a policy other than `"all"`.
+   * Members without the handler are skipped, unless the ring has a policy other than `"all"`. Values travel as in `requestTo`: a `Date` arrives as a string.
    * @throws RequestError as `requestTo`; `ERR_NO_HANDLER` if no member can serve the key; `ERR_TIMEOUT` also if no owner can be reached in time
    * @throws HearsayError `ERR_NO_OWNER` if the ring's policy allows this node no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  request<Answer = unknown, Value = unknown>(
-    name: string | RequestDefinition<Value, Answer>,
+  request<Answer = unknown, Value = unknown, Input = any>(
+    name: string | RequestDefinition<Value, Answer, Input>,
     key: string,
-    value?: NoInfer<Value>,
+    value?: NoInfer<Written<Value, Input>>,
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.subsystems.need("requests");
-    return checkedRequest(name, value, (text) => requests.request(text, key, value, options));
+    return this.#defined.request(name, value, options, (text, sent) =>
+      requests.request(text, key, sent, options),
+    );
   }
 
   /**
@@ -620,31 +621,36 @@ export class HearsayNode<Metadata = unknown> {
    * @throws RequestError as `request`, from the loop
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  stream<Part = unknown, Value = unknown>(
-    name: string | RequestDefinition<Value, Part>,
+  stream<Part = unknown, Value = unknown, Input = any>(
+    name: string | RequestDefinition<Value, Part, Input>,
     key: string,
-    value?: NoInfer<Value>,
+    value?: NoInfer<Written<Value, Input>>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
-    return checkedStream(name, value, (text) => requests.stream(text, key, value, options));
+    return this.#defined.stream(name, value, options, (text, sent) =>
+      requests.stream(text, key, sent, options),
+    );
   }
 
   /**
-   * Asks a member by its name, and resolves with the answer of its handler. Bytes arrive as bytes, all other values as JSON. The
-   * handler runs once at most, unless the option `retry` is set.
+   * Asks a member by its name, and resolves with the answer of its handler. The handler runs once at most, unless the option
+   * `retry` is set. Bytes arrive as bytes, and all other values as JSON: a `Date` arrives as a string, unless a schema of
+   * `defineRequest` revives it, such as `z.coerce.date()`.
    * @throws RequestError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_NO_HANDLER`, `ERR_HANDLER` if the handler threw,
    *   `ERR_SEND`, `ERR_UNANSWERED`, `ERR_TIMEOUT`, `ERR_QUEUE_FULL`
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  requestTo<Answer = unknown, Value = unknown>(
+  requestTo<Answer = unknown, Value = unknown, Input = any>(
     member: string,
-    name: string | RequestDefinition<Value, Answer>,
-    value?: NoInfer<Value>,
+    name: string | RequestDefinition<Value, Answer, Input>,
+    value?: NoInfer<Written<Value, Input>>,
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.subsystems.need("requests");
-    return checkedRequest(name, value, (text) => requests.requestTo(member, text, value, options));
+    return this.#defined.request(name, value, options, (text, sent) =>
+      requests.requestTo(member, text, sent, options),
+    );
   }
 
   /**
@@ -653,19 +659,21 @@ export class HearsayNode<Metadata = unknown> {
    * @throws RequestError as `requestTo`, from the loop
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
-  streamFrom<Part = unknown, Value = unknown>(
+  streamFrom<Part = unknown, Value = unknown, Input = any>(
     member: string,
-    name: string | RequestDefinition<Value, Part>,
-    value?: NoInfer<Value>,
+    name: string | RequestDefinition<Value, Part, Input>,
+    value?: NoInfer<Written<Value, Input>>,
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
-    return checkedStream(name, value, (text) => requests.streamFrom(member, text, value, options));
+    return this.#defined.stream(name, value, options, (text, sent) =>
+      requests.streamFrom(member, text, sent, options),
+    );
   }
 
   /**
    * Opens a channel to the other members that have this name open. Each value arrives once and in the order of its sender, and a
-   * slow receiver makes the sender wait (back-pressure).
+   * slow receiver makes the sender wait (back-pressure). Values other than bytes travel as JSON: a `Date` arrives as a string, whatever `T` says.
    * @throws HearsayError `ERR_OPTION`, also for a name that is open already; `ERR_QUEUE_FULL` for too many, `ERR_STATE` after `stop`
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
@@ -674,6 +682,7 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Who is in a room, on all members that use presence. A room costs nothing while it is empty, and needs no `close`.
+   * A meta travels as JSON: a `Date` reads back as a string, whatever `Meta` says.
    * @throws HearsayError `ERR_OPTION`; `ERR_STATE` for a first room after `stop`
    */
   presence<Meta = unknown>(room: string): Presence<Meta> {
@@ -683,13 +692,16 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * Opens a topic. Its subscribers get what any node publishes on it. The first topic
    * makes this node open links to some members.
+   *
+   * Values travel as JSON by default: a `Date` arrives as a string, whatever `T` says. A schema can revive it:
+   * @example node.topic(defineTopic("logins", z.object({ at: z.coerce.date() })));
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option
    * `topics: false`
    */
-  topic<T = unknown>(
-    name: string | ValueDefinition<"topic", T>,
+  topic<T = unknown, Input = any>(
+    name: string | ValueDefinition<"topic", T, Input>,
     options: TopicOptions<T> = {},
-  ): Topic<T> {
+  ): Topic<T, Input> {
     return this.#life.subsystems.need("topics").open(...nameAndOptions("topic", name, options));
   }
 
@@ -732,13 +744,16 @@ export class HearsayNode<Metadata = unknown> {
   /**
    * Opens a map that the cluster shares. It is empty until this node has compared it with another
    * node, or has loaded its snapshot: see `ready`.
+   *
+   * Values are stored as JSON by default: a `Date` reads back as a string, also on this node and whatever `V` says. A schema can revive it:
+   * @example node.map(defineMap("logins", z.object({ at: z.coerce.date() })));
    * @throws HearsayError `ERR_OPTION`; `ERR_KIND` for a name that is open as something else;
    * `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option `maps: false`
    */
-  map<V = unknown>(
-    name: string | ValueDefinition<"map", V>,
+  map<V = unknown, Input = any>(
+    name: string | ValueDefinition<"map", V, Input>,
     options: MapOptions<V> = {},
-  ): ReplicatedMap<V> {
+  ): ReplicatedMap<V, Input> {
     return this.#life.subsystems.need("maps").map(...nameAndOptions("map", name, options));
   }
 
@@ -761,7 +776,7 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * The state of members: keys that only this node writes and all others read, and those of the
-   * others.
+   * others. Values are JSON by default: a `Date` reads back as a string.
    * @throws HearsayError `ERR_STATE` with the option `state: false`
    */
   get state(): NodeState {

@@ -179,6 +179,7 @@ export type {
   Schema,
   Tracing,
   ValueDefinition,
+  Written,
   ReadOptions,
   UpdateOptions,
   WriteOptions,

@@ -93,10 +93,8 @@ test("a definition by types alone checks nothing at run time", () =>
     expect(flags).toBe(a.map("flags"));
   }));
 
-test("what is no schema, or answers later, is refused", () => {
+test("what is not a schema is refused", () => {
   expect(() => defineTopic("a", { type: "string" } as never)).toThrow("a Standard Schema");
-  const late = defineRequest("a", { value: z.string().refine(async () => true) });
-  expect(() => late.checkValue("text")).toThrow("one that answers at once");
 });
 
 test("a schema that throws refuses the value, with a trouble", () =>
@@ -117,6 +115,8 @@ test("a schema that throws refuses the value, with a trouble", () =>
 test("a value that its schema would refuse after JSON is not written", () =>
   withPair(async (a) => {
     const dates = a.map(defineMap("dates", z.date()));
-    const refusal = { code: "ERR_INVALID" };
+    const refusal = { code: "ERR_INVALID", message: expect.stringContaining("z.coerce.date()") };
     await expect(async () => dates.set("k", new Date(0))).rejects.toMatchObject(refusal);
+    const due = defineRequest("due", { value: z.object({ at: z.date() }) });
+    await expect(a.requestTo("b", due, { at: new Date(0) })).rejects.toMatchObject(refusal);
   }));

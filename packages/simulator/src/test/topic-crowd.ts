@@ -80,6 +80,7 @@ export class TopicCrowd implements TopicStage {
         },
       },
       clock: { now: () => this.crowd.now },
+      after: () => fail(new Error("these topics have no asynchronous schema")),
       host: { trouble: fail, threw: (_what, error) => fail(error) },
       buffer: { maxEvents: 1, maxBytes: 1 },
       undecodable: ({ err }) => fail(err),

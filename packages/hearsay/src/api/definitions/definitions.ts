@@ -1,100 +1,113 @@
 /**
- * A request, topic or map, defined once for both ends: its name, its types, and what checks them.
+ * A request, topic or map, defined once for both ends: its name, its types and its schemas.
  * @see docs/guides/types.md
  * @module
  */
 import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";
-import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import { checkOf } from "./schema.ts";
-import type { Check, Schema } from "./schema.ts";
+import { SchemaEncoding } from "./schema-encoding.ts";
+import type { Schema } from "./schema.ts";
+import { Validator } from "./validator.ts";
+
+export type { Written } from "./schema.ts";
 
 /** Takes the place of a request's name in `handle`, `request`, `requestTo`, `stream` and `streamFrom`. */
-export interface RequestDefinition<in out Value, in out Answer> {
+export interface RequestDefinition<
+  in out Value,
+  in out Answer,
+  in ValueInput = any,
+  in AnswerInput = any,
+> {
   readonly kind: "request";
   readonly name: string;
   /** @internal */
-  readonly checkValue: Check<Value>;
+  readonly valueSchema: Validator<Value> | undefined;
   /** @internal */
-  readonly checkAnswer: Check<Answer>;
+  readonly answerSchema: Validator<Answer> | undefined;
   /** Only for the compiler. */
   readonly types?: (value: Value, answer: Answer) => [Value, Answer];
+  /** Only for the compiler. */
+  readonly inputs?: (value: ValueInput, answer: AnswerInput) => void;
 }
 
 /** Takes the place of a topic's name in `node.topic`, or of a map's name in `node.map`. */
-export interface ValueDefinition<Kind extends "topic" | "map", in out T> {
+export interface ValueDefinition<Kind extends "topic" | "map", in out T, in Input = any> {
   readonly kind: Kind;
   readonly name: string;
   /** @internal */
   readonly encoding: TopicEncoding<T> | undefined;
   /** Only for the compiler. */
   readonly types?: (value: T) => T;
+  /** Only for the compiler. */
+  readonly inputs?: (value: Input) => void;
 }
 
-/** Schemas of a request. What has none is not checked. */
-export interface RequestSchemas<Value, Answer> {
-  readonly value?: Schema<Value>;
-  /** Of a stream: each part. */
-  readonly answer?: Schema<Answer>;
+/** Schemas of a request. A part without a schema is not validated. */
+export interface RequestSchemas<Value, Answer, ValueInput = any, AnswerInput = any> {
+  /** The caller passes the schema's input, and the handler gets its output. */
+  readonly value?: Schema<Value, ValueInput>;
+  /** The handler returns the schema's input, and the caller gets its output. In a stream, it applies to each part. */
+  readonly answer?: Schema<Answer, AnswerInput>;
 }
 
-// `checkOf` checks a schema, because its error names the definition.
+// `Validator` checks a schema, because its error names the definition.
 const SCHEMA = option.unchecked("a Standard Schema", undefined);
 const SCHEMAS_OPTIONS = callOptionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
 
 /**
- * Defines a request, by type arguments or by schemas.
- * @example const price = defineRequest("price", { value: z.string(), answer: z.number() });
+ * Defines a request, by type arguments or by schemas. Values travel as JSON, so a `Date` arrives as a string, unless a schema revives it.
+ * @example const due = defineRequest("due", { value: z.string(), answer: z.coerce.date() });
  * @throws HearsayError `ERR_OPTION`
  */
-export function defineRequest<Value = unknown, Answer = unknown>(
+export function defineRequest<
+  Value = unknown,
+  Answer = unknown,
+  ValueInput = any,
+  AnswerInput = any,
+>(
   name: string,
-  schemas: RequestSchemas<Value, Answer> = {},
-): RequestDefinition<Value, Answer> {
+  schemas: RequestSchemas<Value, Answer, ValueInput, AnswerInput> = {},
+): RequestDefinition<Value, Answer, ValueInput, AnswerInput> {
   if ("~standard" in Object(schemas))
     throw optionError("schemas", "{ value, answer }", "one schema");
   SCHEMAS_OPTIONS.resolve(schemas);
+  const { value, answer } = schemas;
   const of = `request ${JSON.stringify(name)}`;
-  const checkValue = checkOf(schemas.value, "value", of);
-  return { kind: "request", name, checkValue, checkAnswer: checkOf(schemas.answer, "answer", of) };
+  return {
+    kind: "request",
+    name,
+    valueSchema: value === undefined ? undefined : new Validator(value, "value", of),
+    answerSchema: answer === undefined ? undefined : new Validator(answer, "answer", of),
+  };
 }
 
 /**
- * Defines a topic, by a type argument or by a schema.
- * @example const chat = defineTopic("chat", z.object({ from: z.string(), text: z.string() }));
+ * Defines a topic, by a type argument or by a schema. `publish` takes the schema's input, and subscribers get its output.
+ * Values travel as JSON, so a `Date` arrives as a string, unless the schema revives it.
+ * @example const chat = defineTopic("chat", z.object({ text: z.string(), at: z.coerce.date() }));
  * @throws HearsayError `ERR_OPTION`
  */
-export function defineTopic<T = unknown>(
+export function defineTopic<T = unknown, Input = any>(
   name: string,
-  schema?: Schema<T>,
-): ValueDefinition<"topic", T> {
+  schema?: Schema<T, Input>,
+): ValueDefinition<"topic", T, Input> {
   return { kind: "topic", name, encoding: encodingOf(schema, `topic ${JSON.stringify(name)}`) };
 }
 
 /**
- * Defines a map, by a type argument or by a schema of its values.
- * @example const flags = defineMap("flags", z.boolean());
+ * Defines a map, by a type argument or by a schema of its values. Writes take the schema's input, and reads return its output.
+ * Values are stored as JSON, so a `Date` reads back as a string, unless the schema revives it.
+ * With an asynchronous schema, such as Yup's, the synchronous reads throw: use `latest` and `watch`.
+ * @example const logins = defineMap("logins", z.object({ at: z.coerce.date() }));
  * @throws HearsayError `ERR_OPTION`
  */
-export function defineMap<V = unknown>(
+export function defineMap<V = unknown, Input = any>(
   name: string,
-  schema?: Schema<V>,
-): ValueDefinition<"map", V> {
+  schema?: Schema<V, Input>,
+): ValueDefinition<"map", V, Input> {
   return { kind: "map", name, encoding: encodingOf(schema, `map ${JSON.stringify(name)}`) };
 }
 
-/** The value travels as it was given, so that a schema that converts does so once, at the receiver. */
 function encodingOf<T>(schema: Schema<T> | undefined, of: string): TopicEncoding<T> | undefined {
-  if (schema === undefined) return undefined;
-  const [check, json] = [checkOf(schema, "value", of), jsonEncoding<unknown>()];
-  return {
-    encode(value) {
-      const bytes = json.encode(value);
-      // As the receivers will see it: JSON makes a text of a date.
-      check(json.decode(bytes));
-      return bytes;
-    },
-    decode: (bytes) => check(json.decode(bytes)),
-    takesViews: true,
-  };
+  return schema === undefined ? undefined : new SchemaEncoding(new Validator(schema, "value", of));
 }

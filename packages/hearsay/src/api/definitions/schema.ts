@@ -1,78 +1,44 @@
 /**
- * Checks values by a schema of any library that follows Standard Schema, such as zod, valibot and arktype.
+ * The types that a schema gives to writes and reads.
  * @see https://standardschema.dev, version 1
  * @module
  */
-import { cutText, HearsayError, optionError } from "../../core/kernel/index.ts";
-import { noop } from "../noop.ts";
 
-interface SchemaIssue {
+export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-type SchemaResult<T> =
+export type SchemaResult<T> =
   | { readonly value: T; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
-/** What hearsay uses of a Standard Schema. */
-export interface Schema<T> {
+/**
+ * What hearsay uses of a Standard Schema. Reads return its output `T`, and writes take its `Input`.
+ * Wherever a type has an `Input`, the default `any` means that writes take the output type.
+ */
+export interface Schema<T, Input = any> {
   readonly "~standard": {
     readonly validate: (value: unknown) => SchemaResult<T> | Promise<SchemaResult<T>>;
+    readonly types?: { readonly input: Input; readonly output: unknown } | undefined;
   };
 }
-
-/** Returns the value as its schema gives it. */
-export type Check<T> = (value: unknown) => T;
-
-/** Issues that an error names. A message of one line. */
-const NAMED_ISSUES = 3;
 
 /**
- * @param root begins the path in errors, such as `value`
- * @param of names the definition in errors
- * @throws HearsayError `ERR_OPTION`; the check throws `ERR_INVALID`
+ * What a write takes: the schema's `Input`, or its `Output` if JSON turns that into an input, as it turns a `Date` into a string.
+ * Without an input type (`any`), a write takes `Output`.
  */
-export function checkOf<T>(schema: Schema<T> | undefined, root: string, of: string): Check<T> {
-  if (schema === undefined) return (value) => value as T;
-  const standard = (schema as Partial<Schema<T>> | null)?.["~standard"];
-  if (typeof standard?.validate !== "function") {
-    throw optionError(
-      `the schema of ${of}`,
-      "a Standard Schema, such as one of zod",
-      typeof schema,
-    );
-  }
-  return (value) => {
-    const result = resultOf(standard, value);
-    if (result.issues === undefined) return result.value;
-    const issues = Array.from(result.issues).slice(0, NAMED_ISSUES);
-    const descriptions = issues.map(
-      (issue) => `${pathOf(root, issue)}: ${cutText(issue.message, 200)}`,
-    );
-    const option = pathOf(root, issues[0] ?? { message: "" });
-    throw new HearsayError("ERR_INVALID", `${of}: ${descriptions.join("; ")}`, { option });
-  };
-}
+export type Written<Output, Input> = 0 extends 1 & Input
+  ? Output
+  : Input | ([Output] extends [Input] ? never : [AsJson<Output>] extends [Input] ? Output : never);
 
-/** A schema that throws refuses the value. zod answers with a promise then, which cannot be told from an asynchronous schema. */
-function resultOf<T>(standard: Schema<T>["~standard"], value: unknown): SchemaResult<T> {
-  try {
-    const result = standard.validate(value);
-    if (!(result instanceof Promise)) return result;
-    result.catch(noop);
-    const message = "the schema throws, or is asynchronous; expected one that answers at once";
-    return { issues: [{ message }] };
-  } catch (error) {
-    return { issues: [{ message: `the schema throws ${String(error)}` }] };
-  }
-}
-
-/** `value.items[2].price`. */
-function pathOf(root: string, { path = [] }: SchemaIssue): string {
-  const steps = Array.from(path, (step) => {
-    const key = typeof step === "object" ? step.key : step;
-    return typeof key === "number" ? `[${key}]` : `.${String(key)}`;
-  });
-  return cutText(root + steps.join(""), 200);
-}
+/** Arrays have a branch of their own, because a mapped type would not end for a recursive array. */
+type AsJson<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends readonly [unknown, ...unknown[]]
+    ? { [K in keyof T]: AsJson<T[K]> }
+    : T extends readonly (infer Item)[]
+      ? AsJson<Item>[]
+      : T extends object
+        ? { [K in keyof T]: AsJson<T[K]> }
+        : T;

@@ -52,8 +52,8 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
     return this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
   }
 
-  protected told({ values }: MapRowChange, isLocal: boolean): CounterChange {
-    return { type: "count", counter: this.name, value: numberOf(values), isLocal };
+  protected tell(row: MapRowChange, isLocal: boolean): void {
+    this.emit({ type: "count", counter: this.name, value: numberOf(row.values), isLocal }, row);
   }
 }
 

@@ -134,6 +134,11 @@ export class MapUpdates {
     return new MigratingUpdates(store, String(rule), this.#node, durable, leader);
   }
 
+  /** For a map that is open. */
+  hasPolicy(store: string): boolean {
+    return this.#optionsOf(this.#entries.get(store) as Entry).rule !== "all";
+  }
+
   isLeader(store: string): boolean {
     const group = this.#entries.get(store)?.replicas?.group;
     return group?.mayAct === true && group.coordinator === this.#node.rings.self;

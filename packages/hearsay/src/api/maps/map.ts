@@ -8,11 +8,18 @@
  * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
  * @module
  */
-import { checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { abortable, checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
+import { schemaOf } from "../definitions/schema-encoding.ts";
+import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
+import type { Written } from "../definitions/schema.ts";
+import { valueOf } from "../definitions/validator.ts";
+import type { Outcome, Validation } from "../definitions/validator.ts";
+import { NO_VALUE, ValidationQueue } from "../definitions/validation-queue.ts";
 import { decodeWith, jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import type { ClearOptions, KeyOptions } from "./write-options.ts";
+import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
 import type { ReadOptions, UpdateOptions } from "./write-options.ts";
@@ -55,12 +62,17 @@ export interface MapForm<V> {
 
 const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
 
-export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
+export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChange<V>> {
   #form: MapForm<V>;
+  /** The calls that wait for an asynchronous schema, and the changes that do. */
+  readonly #calls: ValidationQueue;
+  readonly #changes: ValidationQueue;
 
   constructor(name: string, form: MapForm<V>, ports: SharedPorts) {
     super(name, ports, ["set", "delete"]);
     this.#form = form;
+    this.#calls = new ValidationQueue(`map ${JSON.stringify(name)}`, ports.after);
+    this.#changes = new ValidationQueue(`map ${JSON.stringify(name)}`, ports.after);
   }
 
   /** Number of keys with a value. */
@@ -70,7 +82,9 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
 
   /**
    * The value of a key on this node; `undefined` if there is none, and before the node has started. Of several values, the
-   * result of `merge`, or else the latest: the same on all nodes.
+   * result of `merge`, or else the latest: the same on all nodes. In JSON, a `Date` reads back as a string, unless a schema
+   * revives it, such as `z.coerce.date()`.
+   * @throws HearsayError `ERR_OPTION` if the map has an asynchronous schema, as do all synchronous reads of values: use `latest`
    */
   get(key: string): V | undefined {
     return this.#settled(this.all(key), key);
@@ -81,7 +95,15 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    * there is at most one. The next `set` replaces all of them.
    */
   all(key: string): V[] {
-    return this.#decodeAll(key, this.contents?.values(key) ?? []);
+    const schema = this.#schema;
+    const values: V[] = [];
+    for (const bytes of this.contents?.values(key) ?? []) {
+      const outcome = schema ? schema.readNow(bytes) : this.#decode(bytes);
+      if (outcome === undefined) throw schema?.asynchronous();
+      if (outcome.error === undefined) values.push(outcome.value);
+      else this.ports.undecodable(key, outcome.error);
+    }
+    return values;
   }
 
   /**
@@ -91,8 +113,9 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     checkText("key", key);
     const checked = READ_OPTIONS.resolve(options);
-    this.checkOpen();
-    return this.#settled(this.#decodeAll(key, await this.ports.updates().read(key, checked)), key);
+    const all = await this.#inOrder(checked, () => this.ports.updates().read(key, checked));
+    const outcomes = valueOf(await this.#changes.inTime(this.#decodeAll(all)));
+    return this.#settled(this.#readable(key, outcomes), key);
   }
 
   /** Whether the key has a value on this node. */
@@ -103,22 +126,33 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   /** With `copies: "all"`, the result says which replicas have confirmed the write. */
   set(
     key: string,
-    value: V,
+    value: Written<V, Input>,
     options: SetOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
    * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
-   * have confirmed it. In a durable map, it resolves after the commit.
-   * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value;
+   * have confirmed it. In a durable map, it resolves after the commit. With a schema, it takes the schema's input.
+   * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value; `ERR_INVALID` if the schema does;
    *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
    *   not enough copies in time; `ERR_STATE` if the node does not run; `ERR_DATABASE`, with `mayHaveRun`, if a durable write has not committed in time
    */
-  set(key: string, value: V, asked?: SetOptions): Promise<void>;
-  async set(key: string, value: V, asked?: SetOptions): Promise<WriteResult | void> {
+  set(key: string, value: Written<V, Input>, asked?: SetOptions): Promise<void>;
+  async set(key: string, value: unknown, asked?: SetOptions): Promise<WriteResult | void> {
     checkText("key", key);
     const options = SET_OPTIONS.resolve(asked);
     const { ttlMs } = options;
-    return this.write({ type: "set", key, value: this.#encode(value), ttlMs }, options);
+    const schema = this.#schema;
+    if (schema === undefined) {
+      return this.write({ type: "set", key, value: this.#encode(value as V), ttlMs }, options);
+    }
+    return abortable(async () => {
+      const result = await this.#calls.add(schema.write(value), (outcome) =>
+        this.write({ type: "set", key, value: valueOf(outcome).bytes, ttlMs }, options),
+      );
+      // As with a synchronous schema, the watchers have the change when the call resolves.
+      await this.#changes.pending;
+      return result;
+    }, options);
   }
 
   /** With `copies: "all"`, the result says which replicas have confirmed the write. */
@@ -134,41 +168,69 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   delete(key: string, options?: WriteOptions): Promise<void>;
   async delete(key: string, options?: WriteOptions): Promise<WriteResult | void> {
     checkText("key", key);
-    return this.write({ type: "delete", key }, WRITE_OPTIONS.resolve(options));
+    const checked = WRITE_OPTIONS.resolve(options);
+    return this.#inOrder(checked, () => this.write({ type: "delete", key }, checked));
   }
 
   /**
    * Changes a value by compare-and-swap: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
    * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key. In a durable map, the database is the owner.
+   * With a schema, `fn` gets the schema's output and returns its input, and the call resolves with the output.
    * @returns the new value; other nodes, and `get` on this one, have it a moment later
    * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
    *   with `mayHaveRun` says that the value may have changed; `ERR_NO_OWNER` that the policy forbids updates here
    */
   async update(
     key: string,
-    fn: (value: V | undefined) => V | undefined | Promise<V | undefined>,
+    fn: (
+      value: V | undefined,
+    ) => Written<V, Input> | undefined | Promise<Written<V, Input> | undefined>,
     options: UpdateOptions = {},
   ): Promise<V | undefined> {
     checkText("key", key);
     const checked = UPDATE_OPTIONS.resolve(options);
-    this.checkOpen();
     let result: V | undefined;
     const change: ChangeValues = async (all) => {
-      const values = all.map((bytes) => this.#decode(bytes));
+      const decoded = this.#changes.inTime(this.#decodeAll(all));
+      const values = valueOf(decoded instanceof Promise ? await decoded : decoded).map(valueOf);
       const { merge } = this.#form;
       // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
-      result = await fn(merge && values.length > 1 ? merge(values, key) : values[0]);
-      return result === undefined ? undefined : this.#encode(result);
+      result = (await fn(merge && values.length > 1 ? merge(values, key) : values[0])) as V;
+      const schema = this.#schema;
+      if (result === undefined) return undefined;
+      if (schema === undefined) return this.#encode(result);
+      const { bytes, output } = valueOf(await this.#calls.inTime(schema.write(result)));
+      result = output;
+      return bytes;
     };
-    await this.ports.updates().update(key, change, checked);
+    await this.#inOrder(checked, () => this.ports.updates().update(key, change, checked));
     return result;
+  }
+
+  /**
+   * Gets and deletes a key in one `update`, for one-time tokens. At most one caller in the cluster gets the value, also through
+   * crashes and partitions, so the map needs a `policy` or `durable`. The call sees every `update` that has resolved on any node;
+   * in a durable map, also every `set`.
+   * @returns the value; `undefined` if the key is missing, has expired or was taken already
+   * @throws HearsayError as `update` does; `ERR_OPTION` for a map with neither option. With `mayHaveRun`, the key may be deleted although no caller has got the value
+   */
+  async take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
+    this.checkOpen();
+    if (!this.ports.isLinearizable()) {
+      const message = `take() needs a policy or a database for map ${JSON.stringify(this.name)}, because otherwise a crash or a partition can give a value to two callers. Open the map with { policy: "majority" } or { durable: true } on every node`;
+      throw new HearsayError("ERR_OPTION", message, { option: "policy", received: "all" });
+    }
+    let taken: V | undefined;
+    await this.update(key, (value) => void (taken = value), { timeoutMs, signal });
+    return taken;
   }
 
   /**
    * Adds a whole number to the one that a key has, or to 0. The map's owner adds, so additions of all nodes count, and each gets a
    * result of its own. In a durable map, the database is the owner.
    * @returns the new number; other nodes, and `get` on this one, have it a moment later
-   * @throws HearsayError `ERR_OPTION`, also for a map with an encoding of its own; `ERR_STATE`. A `RequestError` with the code
+   * @throws HearsayError `ERR_OPTION`, also for a map with a schema or an encoding of its own; `ERR_STATE`. A `RequestError` with the code
    *   `ERR_HANDLER` if the key has another value than a whole number; with `mayHaveRun`, the addition may have counted
    */
   async add(
@@ -182,7 +244,11 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     const checked = UPDATE_OPTIONS.resolve(options);
     this.checkOpen();
     if (this.#form.encoding !== undefined) {
-      throw optionError("encoding", "none: the owner adds to numbers in JSON", "one of your own");
+      throw optionError(
+        "encoding",
+        "none: the owner adds to numbers in JSON",
+        "a schema or an encoding",
+      );
     }
     return this.ports.updates().add(key, amount, checked);
   }
@@ -192,8 +258,18 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
    * that have not reached this node yet, stay.
    * @throws HearsayError as `set` does; some keys may be deleted then
    */
-  clear(options: ClearOptions = {}): Promise<void> {
-    return this.deleteChosen(options);
+  async clear(options: ClearOptions = {}): Promise<void> {
+    return this.#calls.add(NO_VALUE, (turn) => (valueOf(turn), this.deleteChosen(options)));
+  }
+
+  /**
+   * Closes the map on this node, after the writes that were called before: iterators and watchers end, and its memory is free. Other
+   * nodes keep their copies. It resolves after another live replica has everything that this one has, or emits `trouble`. The same
+   * name can be opened again.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  override async close(options: CloseOptions = {}): Promise<void> {
+    return this.#calls.add(NO_VALUE, () => super.close(options));
   }
 
   /**
@@ -232,6 +308,11 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
   }
 
+  /** @internal Resolves when the calls that wait for an asynchronous schema have been made. */
+  get validating(): Promise<void> | undefined {
+    return this.#calls.pending;
+  }
+
   /**
    * @internal Opening the map again can add missing options: `holdAll` opens maps without an
    * encoding.
@@ -248,12 +329,32 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     this.#form = { encoding, merge };
   }
 
-  protected told({ key, values: all }: MapRowChange, isLocal: boolean): MapChange<V> | undefined {
-    const map = this.name;
-    if (all.length === 0) return { type: "delete", map, key, isLocal };
-    const values = this.#decodeAll(key, all);
-    if (values.length === 0) return undefined;
-    return { type: "set", map, key, value: this.#settled(values, key) as V, values, isLocal };
+  protected tell(row: MapRowChange, isLocal: boolean): void {
+    const [map, { key }] = [this.name, row];
+    void this.#changes.add(this.#decodeAll(row.values), (decoded) => {
+      if (decoded.error !== undefined) return this.ports.undecodable(key, decoded.error);
+      if (decoded.value.length === 0) return this.emit({ type: "delete", map, key, isLocal }, row);
+      const values = this.#readable(key, decoded.value);
+      if (values.length === 0) return;
+      const value = this.#settled(values, key) as V;
+      this.emit({ type: "set", map, key, value, values, isLocal }, row);
+    });
+  }
+
+  get #schema(): SchemaEncoding<V> | undefined {
+    return schemaOf(this.#form.encoding);
+  }
+
+  /**
+   * Makes a call after the earlier calls that wait for an asynchronous schema.
+   * @throws HearsayError `ERR_STATE`
+   */
+  #inOrder<R>(options: AbortOptions, call: () => R | Promise<R>): R | Promise<R> {
+    this.checkOpen();
+    if (this.#calls.pending === undefined) return call();
+    const inTurn = async (): Promise<R> =>
+      this.#calls.add(NO_VALUE, (turn) => (valueOf(turn), this.checkOpen(), call()));
+    return abortable(inTurn, options);
   }
 
   #encoding(): TopicEncoding<V> {
@@ -261,9 +362,22 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
   }
 
   /** Bytes with an offset are a view of packed rows, which an encoding must not keep. Other bytes are an array of their own. */
-  #decode(bytes: Uint8Array): V {
+  #decode(bytes: Uint8Array): Outcome<V> {
     const encoding = this.#encoding();
-    return bytes.byteOffset === 0 ? encoding.decode(bytes) : decodeWith(encoding, bytes);
+    try {
+      return {
+        value: bytes.byteOffset === 0 ? encoding.decode(bytes) : decodeWith(encoding, bytes),
+      };
+    } catch (error) {
+      return { error: (error ?? new Error(`the encoding throws ${error}`)) as Error };
+    }
+  }
+
+  #decodeAll(all: readonly Uint8Array[]): Validation<Outcome<V>[]> {
+    const schema = this.#schema;
+    const each = all.map((bytes) => (schema ? schema.read(bytes) : this.#decode(bytes)));
+    if (!each.some((one) => one instanceof Promise)) return { value: each as Outcome<V>[] };
+    return Promise.all(each).then((value) => ({ value }));
   }
 
   *#read<T>(keys: Iterable<string>, itemOf: (key: string, value: V) => T): IterableIterator<T> {
@@ -284,14 +398,12 @@ export class ReplicatedMap<V = unknown> extends SharedValue<MapChange<V>> {
     }
   }
 
-  #decodeAll(key: string, all: readonly Uint8Array[]): V[] {
+  /** Omits and reports the values that cannot be read. */
+  #readable(key: string, outcomes: readonly Outcome<V>[]): V[] {
     const values: V[] = [];
-    for (const bytes of all) {
-      try {
-        values.push(this.#decode(bytes));
-      } catch (error) {
-        this.ports.undecodable(key, error);
-      }
+    for (const outcome of outcomes) {
+      if (outcome.error === undefined) values.push(outcome.value);
+      else this.ports.undecodable(key, outcome.error);
     }
     return values;
   }

@@ -13,6 +13,7 @@ import {
   OUTAGE_MS,
   SECOND_MS,
   Waiters,
+  within,
 } from "../../core/kernel/index.ts";
 import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
 import {
@@ -64,7 +65,8 @@ export interface MapsPorts extends ClosingPorts {
 }
 
 /** What an application holds, whatever its type. */
-type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end">;
+type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end"> &
+  Partial<Pick<ReplicatedMap, "validating">>;
 
 interface OpenMap {
   readonly kind: KindNames;
@@ -344,9 +346,18 @@ export class Maps implements Subsystem {
   }
 
   /** Resolves with the durable maps whose writes have not committed in time, and the stores that were not handed over. */
-  #transferAll(limitMs: number): Promise<[string[], string[]]> {
-    const uncommitted = this.#durable?.drainAll(limitMs) ?? [];
-    return Promise.all([uncommitted, this.#closing.all(this.#withStores(), limitMs)]);
+  async #transferAll(limitMs: number): Promise<[string[], string[]]> {
+    const { host } = this.#ports;
+    const endsAt = host.now() + limitMs;
+    const validating = [...this.#open.values()].flatMap(({ shared }) => shared.validating ?? []);
+    if (validating.length > 0) {
+      await within(Promise.all(validating).then(noop), {
+        deadline: deadlineAfter(host, limitMs, noop),
+      });
+    }
+    const leftMs = validating.length > 0 ? Math.max(0, endsAt - host.now()) : limitMs;
+    const uncommitted = this.#durable?.drainAll(leftMs) ?? [];
+    return Promise.all([uncommitted, this.#closing.all(this.#withStores(), leftMs)]);
   }
 
   /** A durable map has a store only while it migrates. */
@@ -471,6 +482,7 @@ export class Maps implements Subsystem {
       write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
       updates: () =>
         open().forwarding ?? durable()?.updates(store) ?? this.#needUpdates().of(store),
+      isLinearizable: () => open().isDurable || this.#needUpdates().hasPolicy(store),
       table: () => durable()?.machine?.table(store),
       isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
       store: () => (open().isDurable ? undefined : host.store(store)),
@@ -481,6 +493,7 @@ export class Maps implements Subsystem {
         this.#closing.close(store, () => this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
+      after: (ms, callback) => host.after(ms, callback),
       buffer,
     };
   }

@@ -97,8 +97,8 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     return this.values();
   }
 
-  protected told({ key: element, values }: MapRowChange, isLocal: boolean): SetChange {
-    const type = values.length === 0 ? "delete" : "add";
-    return { type, set: this.name, element, isLocal };
+  protected tell(row: MapRowChange, isLocal: boolean): void {
+    const type = row.values.length === 0 ? "delete" : "add";
+    this.emit({ type, set: this.name, element: row.key, isLocal }, row);
   }
 }

@@ -16,6 +16,7 @@ import type {
   MapStore,
 } from "../../protocols/maps/replication/index.ts";
 import type { DurableTable } from "../../protocols/maps/durable/index.ts";
+import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { asObject } from "../rings/ring-options.ts";
@@ -71,6 +72,11 @@ export interface SharedPorts {
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
+  /**
+   * Whether a policy or a database keeps each acknowledged update.
+   * @throws HearsayError as `updates` does
+   */
+  isLinearizable(): boolean;
   /** The rows of a durable map, which has no `store`. */
   table(): DurableTable | undefined;
   /** `undefined` unless it is a durable map. */
@@ -83,6 +89,7 @@ export interface SharedPorts {
   /** The encoding cannot read the value of a key. */
   undecodable(key: string, error: unknown): void;
   onError(error: unknown): void;
+  readonly after: After;
   readonly buffer: EventBuffer;
 }
 
@@ -178,11 +185,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
     this.#changes += changes.length;
     if (this.#watchers === 0) return;
-    for (const change of changes) {
-      this.#bytes = change.values.reduce((sum, { length }) => sum + length, change.key.length);
-      const told = this.told(change, isLocal);
-      if (told !== undefined) this.#emitter.emit(told);
-    }
+    for (const change of changes) this.tell(change, isLocal);
   }
 
   /**
@@ -217,8 +220,15 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#ended === undefined ? this.ports.table() : undefined;
   }
 
-  /** The change as watchers get it; `undefined` if its value cannot be read. */
-  protected abstract told(change: MapRowChange, isLocal: boolean): C | undefined;
+  /** Decodes a change, and passes it to `emit`. */
+  protected abstract tell(change: MapRowChange, isLocal: boolean): void;
+
+  /** Gives a change to the watchers. The size of `row` counts in their buffers. */
+  protected emit(change: C, row: MapRowChange): void {
+    if (this.#ended !== undefined) return;
+    this.#bytes = row.values.reduce((sum, { length }) => sum + length, row.key.length);
+    this.#emitter.emit(change);
+  }
 
   /** @throws HearsayError `ERR_STATE` */
   protected checkOpen(): void {

@@ -179,10 +179,12 @@ export class Handlers {
       if (running.isCancelled) return;
     }
     try {
-      const answer = this.#traced(event, () => handler(decodeValue(event), running));
+      const returned = this.#traced(event, () => handler(decodeValue(event), running));
+      // Behind an asynchronous schema, a generator comes in a promise.
+      const answer = isStream(returned) ? returned : await returned;
       if (isStream(answer))
         await this.#traced(event, () => this.#sendParts(event, answer, running));
-      else this.#answer(event, await answer);
+      else this.#answer(event, answer);
     } catch (error) {
       if (HandlerRefusal.is(error)) {
         return this.#refuse(handling, error.code, error.message, error.hasRun);

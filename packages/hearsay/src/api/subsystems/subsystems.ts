@@ -46,7 +46,7 @@ export class Subsystems {
     this.#made = makeSubsystems(options, ports, host, (what, message) => {
       const { err } = what;
       this.#undecodable++;
-      if (!(err instanceof HearsayError) || err.code !== "ERR_INVALID") {
+      if (!(err instanceof HearsayError) || !["ERR_INVALID", "ERR_QUEUE_FULL"].includes(err.code)) {
         options.logger.warn(what, message);
       } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
     });

@@ -18,6 +18,12 @@ import {
 import type { AbortOptions, Instant, OptionTable } from "../../core/kernel/index.ts";
 import { unpackPayloads } from "../../protocols/topics/pubsub/index.ts";
 import type { RunReceived } from "../../protocols/topics/pubsub/index.ts";
+import { schemaOf } from "../definitions/schema-encoding.ts";
+import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
+import type { Written } from "../definitions/schema.ts";
+import { valueOf } from "../definitions/validator.ts";
+import { NO_VALUE, ValidationQueue } from "../definitions/validation-queue.ts";
+import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { decodeWith } from "./topic-encoding.ts";
@@ -65,6 +71,7 @@ export interface TopicOwner {
     ): Promise<void> | undefined;
   };
   readonly clock: { now(): Instant };
+  readonly after: After;
   readonly host: { trouble(error: Error): void; threw(what: string, error: unknown): void };
   readonly buffer: EventBuffer;
   /** Reports a message that the encoding does not read. */
@@ -96,11 +103,19 @@ export interface TopicView {
 
 const PUBLISHED = /* @__PURE__ */ Promise.resolve();
 
-export class Topic<T = unknown> {
+/** The schema of a topic, and the messages that wait for it in each direction. */
+interface TopicSchema<T> {
+  readonly encoding: SchemaEncoding<T>;
+  readonly outgoing: ValidationQueue;
+  readonly incoming: ValidationQueue;
+}
+
+export class Topic<T = unknown, Input = any> {
   readonly name: string;
   /** @internal */
   readonly options: ResolvedTopicOptions<T>;
   readonly #owner: TopicOwner;
+  readonly #schema: TopicSchema<T> | undefined;
   readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
   /** Encoded size of the message that is being delivered. */
   #bytes = 0;
@@ -125,6 +140,10 @@ export class Topic<T = unknown> {
     this.name = name;
     this.options = options;
     this.#owner = owner;
+    const encoding = schemaOf(options.encoding);
+    const queue = (): ValidationQueue =>
+      new ValidationQueue(`topic ${JSON.stringify(name)}`, owner.after);
+    this.#schema = encoding && { encoding, outgoing: queue(), incoming: queue() };
     this.#emitter = new Emitter(
       (error) => owner.host.threw("a subscriber of a topic", error),
       () => this.#bytes,
@@ -134,11 +153,12 @@ export class Topic<T = unknown> {
   /**
    * Publishes a value to all subscribers. Resolves when there is room for it, so a program that
    * awaits it publishes no faster than the subscribers read. Own subscribers get it at once.
+   * With a schema, it takes the schema's input. In JSON, a `Date` arrives as a string, unless the schema revives it.
    * @param options a `signal` ends the wait; the value may be published all the same, unless the signal was aborted before the call
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the
-   * encoding does not take, `ERR_STATE`
+   * encoding does not take, `ERR_INVALID` for what the schema refuses, `ERR_STATE`
    */
-  publish(value: T, options: AbortOptions = {}): Promise<void> {
+  publish(value: Written<T, Input>, options: AbortOptions = {}): Promise<void> {
     return abortable(() => this.#publish(value), options);
   }
 
@@ -221,6 +241,11 @@ export class Topic<T = unknown> {
     };
   }
 
+  /** @internal Resolves when the publications that wait for an asynchronous schema have been sent. */
+  get validating(): Promise<void> | undefined {
+    return this.#schema?.outgoing.pending;
+  }
+
   /** @internal */
   deliver({ origin, number, hops, payload, ageMs = 0 }: Delivered): void {
     if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops);
@@ -243,6 +268,11 @@ export class Topic<T = unknown> {
 
   /** @internal Messages of this publisher will not come. */
   miss(origin: string, count: number): void {
+    if (this.#schema === undefined) this.#reportMissed(origin, count);
+    else void this.#schema.incoming.add(NO_VALUE, () => this.#reportMissed(origin, count));
+  }
+
+  #reportMissed(origin: string, count: number): void {
     const { name: topic } = this;
     this.#lost += count;
     this.#emitter.emit({ type: "missed", count, topic, origin });
@@ -276,20 +306,33 @@ export class Topic<T = unknown> {
   }
 
   #emit(payload: Uint8Array, origin: string, number: number, hops: number): void {
-    const { name: topic } = this;
     this.#delivered++;
     if (this.#subscribers === 0) return;
+    const { length } = payload;
+    if (this.#schema !== undefined) {
+      return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
+        if (this.#ended !== undefined) return;
+        if (outcome.error !== undefined) this.#reportUndecodable(origin, outcome.error);
+        else this.#emitValue(outcome.value, length, origin, number, hops);
+      });
+    }
     let value: T;
     try {
       value = decodeWith(this.options.encoding, payload);
     } catch (error) {
-      return this.#owner.undecodable(
-        { topic, origin, err: error },
-        "a message on a topic does not decode",
-      );
+      return this.#reportUndecodable(origin, error);
     }
-    this.#bytes = payload.length;
-    this.#emitter.emit({ type: "message", topic, value, origin, number, hops });
+    this.#emitValue(value, length, origin, number, hops);
+  }
+
+  #emitValue(value: T, bytes: number, origin: string, number: number, hops: number): void {
+    this.#bytes = bytes;
+    this.#emitter.emit({ type: "message", topic: this.name, value, origin, number, hops });
+  }
+
+  #reportUndecodable(origin: string, err: unknown): void {
+    const facts = { topic: this.name, origin, err };
+    this.#owner.undecodable(facts, "a message on a topic does not decode");
   }
 
   #count(change: number): void {
@@ -302,11 +345,12 @@ export class Topic<T = unknown> {
   }
 
   /** No async function: most publications wait for nothing, and need no promise of their own. */
-  #publish(value: T): Promise<void> {
+  #publish(value: unknown): Promise<void> {
     let sent: Promise<void> | undefined;
     try {
       if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
-      sent = this.#owner.publications.publish(this.name, this.#encode(value), this.options);
+      const schema = this.#schema;
+      sent = schema ? this.#sendValid(schema, value) : this.#send(this.#encode(value as T));
     } catch (error) {
       return Promise.reject(error as Error);
     }
@@ -314,6 +358,19 @@ export class Topic<T = unknown> {
     if (sent !== undefined) return this.#await(sent);
     this.#published++;
     return PUBLISHED;
+  }
+
+  #send(payload: Uint8Array): Promise<void> | undefined {
+    return this.#owner.publications.publish(this.name, payload, this.options);
+  }
+
+  #sendValid(schema: TopicSchema<T>, value: unknown): Promise<void> | undefined {
+    const sent = schema.outgoing.add<{ bytes: Uint8Array }, void>(
+      schema.encoding.write(value),
+      (outcome) => this.#send(valueOf(outcome).bytes),
+    );
+    // As with a synchronous schema, own subscribers have the message when the call resolves.
+    return sent instanceof Promise ? sent.then(() => schema.incoming.pending) : undefined;
   }
 
   async #await(sent: Promise<void>): Promise<void> {

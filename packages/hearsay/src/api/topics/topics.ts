@@ -3,7 +3,7 @@
  * @module
  */
 import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
-import { HearsayError, optionError, Waiters } from "../../core/kernel/index.ts";
+import { HearsayError, later, optionError, Waiters } from "../../core/kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
 import type {
   MessagesLost,
@@ -11,6 +11,7 @@ import type {
   StreamsHandedOver,
 } from "../../protocols/topics/pubsub/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
+import type { After } from "../definitions/validation-queue.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Clock, Ports } from "../host/clock.ts";
 import { noop } from "../noop.ts";
@@ -44,6 +45,7 @@ type Options = Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics" | "dis
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
   readonly clock: Clock;
+  readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
   readonly host: SubsystemHost;
   readonly buffer: EventBuffer;
   readonly undecodable: TopicOwner["undecodable"];
@@ -57,6 +59,8 @@ export class Topics implements Subsystem, TopicOwner {
   readonly #unready = new Map<string, Waiters>();
   /** Topics that may have begun or ceased to want messages in the code that runs now. */
   readonly #undeclared = new Set<string>();
+  /** Closed topics whose last publications wait for an asynchronous schema. */
+  readonly #closing = new Set<OpenTopic>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
 
@@ -155,7 +159,10 @@ export class Topics implements Subsystem, TopicOwner {
 
   /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
   handOn(): Promise<void> {
-    return this.#handOn(undefined);
+    const topics = [...this.#open.values(), ...this.#closing];
+    const validating = topics.flatMap((topic) => topic.validating ?? []);
+    if (validating.length === 0) return this.#handOn(undefined);
+    return Promise.all(validating).then(() => this.#handOn(undefined));
   }
 
   /** Describes what `handOn` still waits for. */
@@ -191,11 +198,17 @@ export class Topics implements Subsystem, TopicOwner {
   }
 
   closeTopic(name: string): Promise<void> {
-    const { published, waiting } = (this.#open.get(name) as OpenTopic).view();
+    const topic = this.#open.get(name) as OpenTopic;
+    const { published, waiting } = topic.view();
     this.#open.delete(name);
     // At once: if the topic is opened again, that is a new subscription.
     this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
-    return published + waiting === 0 ? Promise.resolve() : this.#handOn(name);
+    const { validating } = topic;
+    if (validating === undefined) {
+      return published + waiting === 0 ? Promise.resolve() : this.#handOn(name);
+    }
+    this.#closing.add(topic);
+    return validating.then(() => (this.#closing.delete(topic), this.#handOn(name)));
   }
 
   /** A node that has published before it found any member must first learn whether there are subscribers. */

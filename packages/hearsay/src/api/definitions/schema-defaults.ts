@@ -1,0 +1,87 @@
+/**
+ * Adds a schema's defaults to a value before it is sent. Otherwise a default such as a random id or the current time would differ
+ * for every reader. Converted fields stay as they were given, because each reader converts them.
+ *
+ *     given { price: "3" } ──schema──▶ output { price: 3, id: "x7" } ──▶ sent { price: "3", id: "x7" }
+ *
+ * Standard Schema does not say what is a default. So a field counts as one if only the output has it, and if the schema gives the
+ * same output when the field is added to the input.
+ * @see docs/decisions/0085-schemas-run-at-the-reader.md
+ * @module
+ */
+import { afterValidation, valueAt } from "./validator.ts";
+import type { Path, Validation, Validator } from "./validator.ts";
+
+/** The second attempt omits the fields that the schema has refused or converted in the first. */
+const ATTEMPTS = 2;
+
+/**
+ * The JSON text with the defaults.
+ * @param output the schema's output for `text`
+ */
+export function withDefaults(
+  validator: Validator<unknown>,
+  text: string,
+  output: unknown,
+): Validation<string> {
+  const attempt = (paths: readonly Path[], left: number): Validation<string> => {
+    if (paths.length === 0 || left === 0) return { value: text };
+    const filled = JSON.parse(text) as unknown;
+    for (const path of paths) {
+      const parent = valueAt(filled, path.slice(0, -1)) as Record<PropertyKey, unknown>;
+      parent[path.at(-1) as PropertyKey] = valueAt(output, path);
+    }
+    const candidate = JSON.stringify(filled);
+    return afterValidation(validator.validate(JSON.parse(candidate)), (again) => {
+      if (again.error === undefined && isSame(again.value, output)) return { value: candidate };
+      const isStable = (path: Path): boolean =>
+        again.error === undefined
+          ? isSame(valueAt(again.value, path), valueAt(output, path))
+          : !again.paths?.some((refused) => path.every((key, i) => key === String(refused[i])));
+      const stable = paths.filter(isStable);
+      return stable.length < paths.length ? attempt(stable, left - 1) : { value: text };
+    });
+  };
+  return attempt(addedPaths(JSON.parse(text), output, []), ATTEMPTS);
+}
+
+/** The fields that only the output has, if JSON can carry them. */
+function addedPaths(input: unknown, output: unknown, path: Path, found: Path[] = []): Path[] {
+  if (!isObject(input) || !isObject(output)) return found;
+  if (Array.isArray(input) !== Array.isArray(output)) return found;
+  for (const key of Object.keys(output)) {
+    if (!Object.hasOwn(input, key)) {
+      if (!Array.isArray(input) && hasJson(output[key])) found.push([...path, key]);
+    } else if (isObject(input[key])) addedPaths(input[key], output[key], [...path, key], found);
+  }
+  return found;
+}
+
+function hasJson(value: unknown): boolean {
+  try {
+    return JSON.stringify(value) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+/** Compares by JSON, in any order of fields. */
+function isSame(a: unknown, b: unknown): boolean {
+  try {
+    return JSON.stringify(a, canonical) === JSON.stringify(b, canonical);
+  } catch {
+    // An output with a cycle.
+    return false;
+  }
+}
+
+function canonical(_key: string, value: unknown): unknown {
+  if (typeof value === "bigint") return `${value}n`;
+  if (value instanceof Map || value instanceof Set) return [...value];
+  if (!isObject(value) || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
+}

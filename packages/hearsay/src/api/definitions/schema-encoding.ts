@@ -1,0 +1,107 @@
+/**
+ * The encoding of a topic or map with a schema: JSON of the schema's input.
+ *
+ *     write:  input ──JSON──▶ validate ──▶ add defaults ──▶ bytes
+ *     read:   bytes ──JSON──▶ validate ──▶ output
+ *
+ * A writer validates the value as the readers will see it, after JSON.
+ * @module
+ */
+import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
+import { describeThrown, HearsayError } from "../../core/kernel/index.ts";
+import { jsonText } from "../topics/topic-encoding.ts";
+import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import { withDefaults } from "./schema-defaults.ts";
+import { afterValidation, valueOf } from "./validator.ts";
+import type { Outcome, Validation, Validator } from "./validator.ts";
+
+export interface Encoded<T> {
+  readonly bytes: Uint8Array;
+  /** What a reader gets. */
+  readonly output: T;
+}
+
+export class SchemaEncoding<T> implements TopicEncoding<T> {
+  /** Marks the class, because `instanceof` fails for a definition from another copy of the library. */
+  readonly "~hearsay" = "schema";
+  readonly takesViews = true;
+  readonly #validator: Validator<T>;
+
+  constructor(validator: Validator<T>) {
+    this.#validator = validator;
+  }
+
+  /** Takes a copy of the value at once. */
+  write(given: unknown): Validation<Encoded<T>> {
+    const validator = this.#validator;
+    // JSON has no `undefined`, but the schema may have a default for it.
+    if (given === undefined) {
+      return afterValidation(validator.validate(given), (outcome) =>
+        this.#write(outcome.error === undefined ? outcome.value : given),
+      );
+    }
+    return this.#write(given);
+  }
+
+  read(bytes: Uint8Array): Validation<T> {
+    const parsed = parse(bytes);
+    return parsed.error === undefined ? this.#validator.validate(parsed.value) : parsed;
+  }
+
+  /** `undefined` if the schema is asynchronous. */
+  readNow(bytes: Uint8Array): Outcome<T> | undefined {
+    const parsed = parse(bytes);
+    return parsed.error === undefined ? this.#validator.validateNow(parsed.value) : parsed;
+  }
+
+  /** @throws HearsayError `ERR_INVALID`, `ERR_OPTION` */
+  encode(value: T): Uint8Array {
+    const written = this.write(value);
+    if (written instanceof Promise) throw this.asynchronous();
+    return valueOf(written).bytes;
+  }
+
+  /** @throws HearsayError `ERR_INVALID`, `ERR_OPTION` */
+  decode(bytes: Uint8Array): T {
+    return valueOf(this.readNow(bytes) ?? { error: this.asynchronous() });
+  }
+
+  /** The error of a synchronous call. */
+  asynchronous(): HearsayError {
+    const message = `${this.#validator.of} has an asynchronous schema, so a synchronous call such as get() cannot read its values. Use await latest(key) or watch(), or a synchronous schema`;
+    const details = { option: "schema", expected: "a synchronous schema" };
+    return new HearsayError("ERR_OPTION", message, details);
+  }
+
+  #write(given: unknown): Validation<Encoded<T>> {
+    const validator = this.#validator;
+    let text: string;
+    try {
+      text = jsonText(given);
+    } catch (cause) {
+      const message = `${validator.of}: ${describeThrown(cause).message}`;
+      return { error: new HearsayError("ERR_OPTION", message, { option: "value", cause }) };
+    }
+    return afterValidation(validator.validate(JSON.parse(text), given), (outcome) => {
+      if (outcome.error !== undefined) return outcome;
+      const output = outcome.value;
+      return afterValidation(withDefaults(validator, text, output), (filled) => {
+        return { value: { bytes: encodeUtf8(valueOf(filled)), output } };
+      });
+    });
+  }
+}
+
+/** `undefined` for an encoding without a schema. */
+export function schemaOf<T>(encoding: TopicEncoding<T> | undefined): SchemaEncoding<T> | undefined {
+  const candidate = encoding as SchemaEncoding<T> | undefined;
+  return candidate?.["~hearsay"] === "schema" ? candidate : undefined;
+}
+
+function parse(bytes: Uint8Array): Outcome<unknown> {
+  try {
+    return { value: JSON.parse(decodeUtf8(bytes)) };
+  } catch (error) {
+    return { error: error as Error };
+  }
+}

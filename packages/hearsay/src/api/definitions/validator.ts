@@ -1,0 +1,126 @@
+/**
+ * Validates values with a schema of any library that follows Standard Schema, such as zod, Valibot, ArkType and Yup.
+ * A synchronous schema is applied synchronously; only an asynchronous schema costs a promise.
+ * @module
+ */
+import { cutText, HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { Schema, SchemaIssue, SchemaResult } from "./schema.ts";
+
+/** The schema's output, or the reason for a refusal. */
+export type Outcome<T> =
+  | { readonly value: T; readonly error?: undefined }
+  | { readonly error: Error; readonly paths?: readonly Path[] };
+
+/** The promise never rejects. */
+export type Validation<T> = Outcome<T> | Promise<Outcome<T>>;
+
+export type Path = readonly PropertyKey[];
+
+/** Issues that an error names, so that its message fits on a line. */
+const NAMED_ISSUES = 3;
+const DATE_HINT =
+  " (JSON turns a Date into a string: use a schema that revives it, such as z.coerce.date())";
+
+export class Validator<T> {
+  /** Names the definition in errors, such as `map "flags"`. */
+  readonly of: string;
+  readonly #root: string;
+  readonly #schema: Schema<T>;
+  readonly #standard: Schema<T>["~standard"];
+
+  /**
+   * @param root begins the path in errors, such as `value`
+   * @throws HearsayError `ERR_OPTION`
+   */
+  constructor(schema: Schema<T>, root: string, of: string) {
+    const standard = (schema as Partial<Schema<T>> | null)?.["~standard"];
+    if (typeof standard?.validate !== "function") {
+      const expected = "a Standard Schema, such as one of zod";
+      throw optionError(`the schema of ${of}`, expected, typeof schema);
+    }
+    this.of = of;
+    this.#root = root;
+    this.#schema = schema;
+    this.#standard = standard;
+  }
+
+  /**
+   * A schema that throws refuses the value.
+   * @param given the value before JSON, for a hint in the error
+   */
+  validate(value: unknown, given?: unknown): Validation<T> {
+    try {
+      const result = this.#standard.validate(value);
+      // Not `instanceof`: under Jest, a promise can come from another realm.
+      if (!("then" in result)) return this.#outcomeOf(result, given);
+      return Promise.resolve(result)
+        .then((late) => this.#outcomeOf(late, given))
+        .catch((error: unknown) => this.#thrown(error));
+    } catch (error) {
+      return this.#thrown(error);
+    }
+  }
+
+  /** For a synchronous call. `undefined` if the schema is asynchronous. */
+  validateNow(value: unknown): Outcome<T> | undefined {
+    const validation = this.validate(value);
+    if (!(validation instanceof Promise)) return validation;
+    // zod also returns a promise when a synchronous schema throws. Only its own method tells the two apart.
+    const zod = this.#schema as { safeParse?(value: unknown, options: object): unknown };
+    try {
+      // zod's compiled parser throws a TypeError for an asynchronous transform.
+      if ((this.#standard as { vendor?: string }).vendor === "zod")
+        zod.safeParse?.(value, { jitless: true });
+    } catch (error) {
+      if (!String(error).includes("during synchronous parse")) return this.#thrown(error);
+    }
+    return undefined;
+  }
+
+  #thrown(error: unknown): Outcome<T> {
+    return this.#outcomeOf({ issues: [{ message: `the schema throws ${String(error)}` }] });
+  }
+
+  #outcomeOf(result: SchemaResult<T>, given?: unknown): Outcome<T> {
+    if (result.issues === undefined) return { value: result.value };
+    const issues = Array.from(result.issues);
+    const paths = issues.map(pathOf);
+    const descriptions = issues.slice(0, NAMED_ISSUES).map(({ message }, i) => {
+      const path = paths[i] as Path;
+      const hint = valueAt(given, path) instanceof Date ? DATE_HINT : "";
+      return `${this.#describe(path)}: ${cutText(message, 200)}${hint}`;
+    });
+    const message = `${this.of}: ${descriptions.join("; ")}`;
+    const option = this.#describe(paths[0] ?? []);
+    return { error: new HearsayError("ERR_INVALID", message, { option }), paths };
+  }
+
+  /** `value.items[2].price`. */
+  #describe(path: Path): string {
+    // Yup gives an index as a string.
+    const steps = path.map(String).map((key) => (/^\d+$/.test(key) ? `[${key}]` : `.${key}`));
+    return cutText(this.#root + steps.join(""), 200);
+  }
+}
+
+/** Continues synchronously, unless the validation is asynchronous. */
+export function afterValidation<T, R>(
+  validation: Validation<T>,
+  next: (outcome: Outcome<T>) => Validation<R>,
+): Validation<R> {
+  return validation instanceof Promise ? validation.then(next) : next(validation);
+}
+
+/** @throws the error of a refusal */
+export function valueOf<T>(outcome: Outcome<T>): T {
+  if (outcome.error !== undefined) throw outcome.error;
+  return outcome.value;
+}
+
+export function valueAt(root: unknown, path: Path): unknown {
+  return path.reduce((value, key) => (value as Record<PropertyKey, unknown> | null)?.[key], root);
+}
+
+function pathOf({ path = [] }: SchemaIssue): Path {
+  return Array.from(path, (step) => (typeof step === "object" ? step.key : step));
+}
