@@ -78,6 +78,7 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
     { path: SWAPPED, body: SWAPPED_VALUE, headers: { "if-match": "*" }, before: setSwapped },
   ],
   "POST /v1/maps/{map}/keys/{key}/add": [{ path: "/v1/maps/large/keys/n/add", body: {} }],
+  "POST /v1/maps/{map}/keys/{key}/take": [{ path: `${SWAPPED}/take`, before: setSwapped }],
   "POST /v1/counters/{counter}": [{ body: {} }],
   "PUT /v1/state/keys/{key}": [{ body: DENSE }],
   "POST /v1/topics/{topic}": [{ body: "x".repeat(1_000_000) }],

@@ -165,6 +165,25 @@ describe("hearsay kv", () => {
     expect(await refused.text()).toMatch(/ERR_NOT_UPDATED.*whole number/u);
   });
 
+  it("gives a key to one of all requests that take it", async () => {
+    const url = `http://${servers[0]!.address}/v1/maps/plain/keys/t/take`;
+    const refused = await fetch(url, { method: "POST" });
+    expect([refused.status, await refused.text()]).toEqual([
+      400,
+      expect.stringContaining("policy"),
+    ]);
+    for (const at of [0, 1] as const) await kv(at, "open", "tokens", "--policy", "majority");
+    await kv(0, "set", "tokens", "t", "ann", "--if-absent");
+    const answers = await Promise.all(
+      [0, 1, 0, 1].map((at) =>
+        fetch(`http://${servers[at]!.address}/v1/maps/tokens/keys/t/take`, { method: "POST" }),
+      ),
+    );
+    expect(answers.map(({ status }) => status).sort()).toEqual([200, 404, 404, 404]);
+    const taken = await answers.find(({ ok }) => ok)?.json();
+    expect(taken).toEqual({ map: "tokens", key: "t", value: "ann" });
+  });
+
   it("lets one of two agents win a compare-and-swap", async () => {
     await kv(0, "set", "seats", "other", "0", "--copies", "1");
     const race = async (round: string, ...condition: string[]): Promise<string> => {

@@ -5,6 +5,7 @@
  *     PUT    /v1/maps/:map/keys/:key      the body is the value; ?copies=1 waits until another node has it, ?copies=all for all; ?ttlMs= for a while
  *     DELETE /v1/maps/:map/keys/:key      ?copies= as above
  *     POST   /v1/maps/:map/keys/:key/add  {"amount": 5} more
+ *     POST   /v1/maps/:map/keys/:key/take its value, which is deleted in the same update
  *
  * A write with If-Match or If-None-Match is an update: the map's owner takes it only if the value is still the one that was compared.
  * Updates and `latest` take ?policy=, so that only one side of a cut network answers them.
@@ -73,7 +74,7 @@ interface Write {
 }
 
 export function mapKeyRoutes(node: MapNode): readonly Route[] {
-  return [readingKeyRoute(node), ...writingRoutes(node), addingRoute(node)];
+  return [readingKeyRoute(node), ...writingRoutes(node), addingRoute(node), takingRoute(node)];
 }
 
 function readingKeyRoute(node: MapNode): Route {
@@ -106,8 +107,7 @@ function readingKeyRoute(node: MapNode): Route {
         return { map, key, value, ...severalOf(values) };
       }
       if (open?.has(key) === true && open.get(key) === undefined) throw notJson(map, key);
-      const message = `no key ${JSON.stringify(key)} in map ${JSON.stringify(map)}`;
-      throw new ApiError("ERR_NOT_FOUND", message);
+      throw notFound(map, key);
     },
   });
 }
@@ -182,6 +182,30 @@ function addingRoute(node: MapNode): Route {
   });
 }
 
+function takingRoute(node: MapNode): Route {
+  return actionRoute({
+    method: "POST",
+    path: "/v1/maps/{map}/keys/{key}/take",
+    operation: "takeKey",
+    role: "app",
+    summary: "get and delete a key in one update, for one-time tokens",
+    answer: valueSchema.omit({ values: true }),
+    errors: ["ERR_NOT_FOUND", "ERR_NOT_JSON", ...UPDATE_ERRORS],
+    query: { ...kindQuery, ...policyQuery },
+    handle: async ({ params: { map, key }, query: { conflict, policy } }) => {
+      const open = mapOf(node, map, conflict, policy);
+      checkComparable(key, open.get(key));
+      const value = await open.take(key).catch((error: unknown) => {
+        if (error instanceof SyntaxError) throw notJson(map, key);
+        refusedByOwner(error);
+      });
+      if (value === undefined) throw notFound(map, key);
+      await laterTurn();
+      return { map, key, value };
+    },
+  });
+}
+
 /** Compare-and-swap; `undefined` deletes. @throws ApiError `ERR_PRECONDITION` */
 async function swap(
   map: ReplicatedMap,
@@ -220,7 +244,7 @@ function checkPolicy(policy: string | undefined, asksOwner: boolean, needed: str
 function checkComparable(key: string, value: unknown): void {
   const bytes = Buffer.byteLength(JSON.stringify(value) ?? "");
   if (bytes <= MAX_COMPARED_BYTES) return;
-  const rule = `at most ${MAX_COMPARED_BYTES} bytes for conditions and for latest`;
+  const rule = `at most ${MAX_COMPARED_BYTES} bytes for conditions, latest and take`;
   const advice = "put large data under a key of its own, and swap a value that names this key";
   const message = `value of ${JSON.stringify(key)}: expected ${rule}, got ${bytes}; ${advice}`;
   throw new ApiError("ERR_VALUE_TOO_LARGE", message);
@@ -230,6 +254,11 @@ function checkComparable(key: string, value: unknown): void {
 function refusedByOwner(error: unknown): never {
   const isRefusal = error instanceof HearsayError && error.code === "ERR_HANDLER";
   throw isRefusal ? new ApiError("ERR_NOT_UPDATED", error.message) : error;
+}
+
+function notFound(map: string, key: string): ApiError {
+  const message = `no key ${JSON.stringify(key)} in map ${JSON.stringify(map)}`;
+  return new ApiError("ERR_NOT_FOUND", message);
 }
 
 function notJson(map: string, key: string): ApiError {

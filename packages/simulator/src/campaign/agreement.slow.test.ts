@@ -60,7 +60,7 @@ test(
     for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
     const { judged = 0, excused = 0 } = tally;
     expect(judged).toBeGreaterThan(2 * excused);
-    for (const name of ["acquire", "add", "update", "latest", "ticks"]) {
+    for (const name of ["acquire", "add", "update", "take", "latest", "ticks"]) {
       expect(tally[name], name).toBeGreaterThan(count);
     }
     // A share, and what is rare, need many histories.
@@ -194,6 +194,11 @@ describe("a planted fault is found:", () => {
   test("a number is given twice", async () => {
     vi.spyOn(ReplicatedMap.prototype, "add").mockResolvedValue(1);
     expect(await verdict(["run 10s"], { hasMap: true })).toContain("not linearizable");
+  });
+
+  test("take() does not delete", async () => {
+    vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(ReplicatedMap.prototype.latest);
+    expect(await verdict(["run 40s"], { hasMap: true })).toContain("not linearizable");
   });
 
   test("a read is stale", async () => {

@@ -34,6 +34,11 @@ test.each<[string, string, (node: HearsayNode) => void]>([
     },
   ],
   [
+    "take() does not delete",
+    "not linearizable",
+    (node) => void (mapOf(node).take = (key) => mapOf(node).latest(key)),
+  ],
+  [
     "once() is always true",
     "ran twice",
     (node) => void (node.ring("ticks").once = async () => true),

@@ -101,6 +101,10 @@ export function databaseTrial({ restores = false, plant }: DatabaseTrialOptions 
         record(node, { key, f: "update", value }, async (call) => {
           call.seen = call.value = (await map.latest(key)) ?? 0;
         }),
+      () =>
+        record(node, { key, f: "take", value: 0 }, async (call) => {
+          call.seen = (await map.take(key)) ?? 0;
+        }),
       async () => {
         const tick = `tick ${Math.floor(cluster.now() / TICK_MS)}`;
         if (await node.ring("ticks").once(tick)) ticks.push(tick);

@@ -10,10 +10,10 @@
 export interface Call {
   readonly key: string;
   readonly process: string;
-  readonly f: "acquire" | "release" | "add" | "update" | "latest";
+  readonly f: "acquire" | "release" | "add" | "update" | "take" | "latest";
   /** `acquire`, `release`: the token. `add`: the amount. `update`: the new value. */
   readonly value: number;
-  /** `add`: the sum that it returned. `update`: the value that its function got last. `latest`: its result. 0 stands for no value. */
+  /** `add`: the sum that it returned. `update`: the value that its function got last. `take`, `latest`: the result. 0 stands for no value. */
   seen: number | null;
   readonly calledMs: number;
   /** `null` if the outcome is unknown: it may take effect at any later time, or never. */
@@ -25,6 +25,7 @@ function after(state: number, { f, value, seen }: Call): number | undefined {
   if (f === "acquire") return state >= 0 && value > state ? -value : undefined;
   if (f === "release") return state === -value ? value : undefined;
   if (f === "add") return seen === null || seen === state + value ? state + value : undefined;
+  if (f === "take") return seen === null || seen === state ? 0 : undefined;
   if (f === "latest") return seen === state ? state : undefined;
   return seen === state ? value : undefined;
 }
@@ -43,7 +44,11 @@ export function firstIllegalCall(history: readonly Call[]): Call | undefined {
 export function historyAt(history: readonly Call[], ms: number): Call[] {
   const known = (call: Call): Call => {
     if ((call.returnedMs ?? 0) < ms) return call;
-    return { ...call, seen: call.f === "add" ? null : call.seen, returnedMs: null };
+    return {
+      ...call,
+      seen: call.f === "add" || call.f === "take" ? null : call.seen,
+      returnedMs: null,
+    };
   };
   return history.filter(({ calledMs }) => calledMs <= ms).map(known);
 }

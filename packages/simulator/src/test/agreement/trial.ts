@@ -249,7 +249,7 @@ export class AgreementTrial implements Trial, Workplace {
   #checkCalls(): void {
     for (const [ring, promised, kinds] of [
       ["work", "token", ["acquire", "release"]],
-      [MAP_GROUP, "memory", ["add", "update", "latest"]],
+      [MAP_GROUP, "memory", ["add", "update", "take", "latest"]],
     ] as const) {
       const memories = this.#watched.get(ring)?.memories;
       if (memories === undefined) continue;

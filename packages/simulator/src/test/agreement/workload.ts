@@ -1,5 +1,5 @@
 /**
- * What each node of a history of agreement does: a job, keys, ticks, locks, `add`, `update` and `latest`.
+ * What each node of a history of agreement does: a job, keys, ticks, locks, `add`, `update`, `take` and `latest`.
  * @module
  */
 import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
@@ -142,17 +142,19 @@ async function takeLock(process: Process, { fleet: { cluster }, calls, actorsOf 
   await node.lock(key, hold, { ring: "work", timeoutMs: 8000 }).catch(expectRefusal);
 }
 
-async function changeNumber(process: Process, { fleet: { cluster }, calls }: Workplace) {
+async function changeNumber(process: Process, { setup, fleet: { cluster }, calls }: Workplace) {
   const { node, platform } = process;
   const map = node.map<number>("numbers");
-  const f = platform.random() < 0.5 ? "add" : "update";
-  const key = `${f}-${platform.random() < 0.7 ? "a" : "b"}`;
+  const draw = platform.random();
+  const f = draw < 0.5 ? "add" : draw < 0.8 || setup.policy === "all" ? "update" : "take";
+  const key = `${f === "add" ? "add" : "update"}-${platform.random() < 0.7 ? "a" : "b"}`;
   const value = f === "add" ? 1 : 1 + Math.floor(platform.random() * 1e9);
   const times = { calledMs: cluster.now(), returnedMs: null };
   const call: Call = { key, process: node.name, f, value, seen: null, ...times };
   calls.push(call);
   try {
     if (f === "add") call.seen = await map.add(key, value);
+    else if (f === "take") call.seen = (await map.take(key)) ?? 0;
     else await map.update(key, (old) => ((call.seen = old ?? 0), value));
     call.returnedMs = cluster.now();
   } catch (error) {
