@@ -87,7 +87,7 @@ export class Validator<T> {
     const paths = issues.map(pathOf);
     const descriptions = issues.slice(0, NAMED_ISSUES).map(({ message }, i) => {
       const path = paths[i] as Path;
-      const hint = valueAt(given, path) instanceof Date ? DATE_HINT : "";
+      const hint = isDate(valueAt(given, path)) ? DATE_HINT : "";
       return `${this.#describe(path)}: ${cutText(message, 200)}${hint}`;
     });
     const message = `${this.of}: ${descriptions.join("; ")}`;
@@ -119,6 +119,10 @@ export function valueOf<T>(outcome: Outcome<T>): T {
 
 export function valueAt(root: unknown, path: Path): unknown {
   return path.reduce((value, key) => (value as Record<PropertyKey, unknown> | null)?.[key], root);
+}
+
+function isDate(value: unknown): boolean {
+  return Object.prototype.toString.call(value) === "[object Date]";
 }
 
 function pathOf({ path = [] }: SchemaIssue): Path {
