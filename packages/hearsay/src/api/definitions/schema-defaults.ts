@@ -9,7 +9,7 @@
  * @see docs/decisions/0085-schemas-run-at-the-reader.md
  * @module
  */
-import { afterValidation, valueAt } from "./validator.ts";
+import { afterValidation, fieldAt } from "./validator.ts";
 import type { Path, Validation, Validator } from "./validator.ts";
 
 /** The second attempt omits the fields that the schema has refused or converted in the first. */
@@ -19,7 +19,7 @@ const ATTEMPTS = 2;
  * The JSON text with the defaults.
  * @param output the schema's output for `text`
  */
-export function withDefaults(
+export function addDefaults(
   validator: Validator<unknown>,
   text: string,
   output: unknown,
@@ -28,15 +28,15 @@ export function withDefaults(
     if (paths.length === 0 || left === 0) return { value: text };
     const filled = JSON.parse(text) as unknown;
     for (const path of paths) {
-      const parent = valueAt(filled, path.slice(0, -1)) as Record<PropertyKey, unknown>;
-      parent[path.at(-1) as PropertyKey] = valueAt(output, path);
+      const parent = fieldAt(filled, path.slice(0, -1)) as Record<PropertyKey, unknown>;
+      parent[path.at(-1) as PropertyKey] = fieldAt(output, path);
     }
     const candidate = JSON.stringify(filled);
     return afterValidation(validator.validate(JSON.parse(candidate)), (again) => {
       if (again.error === undefined && isSame(again.value, output)) return { value: candidate };
       const isStable = (path: Path): boolean =>
         again.error === undefined
-          ? isSame(valueAt(again.value, path), valueAt(output, path))
+          ? isSame(fieldAt(again.value, path), fieldAt(output, path))
           : !again.paths?.some((refused) => path.every((key, i) => key === String(refused[i])));
       const stable = paths.filter(isStable);
       return stable.length < paths.length ? attempt(stable, left - 1) : { value: text };

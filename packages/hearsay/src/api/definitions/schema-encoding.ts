@@ -11,9 +11,9 @@ import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
 import { describeThrown, HearsayError } from "../../core/kernel/index.ts";
 import { jsonText } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
-import { withDefaults } from "./schema-defaults.ts";
+import { addDefaults } from "./schema-defaults.ts";
 import { afterValidation, valueOf } from "./validator.ts";
-import type { Outcome, Validation, Validator } from "./validator.ts";
+import type { Validated, Validation, Validator } from "./validator.ts";
 
 export interface Encoded<T> {
   readonly bytes: Uint8Array;
@@ -49,7 +49,7 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
   }
 
   /** `undefined` if the schema is asynchronous. */
-  readNow(bytes: Uint8Array): Outcome<T> | undefined {
+  readNow(bytes: Uint8Array): Validated<T> | undefined {
     const parsed = parse(bytes);
     return parsed.error === undefined ? this.#validator.validateNow(parsed.value) : parsed;
   }
@@ -85,7 +85,7 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
     return afterValidation(validator.validate(JSON.parse(text), given), (outcome) => {
       if (outcome.error !== undefined) return outcome;
       const output = outcome.value;
-      return afterValidation(withDefaults(validator, text, output), (filled) => {
+      return afterValidation(addDefaults(validator, text, output), (filled) => {
         return { value: { bytes: encodeUtf8(valueOf(filled)), output } };
       });
     });
@@ -98,7 +98,7 @@ export function schemaOf<T>(encoding: TopicEncoding<T> | undefined): SchemaEncod
   return candidate?.["~hearsay"] === "schema" ? candidate : undefined;
 }
 
-function parse(bytes: Uint8Array): Outcome<unknown> {
+function parse(bytes: Uint8Array): Validated<unknown> {
   try {
     return { value: JSON.parse(decodeUtf8(bytes)) };
   } catch (error) {

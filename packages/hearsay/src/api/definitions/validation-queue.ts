@@ -4,7 +4,7 @@
  * @module
  */
 import { CONVERGENCE_MS, HearsayError } from "../../core/kernel/index.ts";
-import type { Outcome, Validation } from "./validator.ts";
+import type { Validated, Validation } from "./validator.ts";
 
 /** Calls back after a time, and returns a function that cancels the call. */
 export type After = (ms: number, callback: () => void) => () => void;
@@ -15,7 +15,7 @@ const MAX_VALIDATION_MS = 2 * CONVERGENCE_MS;
 const MAX_VALIDATIONS = 131_072;
 
 /** For a call that has no value to validate, but must not overtake earlier calls. */
-export const NO_VALUE: Outcome<undefined> = { value: undefined };
+export const NO_VALUE: Validated<undefined> = { value: undefined };
 
 export class ValidationQueue {
   readonly #of: string;
@@ -37,7 +37,7 @@ export class ValidationQueue {
   /** Returns what `next` returns, or a promise of it. */
   add<T, R>(
     validation: Validation<T>,
-    next: (outcome: Outcome<T>) => R | Promise<R>,
+    next: (outcome: Validated<T>) => R | Promise<R>,
   ): R | Promise<R> {
     if (this.#last === undefined && !(validation instanceof Promise)) return next(validation);
     if (this.#size >= MAX_VALIDATIONS) {

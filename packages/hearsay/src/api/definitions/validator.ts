@@ -7,12 +7,12 @@ import { cutText, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Schema, SchemaIssue, SchemaResult } from "./schema.ts";
 
 /** The schema's output, or the reason for a refusal. */
-export type Outcome<T> =
+export type Validated<T> =
   | { readonly value: T; readonly error?: undefined }
   | { readonly error: Error; readonly paths?: readonly Path[] };
 
 /** The promise never rejects. */
-export type Validation<T> = Outcome<T> | Promise<Outcome<T>>;
+export type Validation<T> = Validated<T> | Promise<Validated<T>>;
 
 export type Path = readonly PropertyKey[];
 
@@ -62,7 +62,7 @@ export class Validator<T> {
   }
 
   /** For a synchronous call. `undefined` if the schema is asynchronous. */
-  validateNow(value: unknown): Outcome<T> | undefined {
+  validateNow(value: unknown): Validated<T> | undefined {
     const validation = this.validate(value);
     if (!(validation instanceof Promise)) return validation;
     // zod also returns a promise when a synchronous schema throws. Only its own method tells the two apart.
@@ -77,17 +77,17 @@ export class Validator<T> {
     return undefined;
   }
 
-  #thrown(error: unknown): Outcome<T> {
+  #thrown(error: unknown): Validated<T> {
     return this.#outcomeOf({ issues: [{ message: `the schema throws ${String(error)}` }] });
   }
 
-  #outcomeOf(result: SchemaResult<T>, given?: unknown): Outcome<T> {
+  #outcomeOf(result: SchemaResult<T>, given?: unknown): Validated<T> {
     if (result.issues === undefined) return { value: result.value };
     const issues = Array.from(result.issues);
     const paths = issues.map(pathOf);
     const descriptions = issues.slice(0, NAMED_ISSUES).map(({ message }, i) => {
       const path = paths[i] as Path;
-      const hint = isDate(valueAt(given, path)) ? DATE_HINT : "";
+      const hint = isDate(fieldAt(given, path)) ? DATE_HINT : "";
       return `${this.#describe(path)}: ${cutText(message, 200)}${hint}`;
     });
     const message = `${this.of}: ${descriptions.join("; ")}`;
@@ -106,18 +106,18 @@ export class Validator<T> {
 /** Continues synchronously, unless the validation is asynchronous. */
 export function afterValidation<T, R>(
   validation: Validation<T>,
-  next: (outcome: Outcome<T>) => Validation<R>,
+  next: (outcome: Validated<T>) => Validation<R>,
 ): Validation<R> {
   return validation instanceof Promise ? validation.then(next) : next(validation);
 }
 
 /** @throws the error of a refusal */
-export function valueOf<T>(outcome: Outcome<T>): T {
+export function valueOf<T>(outcome: Validated<T>): T {
   if (outcome.error !== undefined) throw outcome.error;
   return outcome.value;
 }
 
-export function valueAt(root: unknown, path: Path): unknown {
+export function fieldAt(root: unknown, path: Path): unknown {
   return path.reduce((value, key) => (value as Record<PropertyKey, unknown> | null)?.[key], root);
 }
 

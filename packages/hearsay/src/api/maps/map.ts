@@ -15,7 +15,7 @@ import { schemaOf } from "../definitions/schema-encoding.ts";
 import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
 import type { Written } from "../definitions/schema.ts";
 import { valueOf } from "../definitions/validator.ts";
-import type { Outcome, Validation } from "../definitions/validator.ts";
+import type { Validated, Validation } from "../definitions/validator.ts";
 import { NO_VALUE, ValidationQueue } from "../definitions/validation-queue.ts";
 import { decodeWith, jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
@@ -362,7 +362,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /** Bytes with an offset are a view of packed rows, which an encoding must not keep. Other bytes are an array of their own. */
-  #decode(bytes: Uint8Array): Outcome<V> {
+  #decode(bytes: Uint8Array): Validated<V> {
     const encoding = this.#encoding();
     try {
       return {
@@ -373,10 +373,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     }
   }
 
-  #decodeAll(all: readonly Uint8Array[]): Validation<Outcome<V>[]> {
+  #decodeAll(all: readonly Uint8Array[]): Validation<Validated<V>[]> {
     const schema = this.#schema;
     const each = all.map((bytes) => (schema ? schema.read(bytes) : this.#decode(bytes)));
-    if (!each.some((one) => one instanceof Promise)) return { value: each as Outcome<V>[] };
+    if (!each.some((one) => one instanceof Promise)) return { value: each as Validated<V>[] };
     return Promise.all(each).then((value) => ({ value }));
   }
 
@@ -399,7 +399,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /** Omits and reports the values that cannot be read. */
-  #readable(key: string, outcomes: readonly Outcome<V>[]): V[] {
+  #readable(key: string, outcomes: readonly Validated<V>[]): V[] {
     const values: V[] = [];
     for (const outcome of outcomes) {
       if (outcome.error === undefined) values.push(outcome.value);
