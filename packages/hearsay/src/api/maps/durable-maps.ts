@@ -285,8 +285,10 @@ export class DurableMaps {
   #cached(map: string, key: string): Version | undefined {
     const { machine } = this;
     if (machine?.isReady(map) !== true) return undefined;
-    const { stamp = 0, value } = machine.table(map)?.row(key) ?? {};
-    return { stamp, value };
+    const { stamp = 0, value, expiresAt = Infinity } = machine.table(map)?.row(key) ?? {};
+    // After a pause, a call can come before the timer that deletes the value, and a swap compares only the stamp.
+    const isExpired = expiresAt <= machine.databaseMs(this.#ports.host.now());
+    return { stamp, value: isExpired ? undefined : value };
   }
 
   readonly #flush = (): void => {

@@ -19,6 +19,7 @@ import type { MapStore } from "../replication/index.ts";
 import { decideUpdate } from "./compare-and-swap.ts";
 import type { UpdateOutcome } from "./compare-and-swap.ts";
 import type { HostTime, UpdateRefusal, UpdatesEvent, UpdateSettled } from "./events.ts";
+import { liveValues } from "./live-values.ts";
 import { mutate, UNAWAITED, WRITING } from "./map-state.ts";
 import type { Decision, MapStep } from "./map-state.ts";
 import type { UpdateCall } from "./update-turns.ts";
@@ -62,11 +63,13 @@ export function addCall(step: MapStep, call: UpdateCall): void {
 
 function read(step: MapStep, store: MapStore, call: UpdateCall): UpdateSettled {
   const { id, asked } = call;
+  // The call has just brought the time.
+  const { wallMs } = step.map.time as HostTime;
   try {
     return {
       type: "updateSettled",
       id,
-      answer: decide(step, call, store.values(asked.key)).answer,
+      answer: decide(step, call, liveValues(store, asked.key, wallMs, step.now)).answer,
     };
   } catch (error) {
     return { type: "updateSettled", id, error: describeThrown(error) };
@@ -196,7 +199,11 @@ function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
     const { id } = call;
     const { key, ttlMs } = call.asked;
     try {
-      const { answer, isWrite, value } = decide(step, call, store.values(key));
+      const { answer, isWrite, value } = decide(
+        step,
+        call,
+        liveValues(store, key, wallMs, step.now),
+      );
       const outcome = { type: "updateSettled", id, answer } as const;
       if (!isWrite) {
         effects.notify(outcome);
@@ -227,7 +234,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
     const { id } = call;
     const { key, ttlMs } = call.asked;
     try {
-      const known = drafts.get(key)?.values ?? store.values(key);
+      const known = drafts.get(key)?.values ?? liveValues(store, key, wallMs, now);
       const { answer, isWrite, value } = decide(step, call, known);
       if (isWrite) {
         const row = store.draft({ key, value, ttlMs }, wallMs, now);
