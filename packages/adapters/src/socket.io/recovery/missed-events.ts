@@ -63,3 +63,14 @@ export function eventsFor(
   }
   return events.reverse();
 }
+
+/** Leaves out the entries that none of these sessions can need. */
+export function entriesFor(sessions: readonly Session[], entries: readonly Entry[]): Entry[] {
+  const sids = new Set(sessions.map(({ sid }) => sid));
+  const rooms = new Set(sessions.flatMap((session) => session.rooms));
+  for (const entry of entries) if ("sid" in entry && sids.has(entry.sid)) rooms.add(entry.room);
+  const isWanted = (room: string): boolean => rooms.has(room);
+  return entries.filter((entry) =>
+    "sid" in entry ? sids.has(entry.sid) : entry.rooms.length === 0 || entry.rooms.some(isWanted),
+  );
+}

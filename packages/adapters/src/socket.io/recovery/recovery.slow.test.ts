@@ -89,20 +89,24 @@ test.each(["a", "b"] as const)("a client of a gets its state and its events at %
   }),
 );
 
-test("events in flight are replayed by the rooms of their time, before the server notices the break", () =>
-  withScene(async ({ a, b, client, returnTo }) => {
-    const { socket } = client;
-    client.capacity = 0;
-    socket.emit("x", 1);
-    a.to("tea").emit("x", 2);
-    a.to("cups").emit("x", "before the join");
-    void socket.leave("tea");
-    void socket.join("cups");
-    a.to("tea").emit("x", "after the leave");
-    a.to("cups").emit("x", 3);
-    expect(await returnTo(b)).toBe(true);
-    expect([client.got, socket.connected]).toEqual([[1, 2, 3], false]);
-  }));
+test.each(["has not noticed the break", "shuts down"])(
+  "events in flight are replayed by the rooms of their time, if the server %s",
+  (what) =>
+    withScene(async ({ a, b, client, cluster, returnTo }) => {
+      const { socket } = client;
+      client.capacity = 0;
+      socket.emit("x", 1);
+      a.to("tea").emit("x", 2);
+      a.to("cups").emit("x", "before the join");
+      void socket.leave("tea");
+      void socket.join("cups");
+      a.to("tea").emit("x", "after the leave");
+      a.to("cups").emit("x", 3);
+      if (what === "shuts down") await cluster.node("a").close();
+      expect(await returnTo(b)).toBe(true);
+      expect([client.got, socket.connected]).toEqual([[1, 2, 3], false]);
+    }),
+);
 
 test("events during a slow middleware are not lost", () =>
   withScene(async ({ b, c, client, cluster, returnTo }) => {
@@ -272,6 +276,17 @@ test("a server without the option suspends recovery, with a warning, and sees no
     plain.to("tea").emit("x", 2);
     expect(await returnTo(b)).toBe(false);
     expect(messages).toEqual([expect.stringContaining("set the option on all servers")]);
+  }));
+
+test("a transfer that times out is reported", () =>
+  withScene(async ({ cluster }) => {
+    const messages = warnings();
+    const closed = cluster.node("a").close();
+    // After the successor's first answer has left, and before the sessions arrive.
+    await cluster.sleep(25);
+    for (const name of ["b", "c"]) cluster.pause(name, "2500ms");
+    await closed;
+    expect(messages).toContainEqual(expect.stringContaining("while transferring sessions"));
   }));
 
 test("a socket that cannot be saved is reported", () =>

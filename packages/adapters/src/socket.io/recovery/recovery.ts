@@ -12,7 +12,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
-import { RESPONSE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/kernel";
 import type { ProgramNode } from "../../node/program-node.ts";
 import { reportTrouble } from "../../node/troubles.ts";
 import { Journal } from "./journal.ts";
@@ -22,8 +22,10 @@ import type { Session } from "./missed-events.ts";
 import { SavedSessions } from "./saved-sessions.ts";
 import type { Archive } from "./saved-sessions.ts";
 
-/** How long a reconnecting client waits for each round of answers. Then it gets a new session. */
-const CLAIM_MS = 2 * RESPONSE_MS;
+/** How long a reconnecting client waits for each round of answers, as for `fetchSockets`. Then it gets a new session. */
+const CLAIM_MS = CONVERGENCE_MS;
+/** Each of the two steps of a transfer. Together they fit into the time that `node.close()` gives an adapter. */
+const TRANSFER_MS = 2 * RESPONSE_MS;
 
 /** Servers without recovery ignore these messages. */
 export type Greeting = { readonly type: "hello"; readonly stamp: Stamp } | { readonly type: "bye" };
@@ -170,7 +172,7 @@ export class Recovery {
     // The first to answer, so that a paused server does not hold up the shutdown.
     const successor = await Promise.any(
       this.#ports.servers().map(async (server) => {
-        const [mark] = (await this.#ports.call({ type: "mark" }, RESPONSE_MS, server)) ?? [];
+        const [mark] = (await this.#ports.call({ type: "mark" }, TRANSFER_MS, server)) ?? [];
         return typeof mark === "number" ? { server, mark } : Promise.reject();
       }),
     ).catch(() => {});
@@ -178,7 +180,11 @@ export class Recovery {
     const { server, mark } = successor;
     const { progress } = this.journal;
     const archives = this.sessions.takeAll();
-    await this.#ports.call({ type: "adopt", archives, progress, mark }, CLAIM_MS, server);
+    const adoption: Adoption = { type: "adopt", archives, progress, mark };
+    if ((await this.#ports.call(adoption, TRANSFER_MS, server)) !== undefined) return;
+    this.report(
+      `timed out while transferring sessions to ${server}: their clients may get new sessions`,
+    );
   }
 
   /** Tells the other servers that they have all events of this one. */

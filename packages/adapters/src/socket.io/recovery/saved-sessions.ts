@@ -5,7 +5,7 @@
  */
 import { entriesAfter, sizeOf } from "./journal.ts";
 import type { Entry, EventEntry, Journal } from "./journal.ts";
-import { eventsFor, startOf } from "./missed-events.ts";
+import { entriesFor, eventsFor, startOf } from "./missed-events.ts";
 import type { Session } from "./missed-events.ts";
 
 /**
@@ -93,8 +93,12 @@ export class SavedSessions {
     for (const history of new Set([undefined, ...groups.keys()])) {
       const sessions = groups.get(history);
       const { floor } = history ?? this.#journal;
-      const entries = sessions && this.#entriesOf(history, floor);
-      if (sessions === undefined || entries === undefined) continue;
+      const all = sessions && this.#entriesOf(history, floor);
+      if (sessions === undefined || all === undefined) continue;
+      const entries = entriesFor(
+        sessions.map(([session]) => session),
+        all,
+      );
       bytes += bytesOf(entries);
       if (bytes <= MAX_SESSION_BYTES) archives.push({ floor, entries, sessions });
     }
@@ -103,7 +107,7 @@ export class SavedSessions {
 
   /** @param later the events that the archive's server had not seen yet */
   adopt({ floor, entries: own, sessions }: Archive, later: readonly EventEntry[]): void {
-    const entries = [...own, ...appended(later)];
+    const entries = [...own.map(withPlainBytes), ...appended(later)];
     const continuesAt = this.#journal.position;
     const history = { floor, entries, continuesAt, bytes: bytesOf(entries), users: 0 };
     for (const [session, leftMs] of sessions) this.#add(session, leftMs, history);
@@ -146,6 +150,11 @@ function appended(entries: readonly Entry[]): EventEntry[] {
   return entries.flatMap((entry) =>
     "sid" in entry || entry.stamp === undefined ? [] : { ...entry, at: Number.MAX_SAFE_INTEGER },
   );
+}
+
+/** For the next transfer: `JSON.stringify` would first turn a `Buffer` into an array of numbers. */
+function withPlainBytes(entry: Entry): Entry {
+  return "sid" in entry ? entry : { ...entry, bytes: new Uint8Array(entry.bytes) };
 }
 
 function bytesOf(entries: readonly Entry[]): number {
