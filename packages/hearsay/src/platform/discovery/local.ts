@@ -3,6 +3,8 @@
  *
  *     TMPDIR/hearsay-UID/GROUP_PID_ADDRESS          its time of change is when it expires
  *
+ * Nodes without a common secret are in different groups. Each also has a file in its application's group, which shows the mismatch.
+ *
  * A paused process cannot renew its entry, so an expired entry is listed while its process exists and its port is taken.
  *
  * File operations are synchronous: the folder is tiny, and must not wait behind the program's work in Node's thread pool.
@@ -23,6 +25,8 @@ import { systemCode } from "../socket-error.ts";
 const STALE_MS = DAY_MS;
 
 interface Entry {
+  readonly group: string;
+  readonly pid: number;
   readonly address: string;
   readonly path: string;
   /** The time since it expired; negative before. */
@@ -32,15 +36,18 @@ interface Entry {
 /**
  * @param identities a node lists those that share one of these with it
  * @param name names it in messages
+ * @param application another process that has this in common with a node, but no identity, has a different secret
  */
-export function localDiscovery(identities: readonly string[], name: string): Discovery {
-  // Containers can share the folder without sharing loopback or process ids.
-  const groups = identities.map((identity) => {
-    const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
-    return crypto().createHash("sha256").update(text).digest("hex").slice(0, 24);
-  });
+export function localDiscovery(
+  identities: readonly string[],
+  name: string,
+  application?: string,
+): Discovery {
+  const groups = identities.map(groupOf);
+  const ownGroups = application === undefined ? groups : [...groups, groupOf(application)];
+  let hasWarned = false;
   const ownFiles = ({ address }: DiscoveryQuery): string[] =>
-    groups.map((group) => `${group}_${process.pid}_${encodeURIComponent(address)}`);
+    ownGroups.map((group) => fileOf(group, process.pid, address));
   return {
     name,
     isRegistry: true,
@@ -49,7 +56,11 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
       const entries = inFolder((folder) => {
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
         const files = fs().readdirSync(folder);
-        return files.flatMap((file) => entryOf(folder, file, groups) ?? []);
+        const all = files.flatMap((file) => entryOf(folder, file, ownGroups) ?? []);
+        const stranger = all.find((entry) => hasOtherSecret(entry, folder, groups));
+        if (stranger !== undefined && !hasWarned) warnOfOtherSecret(stranger);
+        hasWarned ||= stranger !== undefined;
+        return all.filter(({ group }) => groups.includes(group));
       });
       const listed = new Set<string>();
       for (const { address, path, ageMs } of entries) {
@@ -61,9 +72,39 @@ export function localDiscovery(identities: readonly string[], name: string): Dis
     },
     withdraw: (query) =>
       inFolder((folder) => {
-        for (const file of ownFiles(query)) fs().rmSync(join(folder, file), { force: true });
+        for (const file of ownFiles(query).toReversed()) {
+          fs().rmSync(join(folder, file), { force: true });
+        }
       }),
   };
+}
+
+function groupOf(identity: string): string {
+  // Containers can share the folder without sharing loopback or process ids.
+  const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
+  return crypto().createHash("sha256").update(text).digest("hex").slice(0, 24);
+}
+
+function fileOf(group: string, pid: number, address: string): string {
+  return `${group}_${pid}_${encodeURIComponent(address)}`;
+}
+
+/** One process that creates nodes with different secrets does so on purpose. */
+function hasOtherSecret(entry: Entry, folder: string, groups: readonly string[]): boolean {
+  const { pid, address, path, ageMs } = entry;
+  if (groups.includes(entry.group) || pid === process.pid || ageMs > 0) return false;
+  if (groups.some((group) => fs().existsSync(join(folder, fileOf(group, pid, address))))) {
+    return false;
+  }
+  // A node creates this file last and deletes it first, so the node is not just leaving.
+  return fs().existsSync(path);
+}
+
+function warnOfOtherSecret({ pid, address }: Entry): void {
+  const problem = `process ${pid} runs this application at ${address} with a different secret, or only one of the two processes has a secret, so they form separate clusters`;
+  const fix =
+    "Give both the same HEARSAY_SECRET. To keep them apart on purpose, give each its own HEARSAY_CLUSTER";
+  process.emitWarning(`${problem}. ${fix}`, { type: "HearsayWarning", code: "ERR_KEY" });
 }
 
 /** Opening a file that is there does not change its time, so it never seems expired meanwhile. */
@@ -80,7 +121,8 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
   if (group === undefined || stats === undefined) return undefined;
   const [isOurs, ageMs] = [groups.includes(group), Date.now() - stats.mtimeMs];
   if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
-  else if (isOurs) return { address: decodeURIComponent(address), path, ageMs };
+  else if (isOurs)
+    return { group, pid: Number(pid), address: decodeURIComponent(address), path, ageMs };
   return undefined;
 }
 
