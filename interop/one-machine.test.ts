@@ -104,6 +104,24 @@ test("workers of node:cluster and a second terminal are one cluster, without ano
   expect(stranger.output.match(/ met /gu)).toHaveLength(1);
 });
 
+test("a process with a different secret is warned, and so is the one that runs already", async () => {
+  const [machine, shop] = [newFolder(), application()];
+  const withSecret = (secret: string) => {
+    const setting = `data:text/javascript,process.env.HEARSAY_SECRET="${secret}"`;
+    return start(machine, shop, "--import", setting, "member.mjs");
+  };
+  const [old, next] = ["q0Xn3P8yVdKz1mJb7RfT2wLs9HcE4gAa", "Zr5uW1eYh6NpCt0xLd8GiB3oKs7MvQ2f"];
+  const first = withSecret(old);
+  await prints(first, / of 1$/u);
+  // During a rotation, one secret in common is enough.
+  const rotating = withSecret(`${next},${old}`);
+  await prints(rotating, / of 2$/u);
+  expect(first.output + rotating.output).not.toContain("Warning");
+  const warning = /\[ERR_KEY\].*with a different secret.*HEARSAY_SECRET/u;
+  await prints(start(machine, shop, "member.mjs"), warning);
+  await prints(first, warning);
+});
+
 test("a process in watch mode comes back to its cluster", async () => {
   const [machine, shop] = [newFolder(), application()];
   const terminal = start(machine, shop, "member.mjs");
@@ -132,7 +150,7 @@ test("the shared node may be closed at once, and one that never starts is named"
     setInterval(() => {}, 1000);`;
   const running = start(newFolder(), application(), "--input-type=module", "--eval", program);
   await prints(running, /ERR_STATE/u);
-  expect(running.output).toContain("does not run, so adapters do nothing");
+  expect(running.output).toContain("called sharedNode(), but has not started the node");
 });
 
 test("an agent finds a node by a file, with the same secret", async () => {

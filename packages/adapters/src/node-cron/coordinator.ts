@@ -12,6 +12,7 @@ import { passedOption, stringOption } from "../node/option-rows.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble } from "../node/troubles.ts";
+import { ReloadedTasks } from "./reloaded-tasks.ts";
 import { findTask, hasNoOverlap, watchRun } from "./scheduled-tasks.ts";
 import type { Task } from "./scheduled-tasks.ts";
 
@@ -45,6 +46,7 @@ export class Coordinator {
   readonly #program: ProgramNode;
   readonly #ring: Ring;
   readonly #close: () => Promise<void>;
+  readonly #reloaded: ReloadedTasks | undefined;
   #isClosed = false;
   #hasReportedUnknown = false;
 
@@ -53,6 +55,7 @@ export class Coordinator {
     ring.allowsLocks = true;
     this.#program = program;
     this.#ring = ring;
+    this.#reloaded = ReloadedTasks.of(program.node, ring, this);
     this.#close = endWithNode(program, ring.name, () => {
       this.#isClosed = true;
       ring.close();
@@ -61,10 +64,13 @@ export class Coordinator {
 
   /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
+    const { name, time = "" } = SLOT.exec(slot)?.groups ?? {};
+    if (name !== undefined && this.#reloaded?.keepLatest(name, new Date(time)) === false) {
+      return Promise.resolve(false);
+    }
     const keepMs = ttlMs > MIN_TTL_MS ? Math.ceil(ttlMs) : MIN_TTL_MS;
     // `ring.once` accepts a day at most.
     const isChosen = this.#ring.once(slot, { ttlMs: Math.min(keepMs, DAY_MS) });
-    const { name, time = "" } = SLOT.exec(slot)?.groups ?? {};
     // node-cron always passes a `ttlMs`. Other callers have no task.
     if (name === undefined || ttlMs === 0) return isChosen;
     const task = findTask(name, this);

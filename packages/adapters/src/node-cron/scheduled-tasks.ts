@@ -15,6 +15,7 @@ export interface Task extends ScheduledTask {
     readonly noOverlap?: boolean;
     readonly runCoordinator?: unknown;
     readonly runCount?: number;
+    onMatch?: unknown;
   };
   readonly options?: { readonly noOverlap?: boolean };
   readonly runCoordinator?: unknown;
@@ -23,11 +24,18 @@ export interface Task extends ScheduledTask {
 
 const RUN_ENDS = ["execution:finished", "execution:failed", "execution:skipped"] as const;
 
+/** Returns tasks in the order of their creation. */
+export type TaskList = () => ReadonlyMap<string, Task>;
+
+/** `import` and `require` load two copies of node-cron, each with its own tasks. */
+export function taskLists(): TaskList[] {
+  const copies = [cron, requiredCopy("node-cron") as typeof cron | undefined];
+  return copies.flatMap((copy) => copy?.getTasks ?? []);
+}
+
 /** The task of this name. If several have the name, the one that uses this coordinator. */
 export function findTask(name: string, coordinator: object): Task | undefined {
-  // `import` and `require` load two copies of node-cron, each with its own tasks.
-  const copies = [cron, requiredCopy("node-cron") as typeof cron | undefined];
-  const all: Task[] = copies.flatMap((copy) => Array.from(copy?.getTasks().values() ?? []));
+  const all = taskLists().flatMap((list) => Array.from(list().values()));
   const named = all.filter((task) => task.name === name);
   return named.find((task) => (task.runner ?? task).runCoordinator === coordinator) ?? named[0];
 }

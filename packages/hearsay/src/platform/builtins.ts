@@ -7,6 +7,7 @@
 // webpack would replace `createRequire` if it were imported by its name.
 import * as modules from "node:module";
 
+type AsyncHooks = typeof import("node:async_hooks");
 type Crypto = typeof import("node:crypto");
 type Dgram = typeof import("node:dgram");
 type Disk = typeof import("node:fs/promises");
@@ -21,6 +22,7 @@ type V8 = typeof import("node:v8");
 type Workers = typeof import("node:worker_threads");
 type Zlib = typeof import("node:zlib");
 
+export const asyncHooks: () => AsyncHooks = builtin("node:async_hooks");
 export const crypto: () => Crypto = builtin("node:crypto");
 export const dgram: () => Dgram = builtin("node:dgram");
 export const disk: () => Disk = builtin("node:fs/promises");
@@ -30,6 +32,7 @@ export const fs: () => Fs = builtin("node:fs");
 export const https: () => Https = builtin("node:https");
 export const net: () => Net = builtin("node:net");
 export const os: () => Os = builtin("node:os");
+export const sourceMaps: () => Pick<typeof modules, "findSourceMap"> = builtin("node:module");
 export const timers: () => Timers = builtin("node:timers/promises");
 export const util: () => Util = builtin("node:util");
 export const v8: () => V8 = builtin("node:v8");
@@ -38,6 +41,11 @@ export const zlib: () => Zlib = builtin("node:zlib");
 
 function builtin<T>(name: string): () => T {
   let loaded: T | undefined;
+  return () => (loaded ??= load(name) as T);
+}
+
+function load(name: string): unknown {
+  // Jest's `require` returns nothing once its test file has ended. Before Node.js 20.16, there is no other way.
   // Any absolute path will do: Node's own modules are the same from everywhere.
-  return () => (loaded ??= modules.createRequire("/")(name) as T);
+  return globalThis.process.getBuiltinModule?.(name) ?? modules.createRequire("/")(name);
 }

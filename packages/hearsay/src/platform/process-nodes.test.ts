@@ -68,10 +68,43 @@ test("the program's first node is shared, with one warning if it is never starte
   vi.advanceTimersByTime(1);
   expect(warnings).toEqual([
     [
-      expect.stringContaining("the shared node a does not run"),
+      expect.stringContaining("called sharedNode(), but has not started the node a"),
       { type: "HearsayWarning", code: "ERR_STATE" },
     ],
   ]);
+});
+
+test.each([
+  ["single", (node: HearsayNode) => node.single("report", () => {})],
+  ["map", (node: HearsayNode) => node.map("flags")],
+  ["ready", (node: HearsayNode) => node.ready().catch(() => {})],
+])("%s() without start() causes one warning after 5 s", (method, use) => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const node = kept(whole.createNode({ ...LOOPBACK, name: "a" }));
+  vi.advanceTimersByTime(60_000);
+  void use(node);
+  node.topic("news");
+  vi.advanceTimersByTime(4999);
+  expect(warnings).toEqual([]);
+  vi.advanceTimersByTime(60_000);
+  expect(warnings.map(([message]) => message)).toEqual([
+    expect.stringMatching(new RegExp(`called ${method}\\(\\).*Call start\\(\\)`, "u")),
+  ]);
+});
+
+test("a process that would exit earlier is warned at once, unless the node was started or stopped", async () => {
+  const before = process.listeners("beforeExit");
+  const [started, stopped] = ["a", "b", "c"].map((name) => {
+    const node = kept(whole.createNode({ ...LOOPBACK, name }));
+    node.on("join", () => {});
+    return node;
+  });
+  await Promise.all([started?.start(), stopped?.stop()]);
+  for (const listener of process.listeners("beforeExit")) {
+    if (!before.includes(listener)) listener(0);
+  }
+  expect(warnings.map(([message]) => message)).toEqual([expect.stringContaining("the node c,")]);
+  expect(process.listeners("beforeExit")).toEqual(before);
 });
 
 test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {

@@ -1,0 +1,43 @@
+/**
+ * Lets a reloaded module open a topic or a map again with its new schema, encoding or merge function.
+ * An open topic or map refuses another object, so it gets one that forwards to the latest.
+ * @module
+ */
+
+export class LatestOptions {
+  readonly #forwarders = new Map<string, { latest: any; readonly forwarder: unknown }>();
+
+  /** The arguments of `node.topic` or `node.map`, with forwarders. */
+  arguments(method: string, [named, options, ...rest]: any[]): unknown[] {
+    const prefix = `${method} ${named?.name ?? named}`;
+    return [this.#forwarded(prefix, named), this.#forwarded(prefix, options), ...rest];
+  }
+
+  #forwarded(prefix: string, holder: any): unknown {
+    let result = holder;
+    for (const option of ["encoding", "merge"]) {
+      const given: unknown = holder?.[option];
+      if (Object(given) !== given) continue;
+      result = { ...result, [option]: this.#forwarder(`${prefix} ${option}`, given as object) };
+    }
+    return result;
+  }
+
+  #forwarder(key: string, first: object): unknown {
+    const entry = this.#forwarders.get(key) ?? {
+      latest: first,
+      forwarder: new Proxy(typeof first === "function" ? () => {} : {}, {
+        apply: (_, __, args): unknown => entry.latest(...args),
+        getPrototypeOf: () => Object.getPrototypeOf(first) as object,
+        has: (_, name) => name in first,
+        get(_, name): unknown {
+          const owner = name in entry.latest ? entry.latest : first;
+          return typeof owner[name] === "function" ? owner[name].bind(owner) : owner[name];
+        },
+      }),
+    };
+    entry.latest = first;
+    this.#forwarders.set(key, entry);
+    return entry.forwarder;
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Gives a module that a development server evaluates again the node that it had before, with its members and its maps.
+ * @see docs/guides/development.md
+ * @module
+ */
+import type { HearsayNode, NodeOptions } from "../../api/index.ts";
+import { testRunOf } from "../auto/test-run.ts";
+import { intercept } from "../intercept.ts";
+import { callSiteOf } from "./call-site.ts";
+import { Evaluations } from "./evaluations.ts";
+import { Registrations } from "./registrations.ts";
+
+/** The state of the process on the global object, because Next.js also reloads this library. On a node, a mark for adapters. */
+const RELOADS = Symbol.for("hearsay.reloads");
+/** How deeply options are compared. Enough for every table of options. */
+const OPTION_DEPTH = 5;
+
+interface KeptNode {
+  readonly node: HearsayNode;
+  readonly options: string;
+  /** Calls of `start()` that are expected: one for each evaluation that got the node. */
+  starts: number;
+}
+
+/** `undefined` outside of development, where no stack is ever read. Vite and Next.js set `NODE_ENV`. */
+export function reloads(): Reloads | undefined {
+  // Bundlers replace the literal `process.env.NODE_ENV`.
+  const { env, argv } = process;
+  if (env["NODE_ENV"] !== "development") return undefined;
+  // Vitest evaluates modules as Vite does, and a test resets them in order to get another node.
+  if (testRunOf({ env, script: argv[1], cwd: "" }) !== "") return undefined;
+  return ((globalThis as { [RELOADS]?: Reloads })[RELOADS] ??= new Reloads());
+}
+
+export class Reloads {
+  readonly #evaluations = new Evaluations();
+  /** By the module that has created the node, and the number of the call. */
+  readonly #kept = new Map<string, KeptNode>();
+
+  /** @param create gets the node that it replaces, because the options have changed */
+  node(
+    options: Partial<NodeOptions>,
+    create: (replaced?: HearsayNode) => HearsayNode,
+  ): HearsayNode {
+    const site = callSiteOf(this.node);
+    const [caller] = site.frames;
+    if (caller === undefined) return create();
+    const call = `createNode ${options.name}`;
+    const owner = this.#evaluations.of(site, call) ?? this.#evaluations.ofFunction(caller, call);
+    const key = `${owner.file} ${owner.nodes++}`;
+    const [known, described] = [this.#kept.get(key), describe(options, OPTION_DEPTH)];
+    if (known?.options === described) {
+      known.starts++;
+      return known.node;
+    }
+    const node = this.#evaluations.outside(() => create(known?.node));
+    this.#keep(key, { node, options: described, starts: 1 }, known?.node.close());
+    this.#watch(node);
+    return node;
+  }
+
+  /** A call of `sharedNode()` may be the first sign that its module was evaluated again. */
+  shared(node: HearsayNode): void {
+    const site = callSiteOf(this.shared);
+    if (site.frames.length === 0) return;
+    this.#evaluations.of(site, "sharedNode");
+    this.#watch(node);
+  }
+
+  /** Runs code that belongs to no module. */
+  outside<T>(act: () => T): T {
+    return this.#evaluations.outside(act);
+  }
+
+  #watch(node: HearsayNode): void {
+    if (RELOADS in node) return;
+    Object.defineProperty(node, RELOADS, { value: true });
+    new Registrations(this.#evaluations).watch(node);
+  }
+
+  /** @param closed the close of the replaced node, which may have the same port */
+  #keep(key: string, kept: KeptNode, closed: Promise<void> | undefined): void {
+    const { node } = kept;
+    const forget = (): void => {
+      if (this.#kept.get(key) === kept) this.#kept.delete(key);
+    };
+    this.#kept.set(key, kept);
+    let started: Promise<void> | undefined;
+    intercept(node, "start", (start) => () => {
+      if (kept.starts === 0) return start();
+      kept.starts--;
+      started ??= this.outside(async () => {
+        try {
+          if (closed !== undefined) await closed;
+          await start();
+        } catch (error) {
+          forget();
+          throw error;
+        }
+      });
+      return started;
+    });
+    for (const method of ["close", "leave", "stop"]) {
+      intercept(
+        node,
+        method,
+        (end) =>
+          (...args) => (forget(), end(...args)),
+      );
+    }
+  }
+}
+
+/** Equal for options that two evaluations of the same code have made, although their functions and pools are new objects. */
+function describe(value: unknown, depth: number): string {
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value))
+    return String(value);
+  const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+  if (!isPlain || depth === 0) return "object";
+  const entries = Object.entries(value).map(([key, one]) => {
+    return `${key}: ${typeof one === "function" || key === "logger" ? "" : describe(one, depth - 1)}`;
+  });
+  return `{${entries.join(", ")}}`;
+}
