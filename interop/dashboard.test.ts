@@ -124,7 +124,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await open(`http://${a.http}/`);
     await says(/^Both members are alive/);
     a.command.child.kill("SIGKILL");
-    await says(/^The agent does not answer$/);
+    await says(/^The node does not answer$/);
     expect(await page.title()).toBe("No answer from a");
     await a.command.ended;
     agents.splice(0, 1);
@@ -297,7 +297,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     const node = createNode({ ...LOOPBACK, name: "program" });
     const hiding = createHandler(node);
     const showing = createHandler(node, { base: "/values", showValues: true });
+    const notFound: unknown[] = [];
     const server = createServer((incoming, outgoing) => {
+      outgoing.on("finish", () => outgoing.statusCode === 404 && notFound.push(incoming.url));
       (incoming.url?.startsWith("/values") ? showing : hiding)(incoming, outgoing);
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -321,6 +323,11 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
       await page.goto(`${url}values/#data`);
       await browseFlags();
       expect(node.maps().map(({ name }) => name)).toEqual(["flags"]);
+      // An address with the part that only an agent has shows the members.
+      await page.goto(`${url}#serf`);
+      await page.getByText("since the node started").waitFor();
+      expect(await page.locator("main").textContent()).not.toMatch(/agent/iu);
+      expect(notFound).toEqual([]);
     } finally {
       server.close().closeAllConnections();
       await node.stop();

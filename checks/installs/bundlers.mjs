@@ -1,9 +1,10 @@
 /**
- * Promise: esbuild, vite and webpack bundle the library for Node, and its simulator for a page.
+ * Promise: esbuild, vite and webpack bundle the library for Node, and its simulator for a page. esbuild also bundles the dashboard.
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pack } from "../packages.mjs";
 import { IMPORTED, PRINT } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
@@ -13,6 +14,21 @@ const cluster = new Cluster({ seed: 1 });
 cluster.form(["ann", "bob", "cid"]);
 cluster.world.run(10_000);
 console.log(cluster.world.events.filter(({ event }) => event.type === "join").length, "joins");
+`;
+
+/** Prints the status of each file of the dashboard. */
+const DASHBOARD = `import { createHandler } from "@hearsay/agent/handler";
+import { createNode } from "hearsay";
+const node = createNode();
+const handler = createHandler(node);
+node.start().then(async () => {
+  const statuses = [];
+  for (const path of ["", "page/dashboard.js", "page/dashboard.css", "v1/members"]) {
+    statuses.push((await handler.fetch(new Request("http://127.0.0.1/" + path))).status);
+  }
+  console.log(statuses.join(" "));
+  await node.close();
+});
 `;
 
 /** By default, Vite does not include packages in a server's bundle. */
@@ -26,11 +42,15 @@ const VITE_CONFIG = `export default ({ isSsrBuild }) => ({
  * @param {import("./project.mjs").Job} job
  * @param {import("./project.mjs").Assertions} assertions
  */
-export async function checkBundlers({ folder, library }, assertions) {
+export async function checkBundlers({ folder, library, agent }, assertions) {
   const project = new Project(folder, assertions);
-  const tools = ["esbuild@0.28.2", "vite@8.4.5", "webpack@5.114.1", "webpack-cli@7.3.3"];
-  if (!(await project.install([library.tarball, ...tools]))) return;
+  // The agent's optional dependency, which is in no registry before its release.
+  const lab = await pack("packages/lab", folder, assertions);
+  if (lab === null) return;
+  const tools = ["esbuild", "vite", "webpack", "webpack-cli"].map((name) => `${name}@latest`);
+  if (!(await project.install([library.tarball, agent.tarball, lab.tarball, ...tools]))) return;
   project.write("server.mjs", IMPORTED + PRINT);
+  project.write("dashboard.mjs", DASHBOARD);
   project.write("page.mjs", PAGE);
   project.write("vite.config.mjs", VITE_CONFIG);
 
@@ -39,11 +59,15 @@ export async function checkBundlers({ folder, library }, assertions) {
   const webpack = project.tool("webpack-cli/bin/cli.js", "--mode=production");
   /** @type {readonly { file: string, line: readonly string[], said: RegExp }[]} */
   const bundles = [
-    ...["esm", "cjs"].map((format) => {
-      const file = `esbuild-${format}/main.${format === "esm" ? "mjs" : "cjs"}`;
-      const line = [...esbuild, "server.mjs", "--platform=node", `--format=${format}`];
-      return { file, line: [...line, `--outfile=${file}`], said: /^hello$/mu };
-    }),
+    ...["esm", "cjs"].flatMap((format) =>
+      Object.entries({ server: /^hello$/mu, dashboard: /^200 200 200 200$/mu }).map(
+        ([name, said]) => {
+          const file = `esbuild-${name}-${format}/main.${format === "esm" ? "mjs" : "cjs"}`;
+          const line = [...esbuild, `${name}.mjs`, "--platform=node", `--format=${format}`];
+          return { file, line: [...line, `--outfile=${file}`], said };
+        },
+      ),
+    ),
     {
       file: "esbuild-page/main.mjs",
       line: [...esbuild, "page.mjs", "--outfile=esbuild-page/main.mjs"],

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
-const PAGE = new URL("../../packages/agent/dist/page/", import.meta.url);
+const PAGE = new URL("../../packages/agent/dist/page/files.json", import.meta.url);
 const TYPES: Readonly<Record<string, string>> = {
   js: "text/javascript",
   css: "text/css",
@@ -106,7 +106,7 @@ export class SmallAgent {
     } else if (/^\/(?:page\/dashboard\.(?:js|css))?$/u.test(url)) {
       const file = url === "/" ? "index.html" : url.slice("/page/".length);
       response.setHeader("content-type", TYPES[file.split(".").at(-1) ?? ""] ?? "");
-      response.end(await readFile(new URL(file, PAGE)));
+      response.end(JSON.parse(await readFile(PAGE, "utf8"))[file]);
     } else {
       response.writeHead(404).end("{}");
     }

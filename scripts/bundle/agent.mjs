@@ -1,8 +1,9 @@
 /**
- * The command `hearsay` and all it needs but the laboratory.
+ * The command `hearsay` with all it needs but the laboratory, and `@hearsay/agent/handler`.
  * @module
  */
-import { copyFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { join } from "node:path";
 import { root } from "../bootstrap.mjs";
 import { bundleProgram } from "./program.mjs";
@@ -39,6 +40,27 @@ const withoutUnused = {
   },
 };
 
+/** Stands for the `require` of the dashboard until the chunks are rendered: its file is built later. */
+const PAGE_FILES = "HEARSAY_PAGE_FILES";
+
+/**
+ * Lets a program's bundler include `@hearsay/agent/handler`. A bundler follows a `require` of a
+ * JSON file but no path, and a bundle that is an ES module has no `require` for Node's own modules.
+ */
+const bundleable = {
+  name: "bundleable",
+  load: (/** @type {string} */ id) =>
+    /page.page-files\.js$/u.test(id) ? `export const pageFiles = () => ${PAGE_FILES};` : undefined,
+  renderChunk: (/** @type {string} */ code) =>
+    code
+      .replaceAll(/(?<![\w$.])require\(("[\w:/]+")\)/gu, (call, quoted) =>
+        isBuiltin(JSON.parse(quoted))
+          ? `(globalThis.process.getBuiltinModule?.(${quoted}) ?? ${call})`
+          : call,
+      )
+      .replaceAll(PAGE_FILES, 'require("../page/files.json")'),
+};
+
 /**
  * A benchmark makes an agent that lacks something.
  * @param {{ dist?: string, plugins?: import("rolldown").Plugin[] }} [changes]
@@ -54,7 +76,6 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
       reaper: "demo/reaper.js",
       guard: "client/guard.js",
       killer: "client/killer.js",
-      handler: "handler/handler.js",
     },
     plugins: [withoutUnused, ...plugins],
     // Each file costs a command as much time as some 20 KB of code.
@@ -64,10 +85,17 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
     ],
   });
   const agent = join(root, "packages", "agent");
+  const { dist = join(agent, "dist") } = changes;
+  // Its own bundle: chunks that it shared with the command would bring the whole command into a program.
+  await bundleProgram({
+    folder: "packages/agent",
+    format: "cjs",
+    entries: { handler: "handler/handler.js" },
+    dist: join(dist, "handler"),
+    plugins: [bundleable],
+  });
+  writeFileSync(join(dist, "handler.js"), 'module.exports = require("./handler/handler.js");\n');
   for (const file of ["handler.d.ts", "metric-bridges.d.ts"]) {
-    copyFileSync(
-      join(agent, "build", "handler", file),
-      join(changes.dist ?? join(agent, "dist"), file),
-    );
+    copyFileSync(join(agent, "build", "handler", file), join(dist, file));
   }
 }

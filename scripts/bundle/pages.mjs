@@ -1,14 +1,14 @@
 /**
  * The pages that people open in a browser, from packages/pages.
  *
- *     packages/agent/dist/page             the dashboard, which the agent serves: index.html, dashboard.js, dashboard.css
- *     packages/pages/dist/playground       the playground, for any web server: the same, and worker.js
+ *     packages/agent/dist/page             the dashboard, which the agent serves: index.html, dashboard.js and dashboard.css in files.json
+ *     packages/pages/dist/playground       the playground, for any web server: such files, and worker.js
  *
  * @module
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { rolldown } from "rolldown";
 import { root } from "../bootstrap.mjs";
 import { isFresh } from "./freshness.mjs";
@@ -19,39 +19,49 @@ const sources = join(root, "packages/pages/src");
 const crowds = join(root, "packages/lab/build/crowds/index.js");
 
 export async function bundlePages() {
-  await bundlePage("dashboard", join(root, "packages/agent/dist/page"));
-  await bundlePage("playground", join(root, "packages/pages/dist/playground"), ["worker"]);
+  const dashboard = join(root, "packages/agent/dist/page/files.json");
+  if (!isCurrent(dashboard)) write(dashboard, JSON.stringify(await filesOf("dashboard")));
+  const playground = join(root, "packages/pages/dist/playground");
+  if (isCurrent(join(playground, "index.html"))) return;
+  for (const [file, text] of Object.entries(await filesOf("playground", ["worker"]))) {
+    write(join(playground, file), text);
+  }
 }
 
-/**
- * @param {string} name A folder with main.tsx, index.html and a style sheet of its name.
- * @param {string} to
- * @param {readonly string[]} workers Scripts of the folder that run beside the page.
- */
-async function bundlePage(name, to, workers = []) {
+/** @param {string} output */
+function isCurrent(output) {
   const files = readdirSync(sources, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
-  const scripts = [
-    { from: "main.tsx", to: `${name}.js` },
-    ...workers.map((worker) => ({ from: `${worker}.ts`, to: `${worker}.js` })),
-  ];
-  const outputs = ["index.html", `${name}.css`, ...scripts.map((script) => script.to)];
-  if (
-    isFresh(
-      outputs.map((file) => join(to, file)),
-      [...files, ...compilerStamps, join(root, "packages/lab/build/src.tsbuildinfo")],
-    )
-  )
-    return;
-  mkdirSync(to, { recursive: true });
-  for (const script of scripts) {
-    writeFileSync(join(to, script.to), await bundleScript(join(sources, name, script.from)));
+  const lab = join(root, "packages/lab/build/src.tsbuildinfo");
+  return isFresh([output], [...files, ...compilerStamps, lab]);
+}
+
+/**
+ * @param {string} path
+ * @param {string} text
+ */
+function write(path, text) {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}
+
+/**
+ * The contents of a page's files by their names, with index.html last.
+ * @param {string} name A folder with main.tsx, index.html and a style sheet of its name.
+ * @param {readonly string[]} workers Scripts of the folder that run beside the page.
+ */
+async function filesOf(name, workers = []) {
+  /** @type {Record<string, string>} */
+  const files = { [`${name}.js`]: await bundleScript(join(sources, name, "main.tsx")) };
+  for (const worker of workers) {
+    files[`${worker}.js`] = await bundleScript(join(sources, name, `${worker}.ts`));
   }
   const read = (/** @type {string} */ path) => readFileSync(join(sources, path), "utf8");
   const styles = [plotStyle(), read("parts/parts.css"), read(`${name}/${name}.css`)];
-  writeFileSync(join(to, `${name}.css`), styles.join("\n"));
-  writeFileSync(join(to, "index.html"), read(`${name}/index.html`));
+  files[`${name}.css`] = styles.join("\n");
+  files["index.html"] = read(`${name}/index.html`);
+  return files;
 }
 
 /** The style sheet of uPlot, which draws the plots. */

@@ -50,7 +50,7 @@ export class DemoPage {
 
   private constructor(needs: DemoPageNeeds) {
     this.#needs = needs;
-    this.#serve = dispatcherOf([...pageRoutes(true), ...this.#routes()], {});
+    this.#serve = dispatcherOf([...pageRoutes("demo"), ...this.#routes()], {});
   }
 
   static async open(needs: DemoPageNeeds): Promise<DemoPage> {

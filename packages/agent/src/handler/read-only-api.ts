@@ -32,7 +32,10 @@ export function readOnlyApi(
   const api = createApi(observed(node, showValues), {
     access: { isGuarded: true },
     whyNotReady: readinessOf(node),
-    routes: [...pageRoutes(), ...mapBrowserRoutes(node)],
+    routes: [
+      ...pageRoutes(showValues ? "program" : "program-without-values"),
+      ...mapBrowserRoutes(node),
+    ],
   });
   const values = dispatcherOf([valuesRoute(node), ...mapBrowserRoutes(node)], {
     access: { isGuarded: true },

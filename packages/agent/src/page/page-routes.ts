@@ -5,15 +5,15 @@
  *     GET /page/{file}      the same
  *     GET /v1/…             all data, behind the guard of the API
  *
- * The files are made by packages/pages, and lie beside the program. They are read when asked for, so an agent without readers
- * keeps none of them in memory. All addresses in them are relative, so that a reverse proxy may put them below a path.
+ * The files are loaded at the first request, so an agent without readers keeps none of them in memory. All addresses in them are
+ * relative, so that a reverse proxy may put them below a path.
  * @module
  */
-import { readFileSync } from "node:fs";
 import { ApiError } from "../http/errors.ts";
 import { textRoute } from "../http/route.ts";
 import type { Route } from "../http/route.ts";
-import { PACKAGE_FOLDER } from "../package-folder.ts";
+import { pageFiles } from "./page-files.ts";
+import type { PageHost } from "./page-host.ts";
 
 const FILES: Readonly<Record<string, string>> = {
   "dashboard.js": "text/javascript; charset=utf-8",
@@ -31,8 +31,7 @@ export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   "cache-control": "no-cache",
 };
 
-/** @param isDemo whether the page has buttons to kill processes, which only the demo answers */
-export function pageRoutes(isDemo = false): readonly Route[] {
+export function pageRoutes(host: PageHost = "agent"): readonly Route[] {
   return [
     textRoute({
       method: "GET",
@@ -44,7 +43,7 @@ export function pageRoutes(isDemo = false): readonly Route[] {
       headers: PAGE_HEADERS,
       handle: () => {
         const html = readPageFile("index.html");
-        return isDemo ? html.replace("<title>", '<meta name="hearsay-demo"><title>') : html;
+        return html.replace("<title>", `<meta name="hearsay-host" content="${host}"><title>`);
       },
     }),
     ...Object.entries(FILES).map(([file, type]) =>
@@ -64,9 +63,9 @@ export function pageRoutes(isDemo = false): readonly Route[] {
 
 function readPageFile(file: string): string {
   try {
-    return readFileSync(new URL(`dist/page/${file}`, PACKAGE_FOLDER), "utf8");
+    return pageFiles()[file] as string;
   } catch {
-    const message = `the dashboard's ${file} is not there: run "npm run build", or install the package again`;
+    const message = `the dashboard's ${file} is missing: run "npm run build", or install the package again`;
     throw new ApiError("ERR_NOT_FOUND", message);
   }
 }

@@ -12,11 +12,6 @@ export class TokenNeeded extends Error {
   override readonly name = "TokenNeeded";
 }
 
-/** The server has no such route, as a program's handler for all that is not its own. */
-export class NotServed extends Error {
-  override readonly name = "NotServed";
-}
-
 /** The path before `v1/`. In the demo, each agent has its own. */
 let agentPath = "";
 
@@ -33,16 +28,15 @@ export function hasToken(): boolean {
   return sessionStorage.getItem(TOKEN) !== null;
 }
 
-/** @throws TokenNeeded, NotServed, or an Error with the agent's message */
+/** @throws TokenNeeded, or an Error with the server's message */
 export async function ask(path: string, init: RequestInit = {}): Promise<Response> {
   const token = sessionStorage.getItem(TOKEN);
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
   const at = path.startsWith("v1/") ? agentPath + path : path;
   const response = await fetch(at, { ...init, headers, cache: "no-store" });
-  if (response.status === 401) throw new TokenNeeded("the agent asks for its token");
+  if (response.status === 401) throw new TokenNeeded("the server asks for a token");
   if (response.ok) return response;
-  const message = await complaint(response);
-  throw response.status === 404 ? new NotServed(message) : new Error(message);
+  throw new Error(await complaint(response));
 }
 
 export async function askJson<T>(path: string, init?: RequestInit): Promise<T> {

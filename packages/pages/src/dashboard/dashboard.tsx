@@ -49,7 +49,7 @@ export function Dashboard() {
   return (
     <main class={isLive ? "" : "is-stale"}>
       <header>
-        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The agent does not answer"}</h1>
+        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The node does not answer"}</h1>
         {isLive && detail !== "" && (
           <p class="detail">
             <Unbroken text={detail} />
@@ -117,7 +117,7 @@ function Waiting({ state }: { state: FeedState }) {
   return (
     <main>
       <header>
-        <h1>{state === "stale" ? "The agent does not answer" : "Connecting to the agent …"}</h1>
+        <h1>{state === "stale" ? "The node does not answer" : "Connecting to the node …"}</h1>
         {state === "stale" && <p class="feed stale">Trying again …</p>}
       </header>
     </main>

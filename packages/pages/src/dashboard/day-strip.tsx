@@ -48,8 +48,7 @@ export function DayStrip({ history, members, now }: DayStripProps) {
     now,
   ];
   const scale = span < SHORT_MS ? seconds : minutes;
-  const what =
-    known >= DAY_MS ? "last 24 hours" : `since the agent started, ${duration(known)} ago`;
+  const what = known >= DAY_MS ? "last 24 hours" : `since the node started, ${duration(known)} ago`;
   return (
     <section class="day">
       <h2>

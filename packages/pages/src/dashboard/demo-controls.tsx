@@ -5,9 +5,10 @@
 import { useEffect, useState } from "preact/hooks";
 import type { DemoJson } from "../../../agent/src/demo/demo-page.ts";
 import { askJson } from "./api.ts";
+import { HOST } from "./host.ts";
 
 /** Whether this page comes from the demo. */
-export const isDemo: boolean = document.querySelector('meta[name="hearsay-demo"]') !== null;
+export const isDemo: boolean = HOST === "demo";
 
 /** Fresh enough for a person, and little load for the agent. */
 const EVERY_MS = 1000;

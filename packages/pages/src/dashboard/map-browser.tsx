@@ -5,6 +5,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { BrowsedJson, HeldMapJson } from "../../../agent/src/http/dashboard-maps.ts";
 import { counted, figure } from "../parts/amounts.ts";
+import { HOST } from "./host.ts";
 import { PagedTable, Pager, Section } from "./paged-table.tsx";
 import { useAnswer } from "./use-answer.ts";
 
@@ -15,7 +16,37 @@ const TYPING_MS = 200;
 /** A longer value is folded. Chosen by eye. */
 const VALUE_CHARACTERS = 100;
 
-export function MapBrowser({ map, onBack }: { map: HeldMapJson; onBack(): void }) {
+interface MapBrowserProps {
+  readonly map: HeldMapJson;
+  onBack(): void;
+}
+
+export function MapBrowser(props: MapBrowserProps) {
+  return HOST === "program-without-values" ? <HiddenValues {...props} /> : <Entries {...props} />;
+}
+
+function HiddenValues({ map, onBack }: MapBrowserProps) {
+  const back = useRef<HTMLButtonElement>(null);
+  useEffect(() => back.current?.focus({ preventScroll: true }), []);
+  return (
+    <>
+      <div class="tools">
+        <button type="button" class="link" ref={back} onClick={onBack}>
+          Back to all maps
+        </button>
+      </div>
+      <section class="part">
+        <h2>{map.name}</h2>
+        <p class="soft">
+          Values are hidden. To show them, pass <code>showValues: true</code> to{" "}
+          <code>createHandler</code>.
+        </p>
+      </section>
+    </>
+  );
+}
+
+function Entries({ map, onBack }: MapBrowserProps) {
   const { name, kind, keys } = map;
   const [typed, type] = useState("");
   /** `afters` has the last key before each page but the first. */
@@ -30,7 +61,7 @@ export function MapBrowser({ map, onBack }: { map: HeldMapJson; onBack(): void }
   const answer = useAnswer<BrowsedJson>(pathOf(name, prefix, afters.at(-1)), EVERY_MS);
   const { entries: rows = [], next } = answer.value ?? {};
   const what = kind === "set" ? "element" : "key";
-  const isListed = kind !== "counter" && !answer.isNotServed;
+  const isListed = kind !== "counter";
   const none = prefix === "" ? "It is empty." : `No ${what} begins like this.`;
   return (
     <>

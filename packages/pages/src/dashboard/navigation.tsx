@@ -3,7 +3,7 @@
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
-import { ask, NotServed } from "./api.ts";
+import { HOST } from "./host.ts";
 
 const PARTS = [
   ["members", "Members"],
@@ -12,6 +12,9 @@ const PARTS = [
   ["traffic", "Traffic"],
   ["serf", "Serf"],
 ] as const;
+
+/** A program has no event handlers. */
+const SERVED = PARTS.filter(([part]) => part !== "serf" || HOST === "agent" || HOST === "demo");
 
 export type PagePart = (typeof PARTS)[number][0];
 
@@ -22,21 +25,13 @@ export function usePagePart(): PagePart {
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, []);
-  return PARTS.find(([part]) => hash === `#${part}`)?.[0] ?? "members";
+  return SERVED.find(([part]) => hash === `#${part}`)?.[0] ?? "members";
 }
 
 export function PartLinks({ shown }: { shown: PagePart }) {
-  const [hasSerf, setHasSerf] = useState(false);
-  useEffect(() => {
-    // A program's handler has no event handlers.
-    ask("v1/dashboard/serf").then(
-      () => setHasSerf(true),
-      (error) => setHasSerf(!(error instanceof NotServed)),
-    );
-  }, []);
   return (
     <nav aria-label="Parts of the dashboard">
-      {PARTS.filter(([part]) => part !== "serf" || hasSerf).map(([part, label]) => (
+      {SERVED.map(([part, label]) => (
         <a key={part} href={`#${part}`} aria-current={part === shown ? "page" : undefined}>
           {label}
         </a>

@@ -89,7 +89,7 @@ export function Section({ title, answer: { value, failure }, none, children }: S
     <section class="part">
       <h2>{title}</h2>
       {failure !== undefined && <p role="alert">Could not read this: {failure}.</p>}
-      {value === undefined && failure === undefined && <p class="soft">Asking the agent …</p>}
+      {value === undefined && failure === undefined && <p class="soft">Loading …</p>}
       {value !== undefined && none && <p class="soft">{none}</p>}
       {children}
     </section>

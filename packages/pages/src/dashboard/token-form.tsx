@@ -17,7 +17,7 @@ export function TokenForm({ onToken }: { onToken(): void }) {
           onToken();
         }}
       >
-        <h1>This agent has a token.</h1>
+        <h1>This dashboard needs a token.</h1>
         <label for="token">
           Token: the read-only one (<code>--http-read-token</code>) is enough
         </label>
@@ -30,7 +30,7 @@ export function TokenForm({ onToken }: { onToken(): void }) {
           onInput={(event) => setToken(event.currentTarget.value)}
         />
         <button type="submit">Open</button>
-        {hasToken() && <p role="alert">The agent does not take this token.</p>}
+        {hasToken() && <p role="alert">The server does not take this token.</p>}
         <p class="soft">The page keeps it until you close the tab.</p>
       </form>
     </main>

@@ -3,15 +3,13 @@
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
-import { askJson, NotServed } from "./api.ts";
+import { askJson } from "./api.ts";
 
 export interface Answer<T> {
   /** The latest one; `undefined` before the first. */
   readonly value?: T;
   /** Why the latest request has failed. */
   readonly failure?: string;
-  /** The server has no such route, so the page asks no more. */
-  readonly isNotServed?: boolean;
 }
 
 // 3 s looks up to date, and puts little load on the agent.
@@ -28,9 +26,8 @@ export function useAnswer<T>(path: string, everyMs = 3000): Answer<T> {
         }
       } catch (error) {
         if (ended.signal.aborted) return;
-        const [failure, isNotServed] = [(error as Error).message, error instanceof NotServed];
-        setState((old) => ({ ...(old.path === path && old), path, failure, isNotServed }));
-        if (isNotServed) return;
+        const failure = (error as Error).message;
+        setState((old) => ({ ...(old.path === path && old), path, failure }));
       }
       if (!ended.signal.aborted) timer = setTimeout(() => void read(), everyMs);
     };

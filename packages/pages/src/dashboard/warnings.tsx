@@ -92,8 +92,8 @@ function cureOf(finding: Finding) {
 
 function resultLabel(result: Result | undefined): string {
   if (result === undefined) return "";
-  if (result === "asking") return "The agent tries its way to each member …";
-  if (result.failure !== undefined) return `The agent could not examine: ${result.failure}.`;
+  if (result === "asking") return "Checking the connection to each member …";
+  if (result.failure !== undefined) return `The check has failed: ${result.failure}.`;
   const at = clockTime(result.at, result.at);
   return result.findings.length === 0
     ? `Nothing was wrong that could be seen from here at ${at}.`

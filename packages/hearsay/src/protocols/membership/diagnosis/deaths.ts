@@ -35,11 +35,11 @@ const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> 
   ],
   silent: [
     "get no answer",
-    "The network is cut, a machine is off, or an address is wrong (`--advertise`). Ask an agent there: if it runs, look at routes and firewalls.",
+    "The network is cut, a machine is off, or an address is wrong (`--advertise`). Check a node there: if it runs, look at routes and firewalls.",
   ],
   open: [
     "are accepted",
-    "A process has the port: it is stopped or too slow, has another key, label, secret or cluster name, or is another program. Ask the agent there.",
+    "A process has the port: it is stopped or too slow, has another key, label, secret or cluster name, or is another program. Check the node there.",
   ],
   none: ["", "The process has ended or hangs, the network is cut, or keys or labels differ."],
 };
@@ -189,7 +189,7 @@ function clusterSplit(
   return {
     code: lost.every(isLiving) ? "unreachable" : "cluster-split",
     about: [observer, ...about],
-    sentence: `${observer} has lost ${namesOf(about)}, which other agents see alive.${common}${sideOf(observer, lost, rest)}`,
+    sentence: `${observer} has lost ${namesOf(about)}, which other nodes see alive.${common}${sideOf(observer, lost, rest)}`,
     cure:
       `The network is cut between ${observer} and them, or was for long: look at routes and firewalls. If it is whole again, ` +
       `join them by hand: \`hearsay join\` with the address of one of them.`,

@@ -289,7 +289,7 @@ describe("halts", () => {
   test("are not cured by removing a member that an agent sees alive", () => {
     const reports = [report("a", { halts: [halt("a", { missing: ["c", "x"] })] })];
     const [only] = diagnose({ reports, silent: [] });
-    expect(only?.cure).toMatch(/^An agent still sees c alive/u);
+    expect(only?.cure).toMatch(/^A node still sees c alive/u);
     expect(only?.cure).not.toContain("force-leave");
   });
 });

@@ -203,8 +203,8 @@ function failedJoins(
       about: [name],
       sentence: `${name} ${isNote ? "may be in a separate cluster" : "is alone"}: it could not join ${namesOf(reasons)}.`,
       cure:
-        "No node runs there, the network is cut, or the seed has another key, label or cluster name. Check `--join`, and ask " +
-        "the seed's agent. The node tries again by itself.",
+        "No node runs there, the network is cut, or the seed has another key, label or cluster name. Check `--join`, and check " +
+        "the node at the seed's address. The node tries again by itself.",
     },
   ];
 }

@@ -49,7 +49,7 @@ function cureOf({ member, missing, cure }: ReportedHalt, living: ReadonlySet<str
   const alive = missing.filter((name) => living.has(name));
   if (alive.length > 0) {
     return (
-      `An agent still sees ${namesOf(alive)} alive. Look at the network between ${member} and them, and whether their ` +
+      `A node still sees ${namesOf(alive)} alive. Look at the network between ${member} and them, and whether their ` +
       "processes hang. Do not remove a member that runs: two sides could then act."
     );
   }

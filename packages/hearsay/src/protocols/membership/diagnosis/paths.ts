@@ -56,7 +56,7 @@ const DESCRIPTIONS = {
     `${us} and ${them} reach each other over TCP, but no UDP packet of ${them} has reached ${us}.`,
     `Open UDP beside TCP, both ways, for the ports of both sides (${at}): in firewalls, in the security groups ` +
       "of a cloud, and in the port mapping of containers (`-p 7946:7946/udp`). Where it cannot be opened, start the " +
-      "agents with `--tcp-only`.",
+      "nodes with `--tcp-only`.",
   ],
   "udp-one-way": ({ us, them }: Sides): Description => udpOneWay(them, us),
   "udp-out": ({ us, them }: Sides): Description => udpOneWay(us, them),
@@ -74,7 +74,7 @@ const DESCRIPTIONS = {
     const size = bytes > 0 ? `${bytes}\`, a size that got through` : `${SAFE_PACKET_BYTES}\``;
     return [
       `Small UDP packets of ${us} reach ${them}, but large ones do not.`,
-      "The path only takes smaller packets, as tunnels and VPNs do. Correct the MTU of the interface, or start every agent with " +
+      "The path only takes smaller packets, as tunnels and VPNs do. Correct the MTU of the interface, or start every node with " +
         (bytes === 0 ? "`--tcp-only`." : `\`--max-packet-bytes ${size}.`),
     ];
   },
