@@ -14,13 +14,13 @@ export class LatestOptions {
   }
 
   #forwarded(prefix: string, holder: any): unknown {
-    let result = holder;
-    for (const option of ["encoding", "merge"]) {
-      const given: unknown = holder?.[option];
-      if (Object(given) !== given) continue;
-      result = { ...result, [option]: this.#forwarder(`${prefix} ${option}`, given as object) };
-    }
-    return result;
+    const options = ["encoding", "merge"].filter((name) => holder?.[name] instanceof Object);
+    if (options.length === 0) return holder;
+    const entries = options.map((name) => [
+      name,
+      this.#forwarder(`${prefix} ${name}`, holder[name]),
+    ]);
+    return { ...holder, ...Object.fromEntries(entries) };
   }
 
   #forwarder(key: string, first: object): unknown {
