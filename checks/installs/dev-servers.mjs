@@ -197,7 +197,7 @@ class DevServer {
 
 /** @param {() => Promise<boolean>} holds */
 async function until(holds) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; ) {
+  for (const end = Date.now() + PATIENCE_MS; Date.now() < end;) {
     if (await holds()) return true;
     // Real time: the pause between two attempts.
     await sleep(100);

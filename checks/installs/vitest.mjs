@@ -27,7 +27,9 @@ test("two members meet", async () => { expect(await meet()).toBe("hello"); });
   const imports =
     'import { expect, test, vi } from "vitest";\nimport { createNode, sharedNode } from "hearsay";';
   writeCarelessTests(project, "mjs", imports, "vi");
-  for (const pool of ["forks", "threads", "vmThreads"]) {
+  // On Node.js 20, vitest 5 cannot run a second file in a `vm` context.
+  const inContexts = process.versions.node.startsWith("20.") ? [] : ["vmThreads"];
+  for (const pool of ["forks", "threads", ...inContexts]) {
     const line = project.tool(
       "vitest/vitest.mjs",
       "run",
