@@ -9,8 +9,7 @@
  * @module
  */
 import { isAbsolute, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { sourceMaps } from "../builtins.ts";
+import { sourceMaps, url } from "../builtins.ts";
 
 /** A frame of the application's own code. */
 export interface Frame {
@@ -99,8 +98,8 @@ function moduleOf(
 
 function sourceOf(site: NodeJS.CallSite, script: string): string | undefined {
   const [line, column] = [site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
-  const url = mappingOf(script, line - 1, column - 1)?.originalSource;
-  return url?.startsWith("file:") ? fileURLToPath(url) : undefined;
+  const source = mappingOf(script, line - 1, column - 1)?.originalSource;
+  return source?.startsWith("file:") ? url().fileURLToPath(source) : undefined;
 }
 
 /** The last mapping at or before a position, which counts from 0. */
