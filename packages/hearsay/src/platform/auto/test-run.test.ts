@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Variables } from "./platforms.ts";
-import { testPlatformOf, testRunOf } from "./test-run.ts";
+import { testPlatformOf, testRunName } from "./test-run.ts";
 
 const launch = (env: Variables, script = "/app/main.js") => ({ env, script, cwd: "/app" });
 
@@ -20,6 +20,6 @@ test.each([{}, { NODE_ENV: "test" }, { NODE_ENV: "production", JEST_WORKER_ID: "
 
 test("two files of one worker of Vitest are separate runs", () => {
   const runOf = (VITEST_WORKER_ID: string) =>
-    testRunOf(launch({ VITEST_POOL_ID: "1", VITEST_WORKER_ID }));
+    testRunName(launch({ VITEST_POOL_ID: "1", VITEST_WORKER_ID }));
   expect(runOf("1")).not.toBe(runOf("2"));
 });

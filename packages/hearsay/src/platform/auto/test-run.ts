@@ -8,7 +8,7 @@ import type { Launch } from "./application.ts";
 import type { Platform } from "./platforms.ts";
 
 /** Names the test runner's worker or test file; empty outside of tests. Child processes inherit the name of a worker. */
-export function testRunOf(launch: Launch): string {
+export function testRunName(launch: Launch): string {
   return runnerOf(launch) ?? (launch.env["NODE_ENV"] === "test" ? "test" : "");
 }
 

@@ -13,7 +13,7 @@ import { intercept } from "../intercept.ts";
 import type { Method } from "../intercept.ts";
 import { ReplaceableJob } from "./replaceable-job.ts";
 
-export interface Slot {
+export interface NamedSlot {
   /** Takes the arguments of the node's method, and returns its result. */
   fill(args: any[]): unknown;
   /** Stops calling the current code. */
@@ -23,7 +23,7 @@ export interface Slot {
 }
 
 /** @param freed to be called when the program itself frees the name */
-type MakeSlot = (open: Method, freed: () => void) => Slot;
+type MakeSlot = (open: Method, freed: () => void) => NamedSlot;
 
 export const SLOTS: Readonly<Record<"handle" | "aggregate" | "single" | "channel", MakeSlot>> = {
   handle: reopened((remove: () => void) => remove()),
@@ -45,7 +45,7 @@ function reopened<T>(end: (opened: T) => void): MakeSlot {
 }
 
 /** The name of a stopped job is taken until its function has returned, so the job stays. */
-function jobSlot(open: Method, freed: () => void): Slot {
+function jobSlot(open: Method, freed: () => void): NamedSlot {
   let job: SingleJob | undefined;
   let code: ReplaceableJob | undefined;
   let opened = "";
@@ -75,7 +75,7 @@ function jobSlot(open: Method, freed: () => void): Slot {
 }
 
 /** A channel closes asynchronously too, and its peers would lose messages meanwhile. */
-function channelSlot(open: Method, freed: () => void): Slot {
+function channelSlot(open: Method, freed: () => void): NamedSlot {
   let channel: ReliableChannel<unknown> | undefined;
   let current: ChannelListener = {};
   const members = new Set<string>();

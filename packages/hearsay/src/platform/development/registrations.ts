@@ -11,7 +11,7 @@ import { mayBeCached } from "./evaluations.ts";
 import type { Evaluation, Evaluations } from "./evaluations.ts";
 import { LatestOptions } from "./latest-options.ts";
 import { SLOTS } from "./named-slots.ts";
-import type { Slot } from "./named-slots.ts";
+import type { NamedSlot } from "./named-slots.ts";
 
 /** Methods of a node that return an object with listeners of its own. */
 const OPENERS = ["topic", "map", "set", "counter", "ring", "presence"] as const;
@@ -32,7 +32,7 @@ const LISTENERS = [
 const VACANT_MS = 2000;
 
 interface Tenancy {
-  readonly slot: Slot;
+  readonly slot: NamedSlot;
   readonly owner: Evaluation | undefined;
 }
 
@@ -107,7 +107,7 @@ export class Registrations {
     const freed = (): void => {
       if (this.#tenancies.get(key)?.slot === slot) this.#tenancies.delete(key);
     };
-    const slot: Slot = known === undefined || isKept ? SLOTS[method](open, freed) : known.slot;
+    const slot: NamedSlot = known === undefined || isKept ? SLOTS[method](open, freed) : known.slot;
     const result = slot.fill(args);
     const tenancy = { slot, owner };
     this.#tenancies.set(key, tenancy);

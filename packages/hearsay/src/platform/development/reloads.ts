@@ -4,7 +4,7 @@
  * @module
  */
 import type { HearsayNode, NodeOptions } from "../../api/index.ts";
-import { testRunOf } from "../auto/test-run.ts";
+import { testRunName } from "../auto/test-run.ts";
 import { intercept } from "../intercept.ts";
 import { callSiteOf } from "./call-site.ts";
 import { Evaluations } from "./evaluations.ts";
@@ -28,7 +28,7 @@ export function reloads(): Reloads | undefined {
   const { env, argv } = process;
   if (env["NODE_ENV"] !== "development") return undefined;
   // Vitest evaluates modules as Vite does, and a test resets them in order to get another node.
-  if (testRunOf({ env, script: argv[1], cwd: "" }) !== "") return undefined;
+  if (testRunName({ env, script: argv[1], cwd: "" }) !== "") return undefined;
   return ((globalThis as { [RELOADS]?: Reloads })[RELOADS] ??= new Reloads());
 }
 
