@@ -63,17 +63,6 @@ function folderOf(main: string): string {
   return fs().existsSync(join(main, "package.json")) ? main : dirname(main);
 }
 
-/** Names the worker of a test runner, whose nodes stay among themselves; empty outside of tests. Its child processes get the same. */
-export function testRunOf({ env, script = "" }: Launch): string {
-  const worker = env["VITEST_POOL_ID"] ?? env["JEST_WORKER_ID"];
-  if (worker !== undefined) return `test worker ${worker}`;
-  const testFile = env["NODE_TEST_CONTEXT"] ? /[.-](?:test|spec)\./u : /\.(?:test|spec)\./u;
-  if (testFile.test(basename(script))) return `test file ${script}`;
-  const isTest =
-    env["NODE_ENV"] === "test" || env["NODE_TEST_CONTEXT"] || /\bmocha\b/u.test(script);
-  return isTest ? "test" : "";
-}
-
 /** `pm2 start npm` names a program, and `node -e CODE ARGUMENT` no file at all. */
 function isScript(path: string): boolean {
   return !/^(?:npm|npx|pnpm|yarn|bash|sh)$/u.test(basename(path)) && /[\\/]/u.test(path);

@@ -5,10 +5,11 @@ import { afterAll, describe, expect, test } from "vitest";
 import type { Discovery } from "../../core/kernel/index.ts";
 import type { NodeOptions } from "../../api/index.ts";
 import { keyOfSecret } from "../secret-key.ts";
-import { applicationFolder, testRunOf } from "./application.ts";
+import { applicationFolder } from "./application.ts";
 import { choose } from "./choose.ts";
 import { platformOf } from "./platforms.ts";
 import type { Variables } from "./platforms.ts";
+import { testRunName } from "./test-run.ts";
 
 const HEARSAY_SECRET = "0123456789abcdef0123456789abcdef";
 const top = mkdtempSync(join(tmpdir(), "hearsay-choose-"));
@@ -145,9 +146,15 @@ test("an application is the package of its script, or of the place where a tool 
   expect(applicationFolder({ env: { pm_exec_path: script }, script: tool, cwd: top })).toBe(app);
 });
 
+test("in a pod, a test runner stays on its machine, and a deployment needs a secret", () => {
+  const pod = { KUBERNETES_SERVICE_HOST: "192.0.2.1", NODE_ENV: "test" };
+  expect(chosen({ ...pod, VITEST_POOL_ID: "1" })).toMatchObject({ bind: "127.0.0.1:0" });
+  expect(() => chosen(pod)).toThrow(/HEARSAY_SECRET/u);
+});
+
 test("workers of test runners stay apart", () => {
   const launches = [{}, { NODE_ENV: "test" }, { VITEST_POOL_ID: "1" }, { JEST_WORKER_ID: "2" }];
-  const runs = launches.map((env) => testRunOf({ env, script: "main.js", cwd: top }));
+  const runs = launches.map((env) => testRunName({ env, script: "main.js", cwd: top }));
   expect(new Set(runs).size).toBe(4);
-  expect(testRunOf({ env: {}, script: "a.test.mjs", cwd: top })).not.toBe("");
+  expect(testRunName({ env: {}, script: "a.test.mjs", cwd: top })).not.toBe("");
 });

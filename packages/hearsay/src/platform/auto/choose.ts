@@ -16,12 +16,13 @@ import { localDiscovery } from "../discovery/local.ts";
 import { providerFromText } from "../discovery/provider-text.ts";
 import { keyOfSecret } from "../secret-key.ts";
 import { toAddress } from "../socket-address.ts";
-import { applicationFolder, linksTo, testRunOf } from "./application.ts";
+import { applicationFolder, linksTo } from "./application.ts";
 import type { Launch } from "./application.ts";
 import { isLoopback, outerAddress } from "./network.ts";
 import { watchSettings } from "./platform-settings.ts";
 import { platformOf } from "./platforms.ts";
 import type { Platform } from "./platforms.ts";
+import { testPlatformOf, testRunName } from "./test-run.ts";
 import { withVariables } from "./variables.ts";
 
 export interface Chosen<Metadata> {
@@ -39,7 +40,7 @@ export function choose<Metadata>(
   launch: Launch,
 ): Chosen<Metadata> {
   const given = withVariables(asked as Given, launch.env);
-  const platform = platformOf(launch.env, isContainer);
+  const platform = testPlatformOf(launch) ?? platformOf(launch.env, isContainer);
   const { source, option, reason, doubt } = sourceOf(given, launch, platform);
   const isLocal = source === "local";
   const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
@@ -113,7 +114,7 @@ function providerIn(source: Source["source"], option: string): Discovery | undef
 /** Nodes without a secret in common could not read each other, so they are not listed to each other. */
 function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
   const application = cluster === undefined ? applicationFolder(launch) : `the cluster ${cluster}`;
-  const run = testRunOf(launch);
+  const run = testRunName(launch);
   const secrets = typeof secret === "string" ? secretsIn(secret) : [];
   const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
   const names = [application, ...(cluster === undefined ? linksTo(application, launch) : [])];
@@ -121,7 +122,7 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
     names.map((one) => [one, run, key].join("\n")),
   );
   const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
-  return localDiscovery(identities, name);
+  return localDiscovery(identities, name, [application, run].join("\n"));
 }
 
 /** Listens on both families, and announces one. */
