@@ -7,7 +7,7 @@ import { option, optionError, callOptionTable } from "../../core/kernel/index.ts
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import { SchemaEncoding } from "./schema-encoding.ts";
 import type { Schema } from "./schema.ts";
-import { Validator } from "./validator.ts";
+import { Validator, valueOf } from "./validator.ts";
 
 export type { Written } from "./schema.ts";
 
@@ -24,6 +24,10 @@ export interface RequestDefinition<
   readonly valueSchema: Validator<Value> | undefined;
   /** @internal */
   readonly answerSchema: Validator<Answer> | undefined;
+  /** @internal @deprecated From 0.3; it refuses an asynchronous schema. Use the schema itself. */
+  readonly checkValue: (value: unknown) => Value;
+  /** @internal @deprecated From 0.3; it refuses an asynchronous schema. Use the schema itself. */
+  readonly checkAnswer: (answer: unknown) => Answer;
   /** Only for the compiler. */
   readonly types?: (value: Value, answer: Answer) => [Value, Answer];
   /** Only for the compiler. */
@@ -73,12 +77,10 @@ export function defineRequest<
   SCHEMAS_OPTIONS.resolve(schemas);
   const { value, answer } = schemas;
   const of = `request ${JSON.stringify(name)}`;
-  return {
-    kind: "request",
-    name,
-    valueSchema: value === undefined ? undefined : new Validator(value, "value", of),
-    answerSchema: answer === undefined ? undefined : new Validator(answer, "answer", of),
-  };
+  const valueSchema = value === undefined ? undefined : new Validator(value, "value", of);
+  const answerSchema = answer === undefined ? undefined : new Validator(answer, "answer", of);
+  const [checkValue, checkAnswer] = [checkOf(valueSchema), checkOf(answerSchema)];
+  return { kind: "request", name, valueSchema, answerSchema, checkValue, checkAnswer };
 }
 
 /**
@@ -106,6 +108,15 @@ export function defineMap<V = unknown, Input = any>(
   schema?: Schema<V, Input>,
 ): ValueDefinition<"map", V, Input> {
   return { kind: "map", name, encoding: encodingOf(schema, `map ${JSON.stringify(name)}`) };
+}
+
+function checkOf<T>(validator: Validator<T> | undefined): (value: unknown) => T {
+  return (value) => {
+    if (validator === undefined) return value as T;
+    const validated = validator.validateNow(value);
+    if (validated !== undefined) return valueOf(validated);
+    throw optionError(`the schema of ${validator.of}`, "a synchronous schema", "asynchronous");
+  };
 }
 
 function encodingOf<T>(schema: Schema<T> | undefined, of: string): TopicEncoding<T> | undefined {
