@@ -13,7 +13,7 @@ import type { Address, PeerId, Peers } from "../kernel/index.ts";
  */
 export function handshakeWith(
   peers: Peers,
-  members: ReadonlySet<PeerId>,
+  members: Pick<ReadonlySet<PeerId>, "has">,
   to: Address,
   raw: boolean,
 ): HandshakeUse {

@@ -11,7 +11,7 @@
  * @module
  */
 import { addressParts, channelBit, invariant, NO_CHANNELS, NO_PEER } from "../kernel/index.ts";
-import { restoreState, saveState, stateClass, wiring } from "../kernel/index.ts";
+import { HearsayError, restoreState, saveState, wiring } from "../kernel/index.ts";
 import type { Address, AddressParts, Channel, ChannelSet, PeerId, Peers } from "../kernel/index.ts";
 import type { Saved } from "../kernel/index.ts";
 
@@ -19,55 +19,39 @@ import type { Saved } from "../kernel/index.ts";
 const SLOT_BITS = 20;
 const SLOT_MASK = (1 << SLOT_BITS) - 1;
 const GENERATIONS = 1 << 11;
-/** Bytes of one buffer of IP addresses. 256 IPv4 addresses; one live row pins it all. */
-const IPS_BYTES = 1 << 10;
 
 /** Peers in a table at the same time: the slot has 20 bits. */
 export const MAX_PEERS: number = 1 << SLOT_BITS;
 
-class Row {
-  static {
-    stateClass("PeerRow", this);
-  }
+// The numbers of a row are adjacent in one array, which takes a quarter of the memory of objects.
+/** The row's `PeerId`; while the row is free, the complement of its next one. */
+const ID = 0;
+const HOLDS = 1;
+/** The next peer with the same name. */
+const NEXT_WITH_NAME = 2;
+/** The peer that had the same address before. */
+const PREVIOUS_AT_ADDRESS = 3;
+const CHANNELS = 4;
+const CHECKSUMS = 5;
+const COLUMNS = 6;
 
-  readonly slot: number;
-  generation = 0;
-  holds = 0;
-  used = false;
-  /** The next row with the same name. */
-  nextWithName: Row | undefined;
-  /** The peer that had the same address before. */
-  previousAtAddress: Row | undefined;
-  name = "";
-  address = "" as Address;
-  channels: ChannelSet = NO_CHANNELS;
-  checksums = false;
-
-  constructor(slot: number) {
-    this.slot = slot;
-  }
-
-  get id(): PeerId {
-    return ((this.generation << SLOT_BITS) | this.slot) as PeerId;
-  }
-}
+/** Spare rows when the table grows, beyond a quarter more. */
+const SPARE_ROWS = 8;
 
 /** @internal */
 export type SavedPeers = Saved;
 
 export class PeerTable implements Peers {
-  private readonly rows: Row[] = [];
-  private readonly free: Row[] = [];
-  /** Rows whose reference count has reached 0 since the last `sweep`. */
-  private readonly released: Row[] = [];
-  /** The parsed address of each slot, cached when it is first needed. */
-  #parts: (AddressParts | undefined)[] = [];
-  /** A shared buffer for IP addresses: a buffer for each would take fifty times their size. */
-  #ips = new Uint8Array(0);
-  #ipsUsed = 0;
-  /** The head of each name's linked list of rows. */
-  private readonly byName = new Map<string, Row>();
-  private readonly byAddress = new Map<Address, Row>();
+  private numbers = new Int32Array(0);
+  /** Index: slot. */
+  private readonly names: string[] = [];
+  private readonly addresses: Address[] = [];
+  private readonly freeSlots: number[] = [];
+  /** Peers whose reference count has reached 0 since the last `sweep`. */
+  private readonly released: PeerId[] = [];
+  /** The heads of the linked lists of peers with one name, and with one address. */
+  private readonly byName = new Map<string, PeerId>();
+  private readonly byAddress = new Map<Address, PeerId>();
 
   constructor() {
     // The table may be shared, so it is saved separately from the protocols that refer to it.
@@ -76,36 +60,34 @@ export class PeerTable implements Peers {
 
   /** Peers in the table. */
   get size(): number {
-    return this.rows.length - this.free.length;
+    return this.names.length - this.freeSlots.length;
   }
 
   intern(name: string, address: Address): PeerId {
-    const first = this.byName.get(name);
-    let row = first;
-    while (row !== undefined && row.address !== address) row = row.nextWithName;
-    if (row === undefined) {
-      row = this.#claimRow();
-      row.used = true;
-      row.name = name;
-      row.address = address;
-      row.nextWithName = first;
-      this.byName.set(name, row);
-      row.previousAtAddress = this.byAddress.get(address);
-      this.byAddress.set(address, row);
+    let peer = this.firstNamed(name);
+    while (peer !== NO_PEER && this.addressOf(peer) !== address) peer = this.nextNamed(peer);
+    if (peer === NO_PEER) {
+      peer = this.#claimRow();
+      this.names[peer & SLOT_MASK] = name;
+      this.addresses[peer & SLOT_MASK] = address;
+      this.#set(peer, NEXT_WITH_NAME, this.firstNamed(name));
+      this.byName.set(name, peer);
+      this.#set(peer, PREVIOUS_AT_ADDRESS, this.at(address));
+      this.byAddress.set(address, peer);
     }
-    row.holds++;
-    return row.id;
+    this.retain(peer);
+    return peer;
   }
 
   /** Keeps the row of a peer until `release`. */
   retain(peer: PeerId): void {
-    this.#row(peer).holds++;
+    this.#set(peer, HOLDS, this.#get(peer, HOLDS) + 1);
   }
 
   release(peer: PeerId): void {
-    const row = this.#row(peer);
-    row.holds--;
-    if (row.holds === 0) this.released.push(row);
+    const holds = this.#get(peer, HOLDS) - 1;
+    this.#set(peer, HOLDS, holds);
+    if (holds === 0) this.released.push(peer);
   }
 
   /**
@@ -114,26 +96,25 @@ export class PeerTable implements Peers {
    */
   sweep(): void {
     while (this.released.length > 0) {
-      const row = this.released.pop() as Row;
-      if (row.used && row.holds === 0) this.#recycle(row);
+      const peer = this.released.pop() as PeerId;
+      if (this.has(peer) && this.#get(peer, HOLDS) === 0) this.#recycle(peer);
     }
   }
 
   has(peer: PeerId): boolean {
-    const row = this.rows[peer & SLOT_MASK];
-    return peer >= 0 && row !== undefined && row.used && row.id === peer;
+    return peer >= 0 && this.numbers[(peer & SLOT_MASK) * COLUMNS + ID] === peer;
   }
 
   at(address: Address): PeerId {
-    return this.byAddress.get(address)?.id ?? NO_PEER;
+    return this.byAddress.get(address) ?? NO_PEER;
   }
 
   firstNamed(name: string): PeerId {
-    return this.byName.get(name)?.id ?? NO_PEER;
+    return this.byName.get(name) ?? NO_PEER;
   }
 
   nextNamed(peer: PeerId): PeerId {
-    return this.#row(peer).nextWithName?.id ?? NO_PEER;
+    return this.#get(peer, NEXT_WITH_NAME) as PeerId;
   }
 
   slotOf(peer: PeerId): number {
@@ -142,40 +123,39 @@ export class PeerTable implements Peers {
 
   /** The name of a peer. */
   nameOf(peer: PeerId): string {
-    return this.#row(peer).name;
+    return this.names[this.#usedSlot(peer)] as string;
   }
 
   /** The address of a peer. */
   addressOf(peer: PeerId): Address {
-    return this.#row(peer).address;
+    return this.addresses[this.#usedSlot(peer)] as Address;
   }
 
   partsOf(peer: PeerId): AddressParts {
-    const row = this.#row(peer);
-    return (this.#parts[row.slot] ??= this.#packed(addressParts(row.address)));
+    return addressParts(this.addressOf(peer));
   }
 
   /** The protocols that a peer runs. */
   channelsOf(peer: PeerId): ChannelSet {
-    return this.#row(peer).channels;
+    return this.#get(peer, CHANNELS) as ChannelSet;
   }
 
   /** Whether a peer runs the protocol of this channel. */
   understands(peer: PeerId, channel: Channel): boolean {
-    return (this.#row(peer).channels & channelBit(channel)) !== 0;
+    return (this.#get(peer, CHANNELS) & channelBit(channel)) !== 0;
   }
 
   setChannels(peer: PeerId, channels: ChannelSet): void {
-    this.#row(peer).channels = channels;
+    this.#set(peer, CHANNELS, channels);
   }
 
   /** Whether packets to this peer may have a checksum. */
   checksums(peer: PeerId): boolean {
-    return this.#row(peer).checksums;
+    return this.#get(peer, CHECKSUMS) !== 0;
   }
 
   setChecksums(peer: PeerId, understood: boolean): void {
-    this.#row(peer).checksums = understood;
+    this.#set(peer, CHECKSUMS, Number(understood));
   }
 
   /** The state as plain data. */
@@ -186,69 +166,59 @@ export class PeerTable implements Peers {
   /** Replaces the contents with a saved state. */
   restore(saved: SavedPeers): void {
     restoreState(this, saved);
-    this.#parts = this.rows.map(() => undefined);
-  }
-
-  #recycle(row: Row): void {
-    this.#dropName(row);
-    this.#dropAddress(row);
-    row.generation = (row.generation + 1) % GENERATIONS;
-    this.#parts[row.slot] = undefined;
-    row.channels = NO_CHANNELS;
-    row.checksums = false;
-    row.used = false;
-    this.free.push(row);
-  }
-
-  /**
-   * Gives the address back to the previous peer, so that a briefly interned peer does not hide it.
-   */
-  #dropAddress(row: Row): void {
-    const latest = this.byAddress.get(row.address);
-    if (latest !== row) {
-      let after = latest;
-      while (after !== undefined && after.previousAtAddress !== row)
-        after = after.previousAtAddress;
-      if (after !== undefined) after.previousAtAddress = row.previousAtAddress;
-    } else if (row.previousAtAddress === undefined) this.byAddress.delete(row.address);
-    else this.byAddress.set(row.address, row.previousAtAddress);
-    row.previousAtAddress = undefined;
-  }
-
-  #dropName(row: Row): void {
-    const first = this.byName.get(row.name);
-    if (first !== row) {
-      let before = first;
-      while (before !== undefined && before.nextWithName !== row) before = before.nextWithName;
-      if (before !== undefined) before.nextWithName = row.nextWithName;
-    } else if (row.nextWithName === undefined) this.byName.delete(row.name);
-    else this.byName.set(row.name, row.nextWithName);
-    row.nextWithName = undefined;
-  }
-
-  #packed({ ip, port }: AddressParts): AddressParts {
-    if (this.#ipsUsed + ip.length > this.#ips.length) {
-      this.#ips = new Uint8Array(IPS_BYTES);
-      this.#ipsUsed = 0;
+    if (!(this.numbers instanceof Int32Array)) {
+      throw new HearsayError("ERR_STATE", "cannot restore the saved state: it is not a peer table");
     }
-    const packed = this.#ips.subarray(this.#ipsUsed, this.#ipsUsed + ip.length);
-    packed.set(ip);
-    this.#ipsUsed += ip.length;
-    return { ip: packed, port };
   }
 
-  #claimRow(): Row {
-    const reused = this.free.pop();
-    if (reused !== undefined) return reused;
-    invariant(this.rows.length < MAX_PEERS, `more than ${MAX_PEERS} peers in one table`);
-    const row = new Row(this.rows.length);
-    this.rows.push(row);
-    this.#parts.push(undefined);
-    return row;
+  #recycle(peer: PeerId): void {
+    this.#unlink(peer, this.byName, this.nameOf(peer), NEXT_WITH_NAME);
+    // The previous peer gets the address back, so that a briefly interned peer does not hide it.
+    this.#unlink(peer, this.byAddress, this.addressOf(peer), PREVIOUS_AT_ADDRESS);
+    this.setChannels(peer, NO_CHANNELS);
+    this.setChecksums(peer, false);
+    const slot = peer & SLOT_MASK;
+    const generation = ((peer >> SLOT_BITS) + 1) % GENERATIONS;
+    this.#set(peer, ID, ~((generation << SLOT_BITS) | slot));
+    this.freeSlots.push(slot);
   }
 
-  #row(peer: PeerId): Row {
+  /** Removes a peer from the list that begins at `heads.get(key)` and is linked through `column`. */
+  #unlink<Key>(peer: PeerId, heads: Map<Key, PeerId>, key: Key, column: number): void {
+    const next = this.#get(peer, column) as PeerId;
+    let before = heads.get(key) as PeerId;
+    if (before !== peer) {
+      while (this.#get(before, column) !== peer) before = this.#get(before, column) as PeerId;
+      this.#set(before, column, next);
+    } else if (next === NO_PEER) heads.delete(key);
+    else heads.set(key, next);
+  }
+
+  #claimRow(): PeerId {
+    const slot = this.freeSlots.pop() ?? this.names.length;
+    invariant(slot < MAX_PEERS, `more than ${MAX_PEERS} peers in one table`);
+    if (slot * COLUMNS === this.numbers.length) {
+      const rows = slot + (slot >> 2) + SPARE_ROWS;
+      const grown = new Int32Array(rows * COLUMNS);
+      grown.set(this.numbers);
+      for (let row = slot; row < rows; row++) grown[row * COLUMNS + ID] = ~row;
+      this.numbers = grown;
+    }
+    const peer = ~(this.numbers[slot * COLUMNS + ID] as number);
+    this.numbers[slot * COLUMNS + ID] = peer;
+    return peer as PeerId;
+  }
+
+  #get(peer: PeerId, column: number): number {
+    return this.numbers[this.#usedSlot(peer) * COLUMNS + column] as number;
+  }
+
+  #set(peer: PeerId, column: number, value: number): void {
+    this.numbers[this.#usedSlot(peer) * COLUMNS + column] = value;
+  }
+
+  #usedSlot(peer: PeerId): number {
     if (!this.has(peer)) invariant(false, `peer ${peer} was released`);
-    return this.rows[peer & SLOT_MASK] as Row;
+    return peer & SLOT_MASK;
   }
 }

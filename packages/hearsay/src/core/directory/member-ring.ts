@@ -2,7 +2,7 @@
  * The living members that have a directory, each with its place and zone.
  * @module
  */
-import { HAS_DIRECTORY } from "../kernel/index.ts";
+import { HAS_DIRECTORY, PeerSet } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 
@@ -12,11 +12,15 @@ export class MemberRing implements MemberPlaces {
   readonly #place: number;
   readonly #peers: Peers;
   readonly #lookUpZone: (member: string) => string;
-  private readonly members = new Map<PeerId, { readonly distance: number; zone: string }>();
-  private readonly byName = new Map<string, PeerId>();
+  private readonly members: PeerSet;
+  /** Only the members that have a zone. */
+  private readonly zones = new Map<PeerId, string>();
+  /** A cache, which stays empty until a protocol needs a tree. */
+  readonly #distances = new Map<PeerId, number>();
   #tree: MulticastTree | undefined;
 
   constructor(self: string, peers: Peers, lookUpZone: (member: string) => string) {
+    this.members = new PeerSet(peers);
     this.#self = self;
     this.#place = ringPlaceOf(self);
     this.#peers = peers;
@@ -28,12 +32,12 @@ export class MemberRing implements MemberPlaces {
   }
 
   get peers(): Iterable<PeerId> {
-    return this.members.keys();
+    return this.members.all;
   }
 
   /** The tree over all members. */
   get tree(): MulticastTree {
-    return (this.#tree ??= new MulticastTree(this.members.keys(), this));
+    return (this.#tree ??= new MulticastTree(this.members.all, this));
   }
 
   /** Whether members pass messages on: there are many, or several zones. */
@@ -46,29 +50,35 @@ export class MemberRing implements MemberPlaces {
   }
 
   named(name: string): PeerId | undefined {
-    return this.byName.get(name);
+    return this.members.named(name);
   }
 
   zoneOf(peer: PeerId): string {
-    return this.members.get(peer)?.zone ?? "";
+    return this.zones.get(peer) ?? "";
   }
 
   distanceTo(peer: PeerId): number {
-    return this.members.get(peer)?.distance ?? 0;
+    let distance = this.#distances.get(peer);
+    if (distance !== undefined || !this.has(peer)) return distance ?? 0;
+    distance = (ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING) % WHOLE_RING;
+    this.#distances.set(peer, distance);
+    return distance;
   }
 
-  /** Takes note of a living member that is not listed. Returns whether it has a directory. */
+  /** Adds a living member, if it has a directory. Returns whether it has one. */
   add(peer: PeerId): boolean {
-    const peers = this.#peers;
-    if (peers.understands(peer, HAS_DIRECTORY)) {
-      this.#insert(peer, this.#lookUpZone(peers.nameOf(peer)));
+    if (this.#peers.understands(peer, HAS_DIRECTORY)) {
+      this.members.add(peer);
+      this.#renewZoneOf(peer);
+      this.#tree = undefined;
     }
     return this.has(peer);
   }
 
   remove(peer: PeerId): void {
     if (!this.members.delete(peer)) return;
-    this.byName.delete(this.#peers.nameOf(peer));
+    this.zones.delete(peer);
+    this.#distances.delete(peer);
     this.#tree = undefined;
   }
 
@@ -77,20 +87,17 @@ export class MemberRing implements MemberPlaces {
     const own = this.#lookUpZone(this.#self);
     let hasChanged = own !== this.zone;
     this.zone = own;
-    for (const [peer, member] of this.members) {
-      const zone = this.#lookUpZone(this.#peers.nameOf(peer));
-      hasChanged ||= zone !== member.zone;
-      member.zone = zone;
-    }
+    for (const peer of this.members.all) if (this.#renewZoneOf(peer)) hasChanged = true;
     if (hasChanged) this.#tree = undefined;
     return hasChanged;
   }
 
-  #insert(peer: PeerId, zone: string): void {
-    const name = this.#peers.nameOf(peer);
-    const distance = (ringPlaceOf(name) - this.#place + WHOLE_RING) % WHOLE_RING;
-    this.members.set(peer, { distance, zone });
-    this.byName.set(name, peer);
-    this.#tree = undefined;
+  /** Returns whether the zone has changed. */
+  #renewZoneOf(peer: PeerId): boolean {
+    const zone = this.#lookUpZone(this.#peers.nameOf(peer));
+    if (zone === this.zoneOf(peer)) return false;
+    if (zone === "") this.zones.delete(peer);
+    else this.zones.set(peer, zone);
+    return true;
   }
 }

@@ -21,6 +21,7 @@ export * from "./ids.ts";
 export * from "./living-members.ts";
 export * from "./message.ts";
 export * from "./options.ts";
+export { PeerSet } from "./peer-set.ts";
 export * from "./peers.ts";
 export * from "./portable-math.ts";
 export * from "./random.ts";

@@ -3,50 +3,49 @@
  * @module
  */
 import type { PeerId } from "./ids.ts";
+import { PeerSet } from "./peer-set.ts";
 import type { Peers } from "./peers.ts";
 import type { NodeSignal } from "./tenant.ts";
 
 export class LivingMembers {
   readonly #peers: Peers;
-  private readonly byName = new Map<string, PeerId>();
+  readonly #living: PeerSet;
 
   constructor(peers: Peers) {
     this.#peers = peers;
+    this.#living = new PeerSet(peers);
   }
 
-  /** How many there are. */
+  /** The number of members. */
   get size(): number {
-    return this.byName.size;
+    return this.#living.size;
   }
 
-  /** All of them. */
+  /** All members, in the order in which they joined. */
   get peers(): Iterable<PeerId> {
-    return this.byName.values();
+    return this.#living.all.values();
   }
 
   /** The member with this name. */
   get(name: string): PeerId | undefined {
-    return this.byName.get(name);
+    return this.#living.named(name);
   }
 
   /** Tracks members that join and go. Pass it every signal. */
   handle(signal: NodeSignal): void {
-    if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { type, peer } = signal;
-    const name = this.#peers.nameOf(peer);
-    if (type === "peerUp") this.byName.set(name, peer);
-    // Another peer may have the name by now.
-    else if (this.byName.get(name) === peer) this.byName.delete(name);
+    if (type === "peerUp") this.#living.add(peer, this.get(this.#peers.nameOf(peer)));
+    else if (type === "peerDown") this.#living.delete(peer);
   }
 
   /** The members as plain data. */
   save(): ReadonlyMap<string, PeerId> {
-    return new Map(this.byName);
+    return new Map(this.#living.all.map((peer) => [this.#peers.nameOf(peer), peer]));
   }
 
   /** Restores them into an empty object. */
   restore(saved: ReadonlyMap<string, PeerId>): void {
-    for (const [name, peer] of saved) this.byName.set(name, peer);
+    for (const peer of saved.values()) this.#living.add(peer);
   }
 }
 

@@ -15,7 +15,7 @@
  * @see RFC 4015, The Eifel response algorithm for TCP, which also lengthens a spurious timeout
  * @module
  */
-import { Deadlines, earlier, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
+import { PeerSet, Deadlines, earlier, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
@@ -86,7 +86,7 @@ export interface RouteEvents {
 
 export class Routes {
   /** Living members. Empty if no tenant uses sessions, which saves memory in large simulations. */
-  readonly members: Set<PeerId> = new Set();
+  readonly members: PeerSet;
   readonly #peers: Peers;
   readonly #links: Links;
   readonly #pool: LinkPool;
@@ -110,6 +110,7 @@ export class Routes {
     call: NodeCall,
     events: RouteEvents,
   ) {
+    this.members = new PeerSet(peers);
     this.#peers = peers;
     this.#links = links;
     this.#pool = pool;
@@ -345,7 +346,7 @@ export class Routes {
 
   /** Prefers members that already have a link: they answer soonest. */
   #askRelays(session: Session, search: RouteSearch): void {
-    const others = [...this.members].filter((peer) => {
+    const others = this.members.all.filter((peer) => {
       return (
         peer !== session.peer &&
         this.#peers.channelsOf(peer) !== 0 &&

@@ -27,7 +27,6 @@ import {
   addressPort,
   formatAddress,
   HearsayError,
-  isNamed,
   retransmitLimit,
   Throttle,
 } from "../../../../core/kernel/index.ts";
@@ -195,9 +194,7 @@ export class Claims implements SuspicionEffects {
 
   /** The claim's address. Usually it is the member's known one, so no string is built. */
   #addressIn({ addr, port }: Alive, member: Member | undefined): Address | undefined {
-    if (member !== undefined && isNamed(this.#peers.partsOf(member.peer), addr, port)) {
-      return member.address;
-    }
+    if (member?.aliveClaim.isAt(addr, port) === true) return member.address;
     return formatAddress(addr, port === 0 ? addressPort(this.#local.member.address) : port);
   }
 
@@ -579,6 +576,7 @@ export class Claims implements SuspicionEffects {
     const previous = member.address;
     // The informant is looked up first: the claim may have come from the address that is now given up.
     const reason = { type: "moved", previous, from: this.#informant(source) } as const;
+    this.history.beforeChange(member);
     const peer = this.#table.move(member, address);
     this.#peerDown(peer, "moved");
     this.#peers.release(peer);
@@ -594,6 +592,7 @@ export class Claims implements SuspicionEffects {
     const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.suspicions.cancel(member);
+    this.history.beforeChange(member);
     member.setClaim(aliveClaim);
     this.#learnFeatures(member);
     const refuted = { type: "refuted", was, from } as const;
@@ -616,6 +615,7 @@ export class Claims implements SuspicionEffects {
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
+    this.history.beforeChange(member);
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.living, this.#call.now);
@@ -663,6 +663,7 @@ export class Claims implements SuspicionEffects {
 
   #markGone(member: Member, state: "dead" | "left", claim: Dead, reason: Reason): void {
     this.suspicions.cancel(member);
+    this.history.beforeChange(member);
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.suspicions.handleFewer(this.#table.living, this.#call.now);
@@ -691,9 +692,12 @@ export class Claims implements SuspicionEffects {
   ): Omit<MemberEvent, "type"> {
     const { name, state, incarnation, address } = member;
     const at = this.#call.now;
-    const evicted = this.history.record(name, { type, at, state, incarnation, address, reason });
+    const isSelf = member === this.#local.member;
+    const isJoin = type === "join" && !isSelf;
+    const entry = isJoin ? member : { type, at, state, incarnation, address, reason };
+    const evicted = this.history.record(name, entry);
     for (let i = 0; i < evicted; i++) this.drop("historyGivenUp");
-    const selfMark = member === this.#local.member && ({ isSelf: true } as const);
+    const selfMark = isSelf && ({ isSelf: true } as const);
     return { member: viewOf(member), ...selfMark, reason, at };
   }
 

@@ -11,6 +11,7 @@ import type { Address, Incarnation, Instant } from "../../../../core/kernel/inde
 import type { MembershipConfig } from "../config.ts";
 import type { MembershipEvent } from "../events.ts";
 import type { Reason } from "../reasons.ts";
+import { Member } from "./member.ts";
 import type { MemberState } from "./member.ts";
 
 export type HistoryConfig = Pick<MembershipConfig, "historyEntries" | "maxHistoryBytes">;
@@ -26,8 +27,11 @@ export interface HistoryEntry {
   readonly reason: Reason;
 }
 
-/** Most members have changed once, when they joined: one entry needs no list around it. */
-type Ring = HistoryEntry | HistoryEntry[];
+/**
+ * Most members have changed once, when they joined. One entry needs no list around it, and the
+ * member's row stands for the entry of its join until `beforeChange`.
+ */
+type Ring = Member | HistoryEntry | HistoryEntry[];
 
 /** Memory of an entry without the names in its reason. Our estimate, on the high side. */
 const ENTRY_BYTES = 256;
@@ -52,8 +56,16 @@ export class History {
     return entriesOf(this.rings.get(name)).slice();
   }
 
-  /** Returns the number of members whose history was evicted for it. */
-  record(name: string, entry: HistoryEntry): number {
+  /** Must be called before the state, incarnation or address of another member changes. */
+  beforeChange(member: Member): void {
+    if (this.rings.get(member.name) === member) this.rings.set(member.name, entryOf(member));
+  }
+
+  /**
+   * Returns the number of members whose history was evicted for the entry.
+   * @param entry a change, or another member that has just joined
+   */
+  record(name: string, entry: HistoryEntry | Member): number {
     const { historyEntries, maxHistoryBytes } = this.#config;
     if (historyEntries === 0) return 0;
     this.#append(name, entry);
@@ -68,14 +80,14 @@ export class History {
     return leftOut;
   }
 
-  #append(name: string, entry: HistoryEntry): void {
+  #append(name: string, entry: HistoryEntry | Member): void {
     const ring = this.rings.get(name);
     this.rings.delete(name);
     if (ring === undefined) {
       this.rings.set(name, entry);
       return;
     }
-    const entries = [...entriesOf(ring), entry];
+    const entries = [...entriesOf(ring), entryOf(entry)];
     if (entries.length > this.#config.historyEntries) {
       this.bytes -= bytesOf(entries.shift() as HistoryEntry);
     }
@@ -85,10 +97,16 @@ export class History {
 
 function entriesOf(ring: Ring | undefined): readonly HistoryEntry[] {
   if (ring === undefined) return [];
-  return Array.isArray(ring) ? ring : [ring];
+  return Array.isArray(ring) ? ring : [entryOf(ring)];
 }
 
-function bytesOf({ reason }: HistoryEntry): number {
+function entryOf(entry: HistoryEntry | Member): HistoryEntry {
+  if (!(entry instanceof Member)) return entry;
+  const { stateChangedAt: at, state, incarnation, address, reason } = entry;
+  return { type: "join", at, state, incarnation, address, reason };
+}
+
+function bytesOf({ reason }: HistoryEntry | Member): number {
   let letters = 0;
   if ("relays" in reason) for (const name of reason.relays) letters += name.length;
   if ("confirmedBy" in reason) for (const name of reason.confirmedBy) letters += name.length;

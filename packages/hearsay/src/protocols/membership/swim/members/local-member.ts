@@ -9,6 +9,7 @@ import { CAPABILITY_TAG, CLUSTER_TAG, encodeTags } from "../tags.ts";
 import type { Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { Member } from "./member.ts";
+import { StoredClaim } from "./stored-claim.ts";
 
 /** Incarnations have 32 bits on the wire. After the last one, no refutation is possible. */
 export const LAST_INCARNATION = 0xffff_ffff;
@@ -53,7 +54,8 @@ export class LocalMember {
 
   #updateClaim(news: Partial<Alive>): void {
     const { member } = this;
-    member.setClaim({ ...member.aliveClaim, ...news });
+    const { incarnation, node, addr, port, meta, versions } = member.aliveClaim;
+    member.setClaim(new StoredClaim({ incarnation, node, addr, port, meta, versions, ...news }));
   }
 }
 

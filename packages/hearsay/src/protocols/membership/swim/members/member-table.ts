@@ -11,6 +11,7 @@
  * @module
  */
 import {
+  addressPort,
   includesChannels,
   invariant,
   NO_CHANNELS,
@@ -36,14 +37,12 @@ import type { Alive } from "../wire.ts";
 import { Member, NO_META } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
+import { StoredClaim } from "./stored-claim.ts";
 
 export type MemberTableConfig = Pick<
   MembershipConfig,
   "maxMembers" | "gossipToTheDeadMs" | "gossipNodes"
 >;
-
-/** Spare slots when the index grows, beyond a quarter more. Small clusters grow it once. */
-const FIRST_SLOTS = 8;
 
 export class MemberTable implements Audience, PeerSampler {
   readonly #config: MemberTableConfig;
@@ -52,11 +51,6 @@ export class MemberTable implements Audience, PeerSampler {
   private rows: Member[] = [];
   /** Index: slot of the peer. */
   private readonly bySlot: (Member | undefined)[] = [];
-  /**
-   * The peer of each slot. Most messages only need this, and a compact array has fewer cache misses
-   * than rows.
-   */
-  private peerBySlot = new Int32Array(0);
   private readonly byState = new StateOrder();
   private probeOrder: Member[] = [];
   private probeNext = 0;
@@ -108,11 +102,6 @@ export class MemberTable implements Audience, PeerSampler {
       if (member !== undefined) return member;
     }
     return undefined;
-  }
-
-  /** Whether this is a member. */
-  knows(peer: PeerId): boolean {
-    return peer !== NO_PEER && this.peerBySlot[this.#peers.slotOf(peer)] === peer;
   }
 
   byPeer(peer: PeerId): Member | undefined {
@@ -190,26 +179,19 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * The claim, or an equal copy that shares its name, address, metadata and versions with other
-   * rows. This saves memory, because each node stores one for each member.
+   * The claim, or an equal copy that shares its name, metadata and versions with other rows. This
+   * saves memory, because each node stores one for each member.
    */
-  internClaim(claim: Alive, peer: PeerId): Alive {
-    const { ip, port } = this.#peers.partsOf(peer);
-    const meta = claim.meta === undefined || claim.meta.length === 0 ? NO_META : claim.meta;
+  internClaim(claim: Alive, peer: PeerId): StoredClaim {
     const versions = sharedVersions(claim.versions);
     this.areAlike &&= versions === OWN_VERSIONS;
-    const isShared =
-      claim.addr === ip &&
-      claim.port === port &&
-      claim.meta === meta &&
-      claim.versions === versions;
-    if (isShared) return claim;
-    const { type, incarnation } = claim;
-    if (!equalBytes(meta, this.#lastMeta)) this.#lastMeta = meta;
-    // An IPv4 address in 16 bytes is passed on in 16 bytes.
-    const addr = equalBytes(claim.addr, ip) ? ip : claim.addr;
-    const shared = { addr, port, meta: this.#lastMeta, versions };
-    return { type, incarnation, node: this.#peers.nameOf(peer), ...shared };
+    // In a simulator that passes messages as objects, all nodes share one claim.
+    if (claim instanceof StoredClaim) return claim;
+    const { incarnation, addr, meta = NO_META } = claim;
+    if (!equalBytes(meta, this.#lastMeta)) this.#lastMeta = meta.length === 0 ? NO_META : meta;
+    const node = this.#peers.nameOf(peer);
+    const port = addressPort(this.#peers.addressOf(peer));
+    return new StoredClaim({ incarnation, node, addr, port, meta: this.#lastMeta, versions });
   }
 
   /** Gives the member another address. Returns its previous peer, which the caller must release. */
@@ -275,20 +257,11 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   #enter(member: Member): void {
-    const slot = this.#peers.slotOf(member.peer);
-    this.bySlot[slot] = member;
-    const known = this.peerBySlot;
-    if (slot >= known.length) {
-      this.peerBySlot = new Int32Array(slot + (slot >> 2) + FIRST_SLOTS).fill(NO_PEER);
-      this.peerBySlot.set(known);
-    }
-    this.peerBySlot[slot] = member.peer;
+    this.bySlot[this.#peers.slotOf(member.peer)] = member;
   }
 
   #leave(peer: PeerId): void {
-    const slot = this.#peers.slotOf(peer);
-    this.bySlot[slot] = undefined;
-    this.peerBySlot[slot] = NO_PEER;
+    this.bySlot[this.#peers.slotOf(peer)] = undefined;
   }
 
   #isLongGone(member: Member, now: Instant): boolean {

@@ -18,6 +18,7 @@ import { FORMING, CAPABILITY_TAG, CLUSTER_TAG, channelsIn, decodeTags } from "..
 import type { Tags } from "../tags.ts";
 import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive } from "../wire.ts";
+import type { StoredClaim } from "./stored-claim.ts";
 
 /**
  *     unknown ──▶ alive ──▶ suspect ──▶ dead ──▶ forgotten
@@ -39,7 +40,7 @@ export class Member {
   // two cache lines.
   peer: PeerId;
   /** The member's claim about itself as received: passed on unchanged, and never modified. */
-  aliveClaim: Alive;
+  aliveClaim: StoredClaim;
   /** The incarnation of the latest accepted claim about it, from any node. */
   incarnation: Incarnation;
   state: MemberState = "alive";
@@ -52,7 +53,13 @@ export class Member {
   /** Its index in `StateOrder`, which owns this field. */
   index = -1;
 
-  constructor(aliveClaim: Alive, peer: PeerId, address: Address, reason: Reason, now: Instant) {
+  constructor(
+    aliveClaim: StoredClaim,
+    peer: PeerId,
+    address: Address,
+    reason: Reason,
+    now: Instant,
+  ) {
     this.peer = peer;
     this.address = address;
     this.aliveClaim = aliveClaim;
@@ -66,7 +73,7 @@ export class Member {
   }
 
   /** Stores a new claim of the member about itself. */
-  setClaim(aliveClaim: Alive): void {
+  setClaim(aliveClaim: StoredClaim): void {
     this.aliveClaim = aliveClaim;
     this.setIncarnation(aliveClaim.incarnation);
   }
@@ -99,7 +106,7 @@ export function aliveClaimAt(
 }
 
 /** A member in a state exchange. */
-export type StateMember = Pick<Member, "aliveClaim" | "incarnation" | "state"> &
+export type StateMember = { readonly aliveClaim: Alive } & Pick<Member, "incarnation" | "state"> &
   Partial<Pick<Member, "rowBytes" | "peer">>;
 
 /** An immutable snapshot of a member. */

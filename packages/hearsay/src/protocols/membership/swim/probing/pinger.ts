@@ -18,7 +18,6 @@
 import {
   addressPort,
   formatAddress,
-  isNamed,
   NO_CHANNELS,
   STREAMS_ONLY,
 } from "../../../../core/kernel/index.ts";
@@ -228,8 +227,8 @@ export class Pinger implements ProberEffects, RelayEffects {
     const isMeant = ping.node === "" || ping.node === this.#source.sourceNode;
     if (!isMeant) return this.drop("pingOfAnother");
     // Most pings come from a member, and name the very address that they come from.
-    const isUsual = this.#table.knows(peer) && this.#namesItself(ping, peer);
-    if (isUsual) this.#ack(peer, ping.seq);
+    const isUsual = this.#table.byPeer(peer)?.aliveClaim.isAt(ping.sourceAddr, ping.sourcePort);
+    if (isUsual === true) this.#ack(peer, ping.seq);
     else this.#ackTo(this.#replyAddress(ping, from), ping.seq);
   }
 
@@ -269,10 +268,6 @@ export class Pinger implements ProberEffects, RelayEffects {
 
   drop(reason: string): void {
     this.#call.effects.drop(reason);
-  }
-
-  #namesItself({ sourceAddr, sourcePort }: Ping, peer: PeerId): boolean {
-    return isNamed(this.#peers.partsOf(peer), sourceAddr, sourcePort);
   }
 
   /**

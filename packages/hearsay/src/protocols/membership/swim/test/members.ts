@@ -1,17 +1,25 @@
 import { NO_PEER } from "../../../../core/kernel/index.ts";
 import type { Address, Incarnation, Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
 import { aliveClaimAt, Member } from "../members/member.ts";
+import { StoredClaim } from "../members/stored-claim.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 
 /** A row for parts that look at little more than the name. */
 export function memberNamed(name: string, incarnation = 5): Member {
   const address = "10.0.0.1:7946" as Address;
   const aliveClaim = aliveClaimAt(name, address, incarnation as Incarnation);
-  return new Member(aliveClaim, NO_PEER, address, { type: "started" }, 0 as Instant);
+  return new Member(
+    new StoredClaim(aliveClaim),
+    NO_PEER,
+    address,
+    { type: "started" },
+    0 as Instant,
+  );
 }
 
 export function speakVersions(member: Member, versions: Uint8Array): void {
-  member.setClaim({ ...member.aliveClaim, versions });
+  const { name, address, incarnation } = member;
+  member.setClaim(new StoredClaim(aliveClaimAt(name, address, incarnation, versions)));
 }
 
 /** A round of a healthy prober that got no answer. */
