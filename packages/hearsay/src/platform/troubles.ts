@@ -5,7 +5,7 @@
  *     reported  x            x (7 more)   x          one of a kind each `TROUBLE_INTERVAL_MS`
  * @module
  */
-import { HearsayError } from "../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../core/kernel/index.ts";
 import type { ErrorCode } from "../core/kernel/index.ts";
 
 // A flood of errors must not flood the log.
@@ -21,7 +21,7 @@ interface Kind {
 /** Kinds are system codes and names from this code, so there are few. */
 export class SocketTroubles {
   readonly #report: (error: Error) => void;
-  readonly #kinds = new Map<string, Kind>();
+  readonly #kinds = new LazyMap<string, Kind>();
 
   /** `report` is called in a later tick, never from inside `note`. */
   constructor(report: (error: Error) => void) {

@@ -5,8 +5,8 @@
  *                  ▲                     │ callback
  *                  └─────── free ◀───────┘
  *
- * `node:dgram` keeps the buffer until its callback, so each datagram is copied into a slot. Slots
- * are limited: a datagram without one is dropped and counted. Nothing is ever sent from a callback,
+ * `node:dgram` keeps the buffer until its callback, so each datagram is copied into a slot. Sends
+ * in flight are limited: a further datagram is dropped and counted. Nothing is ever sent from a callback,
  * because a chain of those starves the loop.
  *
  * The system loses datagrams too. On Linux `net.core.rmem_max` caps the receive buffer at 208 KiB
@@ -55,6 +55,8 @@ const MIN_RECEIVE_BUFFER = 64 << 10;
  * of two above the default packet of 1,400 bytes.
  */
 const SLOT_BYTES = 2_048;
+/** Send buffers that a process keeps for reuse after a burst. Further datagrams allocate theirs. */
+const MAX_FREE_SLOTS = 128;
 
 type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only">>;
 
@@ -72,8 +74,7 @@ export class UdpDatagrams implements DatagramTransport {
   readonly #maxSends: number;
   readonly #wantedBuffer: number;
   readonly #troubles = new SocketTroubles((error) => this.#listener?.trouble(error));
-  readonly #freeSlots: SendSlot[] = [];
-  #slots = 0;
+  #sendsInFlight = 0;
   #state: "fresh" | "binding" | "bound" | "closed" = "fresh";
   #socket: Socket | undefined;
   /** Set while something may be delivered. */
@@ -147,13 +148,13 @@ export class UdpDatagrams implements DatagramTransport {
       this.#troubles.note("wrongFamily", "ERR_SEND", () => `a datagram to ${to}: ${rule}`);
       return;
     }
-    const slot = this.#freeSlots.pop() ?? this.#newSlot();
-    if (slot === undefined) {
+    if (this.#sendsInFlight >= this.#maxSends) {
       const rule = `${this.#maxSends} are on their way already (maxSendsInFlight)`;
       this.#troubles.note("sendsInFlight", "ERR_SEND", () => `a datagram to ${to}: ${rule}`);
       return;
     }
-    slot.send(socket, to, host, bytes);
+    this.#sendsInFlight++;
+    (freeSlots.pop() ?? new SendSlot()).send(socket, to, host, bytes, this.#sent);
   }
 
   /** Closes the socket. */
@@ -167,14 +168,10 @@ export class UdpDatagrams implements DatagramTransport {
     return this.#closing;
   }
 
-  #newSlot(): SendSlot | undefined {
-    if (this.#slots >= this.#maxSends) return undefined;
-    this.#slots++;
-    return new SendSlot((slot, error) => {
-      this.#freeSlots.push(slot);
-      if (error !== undefined && this.#state === "bound") this.#noteSendError(error, slot.to);
-    });
-  }
+  readonly #sent: SendCallback = (error, to) => {
+    this.#sendsInFlight--;
+    if (error !== undefined && this.#state === "bound") this.#noteSendError(error, to);
+  };
 
   #noteSendError(error: unknown, to: Address): void {
     const code = systemCode(error);
@@ -214,18 +211,20 @@ const SEND_ERRORS: Readonly<Record<string, string>> = {
   ENOBUFS: "the system has no room for it",
 };
 
+type SendCallback = (error: unknown, to: Address) => void;
+
+/** All sockets of the process share them. */
+const freeSlots: SendSlot[] = [];
+
 /** A reusable buffer and callback for sending one datagram. */
 class SendSlot {
-  readonly #free: (slot: SendSlot, error: unknown) => void;
   readonly #memory = Buffer.allocUnsafeSlow(SLOT_BYTES);
-  to = "" as Address;
+  #to = "" as Address;
+  #callback: SendCallback | undefined;
 
-  constructor(free: (slot: SendSlot, error: unknown) => void) {
-    this.#free = free;
-  }
-
-  send(socket: Socket, to: Address, host: string, bytes: Uint8Array): void {
-    this.to = to;
+  send(socket: Socket, to: Address, host: string, bytes: Uint8Array, callback: SendCallback): void {
+    this.#to = to;
+    this.#callback = callback;
     const length = bytes.length;
     let memory: Uint8Array = this.#memory;
     if (length > SLOT_BYTES) memory = new Uint8Array(bytes);
@@ -237,7 +236,12 @@ class SendSlot {
     }
   }
 
-  readonly #done = (error: unknown): void => this.#free(this, error ?? undefined);
+  readonly #done = (error: unknown): void => {
+    const callback = this.#callback;
+    this.#callback = undefined;
+    if (freeSlots.length < MAX_FREE_SLOTS) freeSlots.push(this);
+    callback?.(error ?? undefined, this.#to);
+  };
 }
 
 function listening(socket: Socket, at: Address): Promise<void> {

@@ -15,7 +15,13 @@ import type {
   ValueWanted,
 } from "../../protocols/state/aggregation/index.ts";
 import { utf8Size } from "../../core/codec/index.ts";
-import { HearsayError, option, optionError, callOptionTable } from "../../core/kernel/index.ts";
+import {
+  HearsayError,
+  LazyMap,
+  option,
+  optionError,
+  callOptionTable,
+} from "../../core/kernel/index.ts";
 import type { NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -72,7 +78,7 @@ interface Defined {
 
 export class Aggregates implements Subsystem {
   readonly #ports: AggregatesPorts;
-  readonly #defined = new Map<string, Defined>();
+  readonly #defined = new LazyMap<string, Defined>();
   /** Why there are no further results: the node was stopped. */
   #ended: Error | undefined;
 

@@ -4,7 +4,7 @@
  */
 import type { AgreementCommand, AgreementEvent } from "../../protocols/locks/agreement/index.ts";
 import { listed, needsNoStandby } from "../../protocols/locks/agreement/index.ts";
-import { HearsayError, Waiters } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, Waiters } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
@@ -55,8 +55,8 @@ export class Groups implements Subsystem {
   sent: Promise<void> | undefined;
   readonly #files: VoterFiles;
   readonly #leaseMs: number;
-  readonly #entries = new Map<string, Entry>();
-  readonly #dismissals = new Map<number, (isKnown: boolean) => void>();
+  readonly #entries = new LazyMap<string, Entry>();
+  readonly #dismissals = new LazyMap<number, (isKnown: boolean) => void>();
   readonly #left = new Waiters();
   #onAsked: (ring: string, rule: string) => void = noop;
   #count = 0;

@@ -5,7 +5,13 @@
 import { MAX_CHANNEL_NAME_BYTES } from "../../protocols/messages/channels/index.ts";
 import type { ChannelsCommand, ChannelsEvent } from "../../protocols/messages/channels/index.ts";
 import type { LinkBrokenEvent } from "../../core/composition/index.ts";
-import { HearsayError, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import {
+  HearsayError,
+  LazyMap,
+  option,
+  optionError,
+  optionTable,
+} from "../../core/kernel/index.ts";
 import { REPORT_INTERVAL_MS, Throttle, waitFor } from "../../core/kernel/index.ts";
 import type { NodeEvent, OptionTable, Waiter } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
@@ -53,8 +59,8 @@ export interface ChannelStats {
 
 export class NodeChannels implements Subsystem {
   readonly #ports: NodeChannelsPorts;
-  readonly #open = new Map<string, ReliableChannel<never>>();
-  readonly #flushes = new Map<number, Waiter<void>>();
+  readonly #open = new LazyMap<string, ReliableChannel<never>>();
+  readonly #flushes = new LazyMap<number, Waiter<void>>();
   readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
   readonly #stats = { sent: 0, received: 0, lost: 0 };
   #count = 0;

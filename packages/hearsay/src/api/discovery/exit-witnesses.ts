@@ -3,7 +3,7 @@
  * provider.
  * @module
  */
-import { cutText, describeThrown, HearsayError, later } from "../../core/kernel/index.ts";
+import { cutText, describeThrown, HearsayError, later, LazyMap } from "../../core/kernel/index.ts";
 import type { Address, Discovery } from "../../core/kernel/index.ts";
 import { ANSWER_MS } from "../../protocols/membership/discovery/index.ts";
 import {
@@ -31,7 +31,7 @@ export class ExitWitnesses {
   readonly #options: ExitWitnessesOptions;
   readonly #host: HostProcess | undefined;
   /** The provider's open calls by process, each with a function that aborts it. */
-  readonly #calls = new Map<string, () => void>();
+  readonly #calls = new LazyMap<string, () => void>();
   #isNamed = false;
   #hasExited = false;
 

@@ -2,7 +2,7 @@
  * Typed events: listeners by type, and async iterators with a bounded buffer.
  * @module
  */
-import { option, optionError, optionTable } from "../../core/kernel/index.ts";
+import { LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 
@@ -62,7 +62,7 @@ export class Emitter<E extends Typed> {
   #nested: Nested<E>[] | undefined;
   /** Nesting depth of the event being emitted; -1 without one. */
   #depth = -1;
-  readonly #iterators = new Set<BufferedIterator<E>>();
+  readonly #iterators = new LazySet<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
   #missed = 0;

@@ -2,7 +2,7 @@
  * Commands with a later result, as promises.
  * @module
  */
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
 
 interface OpenCommand<T> {
   resolve(value: T): void;
@@ -14,7 +14,7 @@ interface OpenCommand<T> {
 const MAX_OPEN = 65_536;
 
 export class OpenCommands {
-  readonly #open = new Map<number, OpenCommand<never>>();
+  readonly #open = new LazyMap<number, OpenCommand<never>>();
   #count = 0;
 
   /** Sends a command with a fresh id; settles when `resolve` or `reject` is called with that id. */

@@ -15,7 +15,15 @@ import type { Envelope, StreamEnvelope, WrappedStream } from "../../core/codec/i
 import type { NodeInput, NodeMachine } from "../../core/composition/index.ts";
 import { RecentTroubles } from "../../protocols/membership/diagnosis/index.ts";
 import type { TriedPort } from "../../protocols/membership/diagnosis/index.ts";
-import { DecodeError, later, NEVER, RESPONSE_MS, waitFor } from "../../core/kernel/index.ts";
+import {
+  DecodeError,
+  later,
+  LazyMap,
+  LazySet,
+  NEVER,
+  RESPONSE_MS,
+  waitFor,
+} from "../../core/kernel/index.ts";
 import type {
   Address,
   Command,
@@ -110,7 +118,7 @@ export class Driver implements TransportListener {
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** @internal */
   readonly memberLists: MemberLists;
-  readonly #envelopeDrops = new Map<string, number>();
+  readonly #envelopeDrops = new LazyMap<string, number>();
   #machine: NodeMachine | undefined;
   #handler: InputHandler | undefined;
   #armedAt: Instant = NEVER;
@@ -126,7 +134,7 @@ export class Driver implements TransportListener {
   /** Calls that wait until all has been read that came while this process was paused; `undefined` if it was not. */
   #catchingUp: (() => void)[] | undefined;
   /** Each ends the wait of a refused stream or of `knock`. */
-  readonly #timers = new Set<() => void>();
+  readonly #timers = new LazySet<() => void>();
   /** Whether the events of a chunk are being emitted. */
   #isReading = false;
   /** Calls that wait until the available data of their stream is read. */

@@ -2,7 +2,7 @@
  * The sending half of the driver: what a machine asks for, sealed and handed to the transport.
  * @module
  */
-import { StreamEnvelope } from "../../core/codec/index.ts";
+import { NO_BYTES, StreamEnvelope } from "../../core/codec/index.ts";
 import type { Envelope, HandshakeUse, WrappedStream } from "../../core/codec/index.ts";
 import type { NodeEffects, NodeInput, Packet } from "../../core/composition/index.ts";
 import type {
@@ -21,6 +21,12 @@ import type { StreamListener, Transport, TransportStream } from "./transport.ts"
 
 /** The next power of two above the default packet size. It grows on demand. */
 const FIRST_BUFFER_BYTES = 2048;
+
+/**
+ * The nodes of a process encode their packets here, because transports copy what they keep. It is
+ * taken out during a send, in case the transport calls another node synchronously.
+ */
+let spareBuffer: Uint8Array = NO_BYTES;
 
 // A datagram costs about 0.1 ms. Gossip goes to 3 members at once, and Serf's query to a hundred.
 const UNPACED_RECEIVERS = 8;
@@ -61,8 +67,6 @@ export class HostEffects implements NodeEffects {
   readonly #receivers: Address[] = [];
   #receiverCount = 0;
   #events: NodeEvent[] = [];
-  /** Every packet is made here: transports copy what they keep. */
-  #buffer = new Uint8Array(FIRST_BUFFER_BYTES);
 
   constructor(io: HostIo, listenerOf: (stream: StreamId, to: Address) => StreamListener) {
     this.#transport = io.transport;
@@ -77,10 +81,12 @@ export class HostEffects implements NodeEffects {
     const { headroomBytes: start, overheadBytes } = this.#envelope;
     const needed = packet.size + overheadBytes;
     if (!this.#isEarlyReceiver(to)) return this.#sendPaced(to, packet, checksum);
-    if (this.#buffer.length < needed) this.#buffer = new Uint8Array(needed);
-    const buffer = this.#buffer;
+    let buffer = spareBuffer;
+    spareBuffer = NO_BYTES;
+    if (buffer.length < needed) buffer = new Uint8Array(Math.max(needed, FIRST_BUFFER_BYTES));
     const end = packet.encodeInto(buffer, start);
     this.#transport.send(to, this.#envelope.seal(buffer, start, end, checksum));
+    spareBuffer = buffer;
   }
 
   #isEarlyReceiver(to: Address): boolean {

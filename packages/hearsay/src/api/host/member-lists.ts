@@ -17,6 +17,7 @@ import {
   DecodeError,
   HearsayError,
   later,
+  LazySet,
   waitFor,
 } from "../../core/kernel/index.ts";
 import type { Incarnation } from "../../core/kernel/index.ts";
@@ -41,7 +42,7 @@ export class MemberLists {
   readonly #pacer: Pacer;
   readonly #io: HostIo;
   /** Each fails a request that is under way. */
-  readonly #open = new Set<(reason: string) => void>();
+  readonly #open = new LazySet<(reason: string) => void>();
 
   constructor(io: HostIo, pacer: Pacer) {
     this.#pacer = pacer;

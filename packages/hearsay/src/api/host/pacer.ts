@@ -7,6 +7,7 @@
  * The list of a thousand members takes a tenth of a second to read. In virtual time, work takes no time, so nothing waits there.
  * @module
  */
+import { LazyMap } from "../../core/kernel/index.ts";
 import { ANTI_ENTROPY_CHANNEL, isComparisonAt } from "../../protocols/maps/anti-entropy/index.ts";
 import { TYPE_BYTE } from "../../core/codec/index.ts";
 import { EXCHANGE_OPENER } from "../../core/composition/index.ts";
@@ -31,7 +32,7 @@ type Step = () => boolean | void;
 export class Pacer {
   readonly #clock: PacerClock;
   /** By stream; the first has the next step. */
-  readonly #queues = new Map<unknown, Step[]>();
+  readonly #queues = new LazyMap<unknown, Step[]>();
   #waitingBytes = 0;
   #spentMs = 0;
   #isPaused = false;

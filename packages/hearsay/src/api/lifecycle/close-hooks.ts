@@ -2,7 +2,7 @@
  * The parts of a program that end with its node, such as adapters and servers: what `node.onClose` has registered.
  * @module
  */
-import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError, LazySet, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { noop } from "../noop.ts";
 import type { Work } from "./work.ts";
@@ -17,7 +17,7 @@ interface CloseHook {
 const MAX_CLOSING_PARTS = 65_536;
 
 export class CloseHooks {
-  readonly #hooks = new Set<CloseHook>();
+  readonly #hooks = new LazySet<CloseHook>();
   readonly #threw: (what: string, error: unknown) => void;
   #isOver = false;
 

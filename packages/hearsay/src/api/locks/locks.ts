@@ -9,6 +9,7 @@ import {
   DAY_MS,
   HearsayError,
   later,
+  LazySet,
   option,
   optionError,
   callOptionTable,
@@ -64,7 +65,7 @@ export const LOCK_OPTIONS: OptionTable<ResolvedLockOptions> = callOptionTable<Re
 
 export class Locks implements Subsystem {
   readonly #rings: Rings;
-  readonly #calls = new Set<LockCall>();
+  readonly #calls = new LazySet<LockCall>();
   readonly #lent = new WeakSet<Ring>();
   #isOver = false;
 

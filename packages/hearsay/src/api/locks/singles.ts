@@ -2,7 +2,7 @@
  * The singleton jobs that this node takes part in. Each runs on one member of the cluster.
  * @module
  */
-import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, optionError } from "../../core/kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { Work } from "../lifecycle/work.ts";
 import type { OwnHalt } from "../rings/ring-context.ts";
@@ -31,7 +31,7 @@ const MAX_SINGLES = 1024;
 
 export class Singles implements Subsystem {
   readonly #rings: Rings;
-  readonly #jobs = new Map<string, SingleJob>();
+  readonly #jobs = new LazyMap<string, SingleJob>();
   /** Whether this node takes part in no job any more: it leaves, or was stopped. */
   #isOver = false;
 

@@ -8,7 +8,7 @@
  * @see docs/presence.md
  * @module
  */
-import { HearsayError, Waiters } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, LazySet, Waiters } from "../../core/kernel/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
@@ -47,11 +47,11 @@ export class NodePresence implements Subsystem {
   readonly #host: Pick<SubsystemHost, "trouble" | "threw">;
   readonly #channels: NodeChannels;
   readonly #readiness: Pick<Readiness, "hasUnreached">;
-  readonly #watchers = new Map<string, Set<Watcher>>();
+  readonly #watchers = new LazyMap<string, Set<Watcher>>();
   /** The members that are up, each with whether all its entries have come. */
-  readonly #members = new Map<string, boolean>();
+  readonly #members = new LazyMap<string, boolean>();
   /** Own entries that have changed since the last message. */
-  readonly #unsent = new Set<number>();
+  readonly #unsent = new LazySet<number>();
   /** Calls of `ready` that wait for the entries of a member. */
   readonly #changed = new Waiters();
   /** Changes that wait for their watchers. A watcher may cause further ones, which must not overtake these. */

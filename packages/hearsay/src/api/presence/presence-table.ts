@@ -2,6 +2,7 @@
  * Who is present in which room, by the member that tracks each entry. A member is the only writer of its entries, so nothing conflicts.
  * @module
  */
+import { LazyMap } from "../../core/kernel/index.ts";
 
 /** One appearance of a key in a room, such as one tab of a user. */
 export interface PresenceEntry {
@@ -31,11 +32,11 @@ const ENTRY_BYTES = 300;
 
 export class PresenceTable {
   readonly #isWatched: (room: string) => boolean;
-  readonly #members = new Map<string, MemberEntries>();
+  readonly #members = new LazyMap<string, MemberEntries>();
   /** By room and key. */
-  readonly #rooms = new Map<string, Map<string, Set<PresenceEntry>>>();
+  readonly #rooms = new LazyMap<string, Map<string, Set<PresenceEntry>>>();
   /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
-  readonly #before = new Map<string, Map<string, readonly PresenceEntry[]>>();
+  readonly #before = new LazyMap<string, Map<string, readonly PresenceEntry[]>>();
 
   constructor(isWatched: (room: string) => boolean) {
     this.#isWatched = isWatched;

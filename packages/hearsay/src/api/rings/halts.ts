@@ -7,7 +7,7 @@
  * @module
  */
 import type { ReportedHalt } from "../../protocols/membership/diagnosis/index.ts";
-import { RESPONSE_MS } from "../../core/kernel/index.ts";
+import { LazySet, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { AskingContext } from "../requests/node-requests.ts";
 import type { OwnHalt } from "./ring-context.ts";
@@ -33,7 +33,7 @@ export class Halts implements Subsystem {
   readonly #rings: AskingContext;
   readonly #own: () => OwnHalt[];
   #isAnswering = false;
-  #halted: ReadonlySet<string> = new Set();
+  #halted: ReadonlySet<string> = new LazySet();
   #lastAsked = "";
 
   constructor(rings: AskingContext, own: () => OwnHalt[]) {

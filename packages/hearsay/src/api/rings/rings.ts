@@ -8,7 +8,7 @@
  */
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
 import type { DatabaseServices, NodeEvent, Rng } from "../../core/kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
@@ -77,9 +77,9 @@ export class Rings implements Subsystem {
   /** `undefined` without a database. */
   readonly #databasePolicy: RingPolicy | undefined;
   readonly #halted: () => void;
-  readonly #openWatchers = new Map<string, () => void>();
+  readonly #openWatchers = new LazyMap<string, () => void>();
   readonly #joinExchanges = new JoinExchanges(this);
-  readonly #open = new Map<string, OpenRing>();
+  readonly #open = new LazyMap<string, OpenRing>();
   /** The ring of all members, for requests of names for which no ring is open. */
   #defaultRing: Ring | undefined;
   #members: readonly MemberView[] | undefined;

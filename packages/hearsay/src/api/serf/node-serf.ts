@@ -13,6 +13,7 @@ import {
   abortable,
   checkInteger,
   HearsayError,
+  LazyMap,
   optionError,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, Address, Instant, NodeEvent } from "../../core/kernel/index.ts";
@@ -95,7 +96,7 @@ export class NodeSerf implements Subsystem {
   readonly #host: SubsystemHost;
   readonly #matchPattern: PatternMatcher | undefined;
   readonly #emitter: Emitter<SerfNotice>;
-  readonly #queries = new Map<number, SerfQuery>();
+  readonly #queries = new LazyMap<number, SerfQuery>();
 
   constructor(
     host: SubsystemHost,

@@ -16,6 +16,8 @@ import {
   BURST_SLAB_BYTES,
   HearsayError,
   later,
+  LazyMap,
+  LazySet,
   RESPONSE_MS,
   Slab,
 } from "../../core/kernel/index.ts";
@@ -84,7 +86,7 @@ export class Publications {
 
   #queue: Queued[] = [];
   /** The number of queued publications, by topic. */
-  readonly #queued = new Map<string, number>();
+  readonly #queued = new LazyMap<string, number>();
   #queuedBytes = 0;
   #awaitsJoin = false;
   /** A subscriber that gets a publication may publish, or cause a link to open. */
@@ -106,7 +108,7 @@ export class Publications {
   readonly #awaited: string[] = [];
   /** Resolved when a topic's queue empties, the directory settles, or a hand-over ends. */
   readonly #progress = new Waiters();
-  readonly #handOvers = new Set<number>();
+  readonly #handOvers = new LazySet<number>();
   #ticket = 0;
   #isClosed = false;
 

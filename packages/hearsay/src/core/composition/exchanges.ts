@@ -2,7 +2,7 @@
  * Streams of tenants: one request, at most one reply.
  * @module
  */
-import { ChunkOfPart } from "../kernel/index.ts";
+import { ChunkOfPart, LazyMap } from "../kernel/index.ts";
 import type { Address, ExchangeId, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { Tenant, TenantInput } from "../kernel/index.ts";
 import type { NodeCall } from "./node-call.ts";
@@ -27,7 +27,7 @@ export class Exchanges implements StreamOwner {
   readonly #tenants: readonly Tenant[];
   readonly #streams: Streams;
   readonly #call: NodeCall;
-  private readonly byStream = new Map<StreamId, Exchange>();
+  private readonly byStream = new LazyMap<StreamId, Exchange>();
   /** Index: tenant. */
   private readonly byExchange: readonly Map<ExchangeId, StreamId>[];
 
@@ -35,7 +35,7 @@ export class Exchanges implements StreamOwner {
     this.#call = call;
     this.#tenants = tenants;
     this.#streams = streams;
-    this.byExchange = tenants.map(() => new Map<ExchangeId, StreamId>());
+    this.byExchange = tenants.map(() => new LazyMap<ExchangeId, StreamId>());
   }
 
   dial(tenant: number, id: ExchangeId, to: Address): void {

@@ -20,7 +20,7 @@
  * counted, and it fetches them later.
  * @module
  */
-import { channelBit, HAS_HANDSHAKE, includesChannels } from "../kernel/index.ts";
+import { channelBit, HAS_HANDSHAKE, includesChannels, LazyMap } from "../kernel/index.ts";
 import { DecodeError, later, NEVER, NO_CHANNELS, NO_PEER, RESPONSE_MS } from "../kernel/index.ts";
 import type { ProcessIdentity } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
@@ -119,9 +119,9 @@ export class Links implements StreamOwner {
   /** The one link of each peer, up or being opened. */
   private readonly byPeer = new Map<PeerId, Link>();
   /** Accepted links that wait for the result of this node's dial to the same peer. */
-  private readonly spares = new Map<PeerId, Link>();
+  private readonly spares = new LazyMap<PeerId, Link>();
   /** The congested links, and since when. */
-  private readonly congested = new Map<Link, Instant>();
+  private readonly congested = new LazyMap<Link, Instant>();
 
   constructor(
     config: CompositionConfig,

@@ -2,6 +2,7 @@
  * What a node has counted since it started. Plain numbers; names are stable and are the metrics' names.
  * @module
  */
+import { LazyMap } from "../kernel/index.ts";
 
 export interface QueueStats {
   readonly messages: number;
@@ -35,7 +36,7 @@ export interface NodeStats {
 
 /** Counts drops. Reasons come from code, never from the network, so their number is small. */
 export class Drops {
-  private readonly counts = new Map<string, number>();
+  private readonly counts = new LazyMap<string, number>();
 
   add(reason: string): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);

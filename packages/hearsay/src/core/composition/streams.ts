@@ -16,7 +16,14 @@
  */
 import { STREAM_OPENER, StreamInflater, TYPE_BYTE } from "../codec/index.ts";
 import type { HandshakeUse } from "../codec/index.ts";
-import { addressHost, assertNever, Deadlines, DecodeError, earlier } from "../kernel/index.ts";
+import {
+  addressHost,
+  assertNever,
+  Deadlines,
+  DecodeError,
+  earlier,
+  LazyMap,
+} from "../kernel/index.ts";
 import { later } from "../kernel/index.ts";
 import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { CompositionConfig } from "./config.ts";
@@ -79,7 +86,7 @@ interface Stream {
 /** Counts streams, in total and by source IP address. */
 class AcceptedStreams {
   readonly #limits: CompositionConfig;
-  private readonly bySource = new Map<string, number>();
+  private readonly bySource = new LazyMap<string, number>();
   private all = 0;
 
   constructor(limits: CompositionConfig) {

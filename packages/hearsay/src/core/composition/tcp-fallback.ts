@@ -20,7 +20,15 @@
  * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
  * @module
  */
-import { later, MINUTE_MS, NEVER, NO_CHANNELS, NO_PEER, STREAMS_ONLY } from "../kernel/index.ts";
+import {
+  later,
+  LazyMap,
+  MINUTE_MS,
+  NEVER,
+  NO_CHANNELS,
+  NO_PEER,
+  STREAMS_ONLY,
+} from "../kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../kernel/index.ts";
 import { frameOf } from "./frames.ts";
 import type { Links } from "./links.ts";
@@ -60,7 +68,7 @@ export class TcpFallback {
    */
   private blocked: Set<PeerId> | undefined;
   /** Least recently used first. */
-  private readonly used = new Map<PeerId, FallbackLink>();
+  private readonly used = new LazyMap<PeerId, FallbackLink>();
   /** The sender of the message being handled, and whether it came on a link. */
   #requester: PeerId = NO_PEER;
   #isRequestOnLink = false;

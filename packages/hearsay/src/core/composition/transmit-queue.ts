@@ -11,6 +11,7 @@
  * @see SWIM §4.1; docs/protocols/swim.md, gossip
  * @module
  */
+import { LazyMap } from "../kernel/index.ts";
 import type { Message, MessageType, PeerId, QueueLimits } from "../kernel/index.ts";
 import { Outgoing } from "./packet.ts";
 
@@ -63,7 +64,7 @@ export class TransmitQueue {
   readonly #codecs: ReadonlyMap<string, MessageType>;
   /** Index: how often sent. Each bucket is sorted, largest first, then newest first. */
   private readonly buckets: Entry[][] = [];
-  private readonly byKey = new Map<string, Entry>();
+  private readonly byKey = new LazyMap<string, Entry>();
   length = 0;
   bytes = 0;
   private order = 0;
@@ -73,7 +74,7 @@ export class TransmitQueue {
    * Peers that joined while messages were queued, each with the `order` of the first event that it
    * may get.
    */
-  private readonly newcomers = new Map<PeerId, number>();
+  private readonly newcomers = new LazyMap<PeerId, number>();
 
   /** @param codecs of the tenant's messages, by their `type` */
   constructor(limits: QueueLimits, codecs: ReadonlyMap<string, MessageType>) {

@@ -14,6 +14,8 @@ import {
   earlier,
   HAS_DIRECTORY,
   later,
+  LazyMap,
+  LazySet,
   NEVER,
   NO_PEER,
   restoreState,
@@ -102,7 +104,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   private readonly newcomers: Newcomers;
   private readonly waves: Waves<RowChanges, RowVersion, DirectoryContext>;
   /** Echoes, by wave, that wait until their origin is a member here: only then does its row count. */
-  private readonly delayed = new Map<number, DelayedEcho>();
+  private readonly delayed = new LazyMap<number, DelayedEcho>();
   private readonly delayedUntil = new Deadlines<number>();
   /** `NEVER` while the directory sleeps. */
   private roundAt: Instant = NEVER;
@@ -114,7 +116,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   private checkAt: Instant = NEVER;
   private neighbours: readonly PeerId[] = [];
   /** Members whose rows have come by repair since the last announcement to the neighbours. */
-  private readonly fetched = new Set<string>();
+  private readonly fetched = new LazySet<string>();
   private rounds = 0;
 
   constructor({ name, epoch, peers, zoneOf }: DirectoryOptions) {

@@ -2,7 +2,7 @@
  * The living members that have a directory, each with its place and zone.
  * @module
  */
-import { HAS_DIRECTORY, PeerSet } from "../kernel/index.ts";
+import { HAS_DIRECTORY, LazyMap, PeerSet } from "../kernel/index.ts";
 import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 
@@ -14,9 +14,9 @@ export class MemberRing implements MemberPlaces {
   readonly #lookUpZone: (member: string) => string;
   private readonly members: PeerSet;
   /** Only the members that have a zone. */
-  private readonly zones = new Map<PeerId, string>();
+  private readonly zones = new LazyMap<PeerId, string>();
   /** A cache, which stays empty until a protocol needs a tree. */
-  readonly #distances = new Map<PeerId, number>();
+  readonly #distances = new LazyMap<PeerId, number>();
   #tree: MulticastTree | undefined;
 
   constructor(self: string, peers: Peers, lookUpZone: (member: string) => string) {

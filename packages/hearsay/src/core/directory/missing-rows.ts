@@ -6,7 +6,7 @@
  * gets the whole table on few connections, even if many join at once.
  * @module
  */
-import { Deadlines, later, NO_PEER, RESPONSE_MS, ROUND_TRIP_MS } from "../kernel/index.ts";
+import { Deadlines, later, LazyMap, NO_PEER, RESPONSE_MS, ROUND_TRIP_MS } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { PacedPosts } from "./paced-posts.ts";
@@ -39,7 +39,7 @@ export class MissingRows {
   readonly #ring: MemberRing;
   readonly #table: DirectoryTable;
   readonly #posts: PacedPosts;
-  private readonly rows = new Map<string, MissingRow>();
+  private readonly rows = new LazyMap<string, MissingRow>();
   private readonly timers = new Deadlines<string>();
   private awaited = 0;
 

@@ -7,7 +7,7 @@
  * this node in turn.
  * @module
  */
-import { later, NEVER } from "../kernel/index.ts";
+import { later, LazyMap, LazySet, NEVER } from "../kernel/index.ts";
 import type { Instant } from "../kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { RowChanges, RowVersion } from "./wire.ts";
@@ -22,11 +22,11 @@ export class Newcomers {
   deadline: Instant = NEVER;
   readonly #ring: MemberRing;
   /** The origins of recent surveys, and until when each counts as new, the soonest first. */
-  private readonly recent = new Map<string, Instant>();
+  private readonly recent = new LazyMap<string, Instant>();
   /** Members that have joined since the wave of this node began; `undefined` unless that wave gets introductions. */
   private joined: Set<string> | undefined;
   /** Newcomers that the echo has named, and that are not members here yet. */
-  private readonly unknown = new Set<string>();
+  private readonly unknown = new LazySet<string>();
   private hasMissed = false;
   private isRepeating = false;
 

@@ -8,6 +8,7 @@
  * others with a key before they use it as a relay.
  * @module
  */
+import { LazySet } from "../kernel/index.ts";
 import type { Rng } from "../kernel/index.ts";
 import type { DirectoryRow, RowChanges } from "./wire.ts";
 
@@ -24,8 +25,8 @@ export class OwnRow {
   /** Whether a survey has asked all members for their rows. */
   isComplete = false;
   readonly #epoch: number;
-  private readonly keys = new Set<string>();
-  private waiting = new Set<string>();
+  private readonly keys = new LazySet<string>();
+  private waiting: Set<string> = new LazySet();
   private underWay: ReadonlySet<string> | undefined;
   private run = 0;
   /** The version of the latest wave; 0 if the next one is a survey. */

@@ -3,7 +3,7 @@
  * peer share a frame.
  * @module
  */
-import { later, NEVER } from "../kernel/index.ts";
+import { later, LazyMap, NEVER } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import type { DirectoryContext, DirectoryMessage } from "./wire.ts";
 
@@ -16,7 +16,7 @@ const BURST_MS = 200;
 
 export class PacedPosts {
   deadline: Instant = NEVER;
-  private readonly waiting = new Map<PeerId, DirectoryMessage[]>();
+  private readonly waiting = new LazyMap<PeerId, DirectoryMessage[]>();
   /** Peers that do not read. They get what they have missed by a later check. */
   readonly full: Set<PeerId> = new Set();
   private freeAt = -Infinity;

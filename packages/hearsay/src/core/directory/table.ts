@@ -5,7 +5,7 @@
  * arrived before the news of the join, or its member may return.
  * @module
  */
-import { later, NO_PEER, OUTAGE_MS } from "../kernel/index.ts";
+import { later, LazyMap, NO_PEER, OUTAGE_MS } from "../kernel/index.ts";
 import type { DirectoryKind, Instant, PeerId } from "../kernel/index.ts";
 import { ringPlaceOf } from "../multicast/index.ts";
 import type { MemberRing } from "./member-ring.ts";
@@ -33,10 +33,10 @@ interface KeptRow {
 
 export class DirectoryTable {
   readonly #ring: MemberRing;
-  private readonly rows = new Map<string, KeptRow>();
-  private readonly index = new Map<string, readonly PeerId[]>();
+  private readonly rows = new LazyMap<string, KeptRow>();
+  private readonly index = new LazyMap<string, readonly PeerId[]>();
   /** When each such row is forgotten, the soonest first. */
-  private readonly absent = new Map<string, Instant>();
+  private readonly absent = new LazyMap<string, Instant>();
   /** The sum of `versions()`. */
   sum = 0;
 

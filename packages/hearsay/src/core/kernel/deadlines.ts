@@ -21,7 +21,8 @@ export class Deadlines<K> {
     stateClass("Deadlines", this);
   }
 
-  private readonly rows = new Map<K, Row<K>>();
+  /** Created with the first deadline, because most parts of a node never set one. */
+  private rows: Map<K, Row<K>> | undefined;
   private readonly heap: Row<K>[] = [];
   private order = 0;
 
@@ -38,15 +39,16 @@ export class Deadlines<K> {
 
   /** When `key` is due, or `NEVER`. */
   get(key: K): Instant {
-    return this.rows.get(key)?.at ?? NEVER;
+    return this.rows?.get(key)?.at ?? NEVER;
   }
 
   /** Sets or moves the deadline of `key`. */
   set(key: K, at: Instant): void {
-    let row = this.rows.get(key);
+    const rows = (this.rows ??= new Map<K, Row<K>>());
+    let row = rows.get(key);
     if (row === undefined) {
       row = { key, at, order: this.order++, index: this.heap.length };
-      this.rows.set(key, row);
+      rows.set(key, row);
       this.heap.push(row);
     } else {
       row.at = at;
@@ -58,9 +60,9 @@ export class Deadlines<K> {
 
   /** Removes a deadline. Returns whether there was one. */
   delete(key: K): boolean {
-    const row = this.rows.get(key);
+    const row = this.rows?.get(key);
     if (row === undefined) return false;
-    this.rows.delete(key);
+    this.rows?.delete(key);
     const last = this.heap.pop() as Row<K>;
     if (last !== row) {
       this.place(last, row.index);

@@ -6,9 +6,10 @@
  * select a slot; only collisions go to a `Map`.
  * @module
  */
+import { LazyMap } from "./lazy-collections.ts";
 import { stateClass } from "./saved.ts";
 
-/** Small, since most tables stay nearly empty. It must be a power of two. */
+/** Slots after the first `set`. It must be a power of two. */
 const FIRST_SLOTS = 8;
 
 /** @internal */
@@ -17,9 +18,9 @@ export class IdTable<Row> {
     stateClass("IdTable", this);
   }
 
-  private ids: number[] = Array.from({ length: FIRST_SLOTS }, () => 0);
-  private rows: (Row | undefined)[] = this.ids.map(() => undefined);
-  private readonly others = new Map<number, Row>();
+  private ids: number[] = [];
+  private rows: (Row | undefined)[] = [];
+  private readonly others = new LazyMap<number, Row>();
   private count = 0;
 
   get size(): number {
@@ -27,6 +28,7 @@ export class IdTable<Row> {
   }
 
   get(id: number): Row | undefined {
+    if (this.count === 0) return undefined;
     const slot = id & (this.ids.length - 1);
     const row = this.rows[slot];
     return row !== undefined && this.ids[slot] === id ? row : this.others.get(id);
@@ -44,6 +46,7 @@ export class IdTable<Row> {
 
   /** Returns whether there was such a row. */
   delete(id: number): boolean {
+    if (this.count === 0) return false;
     const slot = id & (this.ids.length - 1);
     if (this.ids[slot] === id && this.rows[slot] !== undefined) this.rows[slot] = undefined;
     else if (this.others.size === 0 || !this.others.delete(id)) return false;
@@ -77,7 +80,7 @@ export class IdTable<Row> {
 
   private grow(): void {
     const all = this.entries();
-    this.ids = Array.from({ length: 2 * this.ids.length }, () => 0);
+    this.ids = Array.from({ length: Math.max(FIRST_SLOTS, 2 * this.ids.length) }, () => 0);
     this.rows = this.ids.map(() => undefined);
     this.others.clear();
     for (const [id, row] of all) this.place(id, row);

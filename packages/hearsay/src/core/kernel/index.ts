@@ -18,6 +18,7 @@ export * from "./errors.ts";
 export { Fifo } from "./fifo.ts";
 export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";
+export { LazyMap, LazySet } from "./lazy-collections.ts";
 export * from "./living-members.ts";
 export * from "./message.ts";
 export * from "./options.ts";

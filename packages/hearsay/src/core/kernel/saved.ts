@@ -20,6 +20,7 @@
  * @module
  */
 import { HearsayError, invariant } from "./errors.ts";
+import { LazyMap, LazySet } from "./lazy-collections.ts";
 
 /**
  * Plain data: `undefined`, `null`, booleans, numbers, strings, `Uint8Array`s, and arrays, `Map`s,
@@ -87,8 +88,8 @@ export function saveState(machine: object): Saved {
       const entries = Object.entries(value).map(([key, field]) => [key, save(field)]);
       return { [TAG]: prototype === null ? "dictionary" : "entries", entries };
     }
-    if (value instanceof Map) return new Map(Array.from(value, ([k, v]) => [save(k), save(v)]));
-    if (value instanceof Set) return new Set(Array.from(value, save));
+    if (isMap(value)) return new Map(Array.from(value, ([k, v]) => [save(k), save(v)]));
+    if (value instanceof Set || value instanceof LazySet) return new Set(Array.from(value, save));
     if (value instanceof Uint8Array) return new Uint8Array(value);
     if (ArrayBuffer.isView(value)) {
       const type = (value as Uint32Array)[Symbol.toStringTag];
@@ -234,7 +235,7 @@ function findCounterparts(
   for (const [node, own] of counterparts) {
     const tag = (node as Fields)[TAG];
     if (tag === "wiring" || tag === "plug-in" || node instanceof Uint8Array) continue;
-    if (node instanceof Map && own instanceof Map) {
+    if (node instanceof Map && isMap(own)) {
       for (const [key, entry] of own) pair(node.get(key), entry);
     } else for (const key of Object.keys(own)) pair((node as Fields)[key], (own as Fields)[key]);
   }
@@ -243,6 +244,10 @@ function findCounterparts(
 
 function isObject(value: unknown): value is object {
   return (typeof value === "object" && value !== null) || typeof value === "function";
+}
+
+function isMap(value: object): value is Map<unknown, unknown> {
+  return value instanceof Map || value instanceof LazyMap;
 }
 
 function isPlugIn(value: Partial<PlugIn>): value is PlugIn {

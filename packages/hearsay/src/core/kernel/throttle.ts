@@ -3,13 +3,14 @@
  * its memory.
  * @module
  */
+import { LazyMap } from "./lazy-collections.ts";
 import type { Instant } from "./time.ts";
 
 export class Throttle {
   readonly #intervalMs: number;
   readonly #maxKeys: number;
   /** When each key last passed, oldest first. `passes` removes expired entries. */
-  private readonly passed = new Map<string, Instant>();
+  private readonly passed = new LazyMap<string, Instant>();
 
   constructor(intervalMs: number, maxKeys: number) {
     this.#intervalMs = intervalMs;

@@ -3,6 +3,7 @@
  * writes and requests, which share their timers because a timer for each call costs too much.
  * @module
  */
+import { LazySet } from "./lazy-collections.ts";
 import { checkOptions } from "./call-options.ts";
 import { optionError } from "./errors.ts";
 import type { Instant } from "./time.ts";
@@ -156,7 +157,7 @@ async function unlessAborted<T>(call: () => Promise<T>, signal: AbortSignalLike)
 
 /** Callers that wait for the next occurrence of an event. */
 export class Waiters<T = void> {
-  readonly #waiting = new Set<Waiter<T>>();
+  readonly #waiting = new LazySet<Waiter<T>>();
 
   /** The number of waiting callers. */
   get size(): number {

@@ -12,7 +12,7 @@
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
  */
-import { Deadlines, later, NEVER, NO_PEER } from "../kernel/index.ts";
+import { Deadlines, later, LazyMap, NEVER, NO_PEER } from "../kernel/index.ts";
 import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
@@ -78,9 +78,9 @@ export class Waves<P, F, T extends WaveContext> {
   readonly #peers: Peers;
   readonly #ports: WavePorts<P, F, T>;
   readonly #timing: WaveTiming;
-  private readonly waves = new Map<number, Wave<P, F>>();
+  private readonly waves = new LazyMap<number, Wave<P, F>>();
   /** Those that owe an echo, or are silent. */
-  private readonly receivers = new Map<PeerId, Receiver>();
+  private readonly receivers = new LazyMap<PeerId, Receiver>();
   private readonly timers = new Deadlines<PeerId>();
   private count = 0;
 

@@ -7,7 +7,7 @@
  * Intents have Lamport times. The latest one about a member wins, in whatever order they arrive.
  * @module
  */
-import { MINUTE_MS } from "../../core/kernel/index.ts";
+import { LazyMap, MINUTE_MS } from "../../core/kernel/index.ts";
 import type { Instant, NodeSignal, Peers } from "../../core/kernel/index.ts";
 import type { JoinIntent, LeaveIntent } from "./wire.ts";
 
@@ -65,7 +65,7 @@ export class Intents {
   readonly #self: string;
   readonly #members: SerfMembers;
   /** The oldest one first. */
-  private readonly byName = new Map<string, Intent>();
+  private readonly byName = new LazyMap<string, Intent>();
   private sweepAt = 0;
 
   constructor(self: string, members: SerfMembers) {

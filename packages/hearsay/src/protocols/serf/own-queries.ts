@@ -2,7 +2,7 @@
  * Queries of this node, until all members have answered or the time is over.
  * @module
  */
-import { Deadlines, earlier, later, NEVER } from "../../core/kernel/index.ts";
+import { Deadlines, earlier, later, LazyMap, NEVER } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import type { SerfQueryProgress } from "./commands.ts";
 import { ANSWER_IS_ACK, payloadOf, PING_QUERY } from "./wire.ts";
@@ -50,7 +50,7 @@ export interface OwnQueriesEffects {
 }
 
 export class OwnQueries {
-  private readonly byId = new Map<number, OwnQuery>();
+  private readonly byId = new LazyMap<number, OwnQuery>();
   private readonly deadlines = new Deadlines<number>();
   private repeats: Repeat[] = [];
   private nextBurst = NEVER;

@@ -18,6 +18,7 @@ import {
   earlier,
   formatAddress,
   later,
+  LazyMap,
   NO_PEER,
 } from "../../core/kernel/index.ts";
 import type { Address, Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
@@ -77,7 +78,7 @@ export class Queries {
   readonly #maxBytes: number;
   readonly #spreader: Spreader;
   private readonly seen = new SeenBuffer<SeenQuery>(this.clock, { isSame: isSameQuery });
-  private readonly open = new Map<string, OpenQuery>();
+  private readonly open = new LazyMap<string, OpenQuery>();
   private readonly openUntil = new Deadlines<string>();
   private readonly own = new OwnQueries();
 

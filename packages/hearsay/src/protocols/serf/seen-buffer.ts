@@ -8,6 +8,7 @@
  * limits the bytes instead.
  * @module
  */
+import { LazyMap } from "../../core/kernel/index.ts";
 import type { LamportClock } from "./lamport-clock.ts";
 
 /** Lamport times that are remembered. 16 times Serf's `EventBuffer`. */
@@ -53,7 +54,7 @@ export class SeenBuffer<T extends Timed> {
   readonly #traits: ItemTraits<T>;
   readonly #limits: SeenLimits;
   /** By Lamport time modulo the number of times. */
-  private readonly slots = new Map<number, Slot<T>>();
+  private readonly slots = new LazyMap<number, Slot<T>>();
   private bytes = 0;
   /** Older items count as seen. */
   private minimum = 0;

@@ -7,7 +7,7 @@
  * A relay stores no data, and may drop any frame: the two ends retransmit. It dials only members.
  * @module
  */
-import { NO_PEER } from "../../kernel/index.ts";
+import { LazyMap, NO_PEER } from "../../kernel/index.ts";
 import type { PeerId, Peers } from "../../kernel/index.ts";
 import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
@@ -27,7 +27,7 @@ export class Forwarder {
   readonly #links: Links;
   readonly #pool: LinkPool;
   /** For each receiver: its senders, each with its latest unanswered ping. */
-  private readonly senders = new Map<PeerId, Map<PeerId, Uint8Array | undefined>>();
+  private readonly senders = new LazyMap<PeerId, Map<PeerId, Uint8Array | undefined>>();
 
   constructor(peers: Peers, links: Links, pool: LinkPool) {
     this.#peers = peers;

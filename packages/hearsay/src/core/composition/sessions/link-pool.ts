@@ -8,7 +8,15 @@
  * time slice.
  * @module
  */
-import { earlier, later, MINUTE_MS, NEVER, ROUND_TRIP_MS } from "../../kernel/index.ts";
+import {
+  earlier,
+  later,
+  LazyMap,
+  LazySet,
+  MINUTE_MS,
+  NEVER,
+  ROUND_TRIP_MS,
+} from "../../kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../kernel/index.ts";
 import { frameOf } from "../frames.ts";
 import type { Links } from "../links.ts";
@@ -64,8 +72,8 @@ export class LinkPool {
   readonly #call: NodeCall;
   private readonly sessions: ReadonlyMap<PeerId, Session>;
   /** Each peer in here is retained once. */
-  private readonly used = new Map<PeerId, UsedLink>();
-  private readonly waiting = new Set<PeerId>();
+  private readonly used = new LazyMap<PeerId, UsedLink>();
+  private readonly waiting = new LazySet<PeerId>();
   private held = 0;
 
   constructor(

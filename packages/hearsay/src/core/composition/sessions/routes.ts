@@ -15,7 +15,15 @@
  * @see RFC 4015, The Eifel response algorithm for TCP, which also lengthens a spurious timeout
  * @module
  */
-import { PeerSet, Deadlines, earlier, later, NO_PEER, RESPONSE_MS } from "../../kernel/index.ts";
+import {
+  LazySet,
+  PeerSet,
+  Deadlines,
+  earlier,
+  later,
+  NO_PEER,
+  RESPONSE_MS,
+} from "../../kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { StreamFailure } from "../../kernel/index.ts";
 import type { Links } from "../links.ts";
@@ -97,7 +105,7 @@ export class Routes {
   /** When the calls of `hurry` that came too early are repeated. */
   private readonly hurried = new Deadlines<PeerId>();
   /** Sessions that use a relay, or have asked for one. */
-  private readonly viaRelay = new Set<Session>();
+  private readonly viaRelay = new LazySet<Session>();
   /** The latest false alarm, and the wait that it has caused. */
   private alarmAt = -Infinity;
   private alarmWaitMs = STALL_MS;

@@ -15,7 +15,15 @@
  * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
  * @module
  */
-import { earlier, invariant, later, MAIN_FLOW, NEVER, NO_PEER } from "../../kernel/index.ts";
+import {
+  earlier,
+  invariant,
+  later,
+  LazySet,
+  MAIN_FLOW,
+  NEVER,
+  NO_PEER,
+} from "../../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { SessionUse, Tenant } from "../../kernel/index.ts";
 import type { Inbox } from "../inbox.ts";
@@ -92,12 +100,12 @@ export class Sessions {
   private readonly forwarder: Forwarder;
   private readonly due: Session[] = [];
   /** Sessions that wait for a link to drain. */
-  private readonly blocked = new Set<Session>();
+  private readonly blocked = new LazySet<Session>();
   /** Peers with a delayed acknowledgement, and when it is sent. */
   private readonly delayedAcks = new Set<PeerId>();
   private ackAt: Instant = NEVER;
   /** Sessions with messages that wait for further ones, and when they are sent. */
-  private readonly lingering = new Set<Session>();
+  private readonly lingering = new LazySet<Session>();
   private lingerAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
 

@@ -13,6 +13,7 @@ import {
   earlier,
   HAS_DATABASE,
   HAS_DIRECTORY,
+  LazyMap,
   NEVER,
   NO_PEER,
 } from "../../../core/kernel/index.ts";
@@ -83,10 +84,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #self: string;
   readonly #peers: Peers;
   readonly #timing: AgreementTiming;
-  private readonly rings = new Map<string, RingState>();
+  private readonly rings = new LazyMap<string, RingState>();
   private readonly deadlines = new Deadlines<string>();
   /** For each `forceLeave`, the members that have not answered. */
-  private readonly forceLeaves = new Map<number, Set<string>>();
+  private readonly forceLeaves = new LazyMap<number, Set<string>>();
   private readonly notices: Notices;
 
   constructor({

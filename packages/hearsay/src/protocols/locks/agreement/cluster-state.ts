@@ -9,6 +9,8 @@ import {
   CONVERGENCE_MS,
   HAS_DATABASE,
   HAS_DIRECTORY,
+  LazyMap,
+  LazySet,
   NO_PEER,
   OMITS_DIRECTORY,
 } from "../../../core/kernel/index.ts";
@@ -56,20 +58,20 @@ export class ClusterState {
   /** All other members that the failure detector counts as alive. */
   readonly living: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
-  private readonly senders = new Map<string, PeerId>();
-  private readonly departed = new Map<string, Departure>();
+  private readonly senders = new LazyMap<string, PeerId>();
+  private readonly departed = new LazyMap<string, Departure>();
   /** Members that were dismissed while they still counted as living, and when. */
-  private readonly dismissedAlive = new Map<string, Instant>();
-  private readonly hints = new Map<string, RingHint>();
-  private readonly orders = new Map<string, HintOrder>();
+  private readonly dismissedAlive = new LazyMap<string, Instant>();
+  private readonly hints = new LazyMap<string, RingHint>();
+  private readonly orders = new LazyMap<string, HintOrder>();
   /** Living members whose address refuses connections. */
-  private readonly refusing = new Set<string>();
+  private readonly refusing = new LazySet<string>();
   /** The latest address of each living or departed member. */
   private readonly addresses = new Map<string, Address>();
   /** Processes that have certainly exited, and when this node learned of it. */
-  private readonly exits = new Map<string, Instant>();
+  private readonly exits = new LazyMap<string, Instant>();
   /** Members whose latest process has certainly exited. */
-  private readonly exitedMembers = new Map<string, Instant>();
+  private readonly exitedMembers = new LazyMap<string, Instant>();
 
   constructor(peers: Peers, hasExternalWork = false, hasDatabase = false) {
     this.#hasDatabase = hasDatabase;

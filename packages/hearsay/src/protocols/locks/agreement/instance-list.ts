@@ -2,6 +2,7 @@
  * The latest list of a discovery provider that lists every instance, and when addresses left it.
  * @module
  */
+import { LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
 
@@ -11,9 +12,9 @@ export class InstanceList {
   latest: InstanceListing | undefined = undefined;
   /** When the first list was asked for. */
   since: Instant = Infinity as Instant;
-  private readonly droppedAt = new Map<Address, Instant>();
+  private readonly droppedAt = new LazyMap<Address, Instant>();
   /** The addresses of the latest list that had this node. A list without it proves no absence. */
-  private trusted = new Set<Address>();
+  private trusted: Set<Address> = new LazySet();
 
   /** Returns whether the list differs from the previous one in more than its time. */
   update(listing: InstanceListing | undefined): boolean {

@@ -6,7 +6,7 @@
  * the coordinator, so it sends its latest notice again until that sum is the one it expects.
  * @module
  */
-import { Deadlines, earlier, later, NO_PEER } from "../../../core/kernel/index.ts";
+import { Deadlines, earlier, later, LazyMap, NO_PEER } from "../../../core/kernel/index.ts";
 import type {
   Instant,
   PeerId,
@@ -48,7 +48,7 @@ const LAST_REPEAT_MS = 32_000;
 export class Notices {
   readonly #parts: NoticesParts;
   private readonly waves: Waves<Notice, number, Context>;
-  private readonly own = new Map<string, OwnWave>();
+  private readonly own = new LazyMap<string, OwnWave>();
   private readonly repeatAt = new Deadlines<string>();
   private serial = 0;
   #tree: MulticastTree | undefined;

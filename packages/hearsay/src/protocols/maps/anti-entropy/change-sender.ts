@@ -10,7 +10,7 @@
  * another one. The others have a different order at each node, so a change needs few hops.
  * @module
  */
-import { NO_PEER, Sfc32 } from "../../../core/kernel/index.ts";
+import { LazyMap, LazySet, NO_PEER, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionEnd, SessionInput } from "../../../core/kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
 import type { InputContext } from "./input-context.ts";
@@ -32,9 +32,9 @@ export function isPeerGone(reason: SessionEnd): boolean {
 export class ChangeSender {
   readonly #parts: AntiEntropyParts;
   /** Peers whose sessions take nothing more at present. */
-  private readonly full = new Set<PeerId>();
+  private readonly full = new LazySet<PeerId>();
   /** When each peer last answered in its session. */
-  private readonly answeredAt = new Map<PeerId, Instant>();
+  private readonly answeredAt = new LazyMap<PeerId, Instant>();
   private order: readonly PeerId[] = [];
   /** The number of members when `order` was computed; -1 if it is out of date. */
   private orderedAmong = -1;

@@ -14,7 +14,7 @@
  *     to the others                  │       ║       ║       ║
  * @module
  */
-import { later, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionInput } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE } from "../../../core/multicast/index.ts";
 import type { Branch } from "../../../core/multicast/index.ts";
@@ -71,7 +71,7 @@ export class ChangeTree {
   readonly #stores: HostedStores;
   readonly #sender: ChangeSender;
   /** Replicas that have failed and have sent nothing since, each with the time until which it gets no change. */
-  private readonly unreliable = new Map<PeerId, Instant>();
+  private readonly unreliable = new LazyMap<PeerId, Instant>();
   /** By store: the changes that were sent before its replicas were known. */
   readonly early: Map<string, EarlyChanges> = new Map();
   private readonly held: Batch[] = [];

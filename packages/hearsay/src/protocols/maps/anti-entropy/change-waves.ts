@@ -12,7 +12,7 @@
  * those that answer.
  * @module
  */
-import { earlier, later, NO_PEER } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionInput } from "../../../core/kernel/index.ts";
 import { EACH_MEMBER, EVERY_ZONE, SILENT_WITHIN_MS, Waves } from "../../../core/multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
@@ -56,12 +56,12 @@ export class ChangeWaves {
   readonly #searches: Searches;
   private readonly waves: Waves<Payload, Reached, InputContext>;
   /** By store: the tickets of changes whose wave has not begun. */
-  private readonly queues = new Map<string, Set<number>>();
-  private readonly own = new Map<number, OwnWave>();
+  private readonly queues = new LazyMap<string, Set<number>>();
+  private readonly own = new LazyMap<number, OwnWave>();
   /** By the same ids, the oldest first. */
-  private readonly waits = new Map<number, UnlistedWait>();
+  private readonly waits = new LazyMap<number, UnlistedWait>();
   /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
-  private readonly silent = new Map<string, Set<PeerId>>();
+  private readonly silent = new LazyMap<string, Set<PeerId>>();
   private bytes = 0;
   private count = 0;
 

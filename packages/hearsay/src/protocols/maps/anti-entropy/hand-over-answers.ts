@@ -11,7 +11,7 @@
  * @see hand-overs.ts
  * @module
  */
-import { Deadlines, later, MINUTE_MS } from "../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap, MINUTE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { sameFingerprint } from "./fingerprint.ts";
 import { notifyApplication } from "./input-context.ts";
@@ -40,7 +40,7 @@ const MAX_ASKER_MS = 2 * MINUTE_MS;
 
 export class HandOverAnswers {
   readonly #parts: AntiEntropyParts;
-  private readonly askers = new Map<string, Map<PeerId, Asker>>();
+  private readonly askers = new LazyMap<string, Map<PeerId, Asker>>();
   private readonly due = new Deadlines<string>();
 
   constructor(parts: AntiEntropyParts) {

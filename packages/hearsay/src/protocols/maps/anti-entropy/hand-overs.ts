@@ -22,6 +22,7 @@ import {
   Deadlines,
   earlier,
   later,
+  LazyMap,
   NEVER,
   NO_PEER,
   OUTAGE_MS,
@@ -99,13 +100,13 @@ const DETECTION_MS = 30_000;
 
 export class HandOvers {
   readonly #parts: AntiEntropyParts;
-  private readonly states = new Map<string, HandOverState>();
+  private readonly states = new LazyMap<string, HandOverState>();
   private readonly waves: Waves<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
   /** The latest members, which may be too new to be listed; the earliest first. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
   /** Members that have left or failed, and that others may still list; the earliest first. */
-  private readonly gone = new Map<string, Instant>();
+  private readonly gone = new LazyMap<string, Instant>();
   private tickets = 0;
 
   constructor(parts: AntiEntropyParts) {

@@ -5,7 +5,13 @@
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
-import { HearsayError, optionError, restoreState, saveState } from "../../../core/kernel/index.ts";
+import {
+  HearsayError,
+  LazyMap,
+  optionError,
+  restoreState,
+  saveState,
+} from "../../../core/kernel/index.ts";
 import type { Saved } from "../../../core/kernel/index.ts";
 import type { Comparison, HostedStore, Store, StoreMaker, StoreSpec } from "./store.ts";
 import { MAX_STORE_NAME } from "./wire.ts";
@@ -30,7 +36,7 @@ export class HostedStores {
   readonly #make: StoreMaker;
   readonly #maxStores: number;
   /** In the order in which they were opened. */
-  private readonly rows = new Map<string, StoreRow>();
+  private readonly rows = new LazyMap<string, StoreRow>();
   /** The place of the one that is compared first in the next round. */
   private next = 0;
 

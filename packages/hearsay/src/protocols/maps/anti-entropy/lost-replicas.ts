@@ -4,7 +4,7 @@
  * replica was declared dead, and the next search for that store reports the loss.
  * @module
  */
-import { DAY_MS } from "../../../core/kernel/index.ts";
+import { DAY_MS, LazyMap } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 
 /** A dead replica is remembered for this time. The default of `forgetAfterMs`. */
@@ -12,9 +12,9 @@ const MISSED_MS = DAY_MS;
 
 export class LostReplicas {
   /** By store and name, the earliest first. */
-  private readonly stores = new Map<string, Map<string, Instant>>();
+  private readonly stores = new LazyMap<string, Map<string, Instant>>();
   /** Since when each store is orphaned, the earliest first. */
-  private readonly orphans = new Map<string, Instant>();
+  private readonly orphans = new LazyMap<string, Instant>();
   private failedAt = -Infinity;
 
   /** A member was declared dead. The directory reports its stores in the same input. */

@@ -10,7 +10,7 @@
  * too. No peer gets an offer twice, unless its session has ended, or it has opened the store since.
  * @module
  */
-import { earlier, later, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE, SILENT_WITHIN_MS } from "../../../core/multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
@@ -74,7 +74,7 @@ export class Offers {
   readonly #sender: ChangeSender;
   readonly #tree: ChangeTree;
   /** The stores that can wait for copies. */
-  private readonly stores = new Map<string, OfferQueue>();
+  private readonly stores = new LazyMap<string, OfferQueue>();
 
   constructor(parts: AntiEntropyParts, sender: ChangeSender, tree: ChangeTree) {
     this.#parts = parts;

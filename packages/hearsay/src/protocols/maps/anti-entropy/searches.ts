@@ -16,7 +16,15 @@
  * @see docs/decisions/0053-every-member-confirms-an-absent-map.md
  * @module
  */
-import { Deadlines, later, NEVER, NO_PEER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  later,
+  LazyMap,
+  LazySet,
+  NEVER,
+  NO_PEER,
+  RESPONSE_MS,
+} from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
 import { notifyApplication } from "./input-context.ts";
@@ -97,10 +105,10 @@ const CHILDREN = 4;
 
 export class Searches {
   readonly #parts: AntiEntropyParts;
-  private readonly states = new Map<string, SearchState>();
+  private readonly states = new LazyMap<string, SearchState>();
   private readonly due = new Deadlines<string>();
   /** Stores of which this node has a snapshot that it has not opened; `undefined` while the list is being read. */
-  private saved: Set<string> | undefined = new Set();
+  private saved: Set<string> | undefined = new LazySet();
   private busyUntil = 0 as Instant;
 
   constructor(parts: AntiEntropyParts) {

@@ -12,7 +12,7 @@
  * missing and send them again, so a busy store is compared less often.
  * @module
  */
-import { DecodeError } from "../../../core/kernel/index.ts";
+import { DecodeError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { PeerId, Rng } from "../../../core/kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
 import type { StoreRow } from "./hosted-stores.ts";
@@ -48,11 +48,11 @@ export class Summaries {
   /** A store that still searches for its contents chooses its partners itself. */
   readonly #searches: Searches;
   /** The stores that have had their turn. */
-  private readonly covered = new Set<string>();
+  private readonly covered = new LazySet<string>();
   /** By store: the bytes of the changes that have arrived in this round. */
-  private readonly changedBytes = new Map<string, number>();
+  private readonly changedBytes = new LazyMap<string, number>();
   /** For each busy store, the rounds since it was compared. */
-  private busy = new Map<string, number>();
+  private busy: Map<string, number> = new LazyMap();
 
   constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;

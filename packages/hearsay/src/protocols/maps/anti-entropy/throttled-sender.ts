@@ -16,7 +16,7 @@
  */
 import { NO_BYTES, StreamReader } from "../../../core/codec/index.ts";
 import type { Reader } from "../../../core/codec/index.ts";
-import { DecodeError } from "../../../core/kernel/index.ts";
+import { DecodeError, LazyMap } from "../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -78,7 +78,7 @@ export class ThrottledSender {
   /** What this round has used of its budget. */
   private answers = 0;
   private bytes = 0;
-  private readonly streams = new Map<ExchangeId, Stream>();
+  private readonly streams = new LazyMap<ExchangeId, Stream>();
   private readonly open = { dialed: 0, accepted: 0 };
   private lastDialed = 0;
 

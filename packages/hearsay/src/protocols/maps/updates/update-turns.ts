@@ -7,7 +7,14 @@
  * write is still a compare-and-swap, so a late caller does no harm.
  * @module
  */
-import { Deadlines, later, RESPONSE_MS, stateClass } from "../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  later,
+  LazyMap,
+  LazySet,
+  RESPONSE_MS,
+  stateClass,
+} from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { AskedUpdate } from "./compare-and-swap.ts";
 
@@ -38,9 +45,9 @@ export class UpdateTurns {
     stateClass("UpdateTurns", this);
   }
 
-  private readonly lines = new Map<string, Line>();
+  private readonly lines = new LazyMap<string, Line>();
   /** Keys with waiting calls, in which no caller has the turn. */
-  private readonly free = new Set<string>();
+  private readonly free = new LazySet<string>();
   private readonly ends = new Deadlines<string>();
 
   /** When the next turn ends. */

@@ -3,7 +3,7 @@
  * agreement. This file carries inputs to the maps.
  * @module
  */
-import { assertNever, Deadlines, earlier, NEVER } from "../../../core/kernel/index.ts";
+import { assertNever, Deadlines, earlier, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import { restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved, TenantInput } from "../../../core/kernel/index.ts";
 import type { Message, TenantEffects, TenantWire } from "../../../core/kernel/index.ts";
@@ -30,8 +30,8 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
   readonly wire: TenantWire = WIRE;
   readonly #parts: UpdatesParts;
   /** A ring's last commit can come in the step in which agreement forgets the ring. Its events still need the ring's state. */
-  readonly #rings = new Map<string, MapStep["ring"]>();
-  private readonly maps = new Map<string, MapState>();
+  readonly #rings = new LazyMap<string, MapStep["ring"]>();
+  private readonly maps = new LazyMap<string, MapState>();
   private readonly deadlines = new Deadlines<string>();
 
   constructor(parts: UpdatesParts) {

@@ -4,7 +4,7 @@
  * Both lists have a limit.
  * @module
  */
-import { splitHostPort } from "../../../core/kernel/index.ts";
+import { LazyMap, splitHostPort } from "../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import { RECENT_MS } from "./refusal.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
@@ -38,7 +38,7 @@ interface Refusal {
 
 export class RecentTroubles {
   /** By reason and host, the latest last. */
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #refusals = new LazyMap<string, Refusal>();
   readonly #pauses: { readonly ms: number; readonly at: Instant }[] = [];
 
   /** Data from this address was refused. The port of an accepted stream is random, so entries are by host. */

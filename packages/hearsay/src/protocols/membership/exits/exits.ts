@@ -16,6 +16,8 @@ import {
   Deadlines,
   earlier,
   later,
+  LazyMap,
+  LazySet,
   NEVER,
   NO_CHANNELS,
   NO_PEER,
@@ -114,19 +116,19 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   readonly #meetsMembers: boolean;
   /** Empty until the command `name`. */
   private own = "";
-  private readonly contacts = new Map<PeerId, Contact>();
+  private readonly contacts = new LazyMap<PeerId, Contact>();
   /** Oldest first. */
-  private readonly exited = new Map<string, ExitNotice>();
+  private readonly exited = new LazyMap<string, ExitNotice>();
   private readonly inquiries = new Inquiries();
   /** Exited processes whose link is still open. */
   private readonly draining = new Deadlines<string>();
-  private readonly suspects = new Set<PeerId>();
+  private readonly suspects = new LazySet<PeerId>();
   private suspectsAt: Instant = NEVER;
   /** New members. Those that no other tenant has linked to by `meetAt` are dialed. */
-  private readonly newcomers = new Set<PeerId>();
+  private readonly newcomers = new LazySet<PeerId>();
   private meetAt: Instant = NEVER;
   /** Peers whose link this tenant holds until they have introduced themselves. */
-  private readonly meetings = new Set<PeerId>();
+  private readonly meetings = new LazySet<PeerId>();
 
   /** @param meetsMembers whether to exchange ids also with members that no other tenant talks to */
   constructor(peers: Peers, members: ExitsMembers, meetsMembers: boolean) {

@@ -2,7 +2,7 @@
  * The processes that a node is asking about, and when it asks next.
  * @module
  */
-import { Deadlines, later, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 
 /** The sockets of a killed process close a few ms before the kernel reports its exit. */
@@ -19,7 +19,7 @@ interface Inquiry {
 }
 
 export class Inquiries {
-  private readonly open = new Map<string, Inquiry>();
+  private readonly open = new LazyMap<string, Inquiry>();
   private readonly timers = new Deadlines<string>();
 
   get deadline(): Instant {

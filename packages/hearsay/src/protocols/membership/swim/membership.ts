@@ -18,6 +18,7 @@ import {
   earlier,
   HearsayError,
   later,
+  LazySet,
   NEVER,
   NO_CHANNELS,
   NO_PEER,
@@ -180,7 +181,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   private readonly pushPull: PushPull;
   private readonly joins: Joins;
   /** While this node is forming: the members that were forming too in the state that they last sent. Gossip can overtake that state. */
-  private readonly formingPartners = new Set<Address>();
+  private readonly formingPartners = new LazySet<Address>();
   private readonly healer: Healer;
   private readonly leaves: WaitingCommands = { ids: [], deadline: NEVER };
   private readonly updates: WaitingCommands = { ids: [], deadline: NEVER };

@@ -12,6 +12,8 @@ import {
   Deadlines,
   earlier,
   later,
+  LazyMap,
+  LazySet,
 } from "../../../core/kernel/index.ts";
 import {
   LivingMembers,
@@ -80,11 +82,11 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   private readonly members: LivingMembers;
   private readonly conversations = new Conversations();
   /** Peers for which all channels together have too much. */
-  private readonly full = new Set<PeerId>();
-  private readonly flushes = new Map<number, PeerId>();
+  private readonly full = new LazySet<PeerId>();
+  private readonly flushes = new LazyMap<number, PeerId>();
   private readonly reopenings = new Deadlines<PeerId>();
   /** Conversations with handled values that are not acknowledged yet, and when they will be. */
-  private readonly unreported = new Set<number>();
+  private readonly unreported = new LazySet<number>();
   private reportAt: Instant = NEVER;
 
   constructor(peers: Peers) {

@@ -3,6 +3,7 @@
  * channel open, or has not answered yet.
  * @module
  */
+import { LazyMap } from "../../../core/kernel/index.ts";
 import type { PeerId } from "../../../core/kernel/index.ts";
 
 export interface Conversation {
@@ -34,10 +35,10 @@ export interface Conversation {
 
 export class Conversations {
   /** By channel and member. */
-  private readonly channels = new Map<string, Map<string, Conversation>>();
-  private readonly byNumber = new Map<number, Conversation>();
+  private readonly channels = new LazyMap<string, Map<string, Conversation>>();
+  private readonly byNumber = new LazyMap<number, Conversation>();
   /** Those that are up, by peer and `otherNumber`. */
-  private readonly byOtherNumber = new Map<PeerId, Map<number, Conversation>>();
+  private readonly byOtherNumber = new LazyMap<PeerId, Map<number, Conversation>>();
   private count = 0;
 
   /** The open channels. */

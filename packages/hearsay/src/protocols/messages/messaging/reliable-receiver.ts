@@ -3,7 +3,7 @@
  * @module
  */
 import { StreamReader } from "../../../core/codec/index.ts";
-import { DecodeError } from "../../../core/kernel/index.ts";
+import { DecodeError, LazyMap } from "../../../core/kernel/index.ts";
 import type { Address, ExchangeId, TenantEffects } from "../../../core/kernel/index.ts";
 import type { MessagingConfig } from "./config.ts";
 import { DIRECT, USER_MESSAGE_HEADER } from "./wire.ts";
@@ -28,7 +28,7 @@ const MAX_HEADER_BYTES = 64;
 
 export class ReliableReceiver {
   readonly #config: ReliableReceiverConfig;
-  private readonly sessions = new Map<ExchangeId, Session>();
+  private readonly sessions = new LazyMap<ExchangeId, Session>();
   private waitingBytes = 0;
 
   constructor(config: ReliableReceiverConfig) {

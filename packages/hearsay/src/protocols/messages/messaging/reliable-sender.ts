@@ -7,7 +7,7 @@
  * @module
  */
 import { TYPE_BYTE, Writer } from "../../../core/codec/index.ts";
-import { encode } from "../../../core/kernel/index.ts";
+import { encode, LazyMap } from "../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -34,7 +34,7 @@ export type ReliableSenderConfig = Pick<MessagingConfig, "maxReliableSends" | "m
 
 export class ReliableSender {
   readonly #config: ReliableSenderConfig;
-  private readonly sends = new Map<ExchangeId, Send>();
+  private readonly sends = new LazyMap<ExchangeId, Send>();
   private bytes = 0;
   private dialed = 0;
 

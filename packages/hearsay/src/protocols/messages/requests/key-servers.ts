@@ -15,7 +15,14 @@
  * @see docs/decisions/0032-receivers-ask-who-has-a-handler.md
  * @module
  */
-import { CONVERGENCE_MS, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
+import {
+  CONVERGENCE_MS,
+  LazyMap,
+  LazySet,
+  NEVER,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../../core/kernel/index.ts";
 import type {
   Instant,
   LivingMembers,
@@ -98,11 +105,11 @@ export class KeyServers {
   readonly #members: LivingMembers;
   readonly #partners: Partners;
   /** The names of this node's handlers. */
-  private readonly handlers = new Set<string>();
+  private readonly handlers = new LazySet<string>();
   /** The names that each member has asked for. It gets their changes until its session ends. */
-  private readonly watched = new Map<PeerId, Set<string>>();
+  private readonly watched = new LazyMap<PeerId, Set<string>>();
   /** By member and handler. */
-  private readonly cache = new Map<PeerId, Map<string, CachedPresence>>();
+  private readonly cache = new LazyMap<PeerId, Map<string, CachedPresence>>();
 
   constructor(name: string, peers: Peers, members: LivingMembers, partners: Partners) {
     this.#name = name;

@@ -29,6 +29,7 @@ import {
   earlier,
   IdTable,
   later,
+  LazyMap,
   LivingMembers,
 } from "../../../core/kernel/index.ts";
 import { MAIN_FLOW, restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
@@ -105,9 +106,9 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
 
   /** The requests that the application is handling, by `handling` and by the caller's id. */
   private readonly handled = new IdTable<HandledRequest>();
-  private readonly handledByPeer = new Map<PeerId, IdTable<HandledRequest>>();
+  private readonly handledByPeer = new LazyMap<PeerId, IdTable<HandledRequest>>();
   /** How many requests each handler has. */
-  private readonly running = new Map<string, number>();
+  private readonly running = new LazyMap<string, number>();
   private handlings = 0;
 
   constructor({ name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config: given }: RequestsOptions) {

@@ -10,7 +10,7 @@
  * nodes share one, and their speed depends on cache misses.
  * @module
  */
-import { NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import { LazyMap, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { AggregateResult } from "./aggregate-result.ts";
 import type { Contribution } from "./contribution.ts";
@@ -126,7 +126,7 @@ export class EpochTable {
   /** Names by number, how many rows each has, and numbers by name. */
   private readonly names: string[] = [];
   private readonly uses: number[] = [];
-  private readonly nameNumbers = new Map<string, number>();
+  private readonly nameNumbers = new LazyMap<string, number>();
   private readonly freeNames: number[] = [];
 
   /** @param nodes that share it, each with a row at first */

@@ -7,7 +7,7 @@
  * One at a time is dialed; a few are answered.
  * @module
  */
-import { DecodeError, later } from "../../../core/kernel/index.ts";
+import { DecodeError, later, LazyMap } from "../../../core/kernel/index.ts";
 import type { Address, ExchangeId, Instant, TenantEffects } from "../../../core/kernel/index.ts";
 import { wholeDeltas } from "./delta-packing.ts";
 import type { PeerLag } from "./delta-packing.ts";
@@ -56,7 +56,7 @@ export class StateStreams {
   readonly #table: StateTable;
   readonly #maxOwnerBytes: number;
   readonly #take: DeltaHandler;
-  private readonly answering = new Map<ExchangeId, Answering>();
+  private readonly answering = new LazyMap<ExchangeId, Answering>();
   private asking: Asking | undefined;
   private count = 0;
   private notBefore: Instant = 0 as Instant;

@@ -11,6 +11,7 @@
  * node that learns of the failure late. It is kept, in case the member proves to be alive.
  * @module
  */
+import { LazyMap } from "../../../core/kernel/index.ts";
 import { hashOf, mixed, OwnerState } from "./owner-state.ts";
 import { digestSize, MAX_PARTS } from "./wire.ts";
 import type { StateDigest } from "./wire.ts";
@@ -34,7 +35,7 @@ export class StateTable {
   private readonly ring: OwnerState[] = [];
   private readonly partSums = new Uint32Array(MAX_PARTS);
   /** Owners that have changed lately, the latest last, and in how many exchanges they are still to be named. */
-  private readonly hot = new Map<OwnerState, number>();
+  private readonly hot = new LazyMap<OwnerState, number>();
   /** Where the rotating part goes on. */
   private cursor = 0;
   bytes = 0;

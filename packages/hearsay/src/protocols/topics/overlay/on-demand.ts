@@ -11,6 +11,7 @@ import {
   earlier,
   HAS_DIRECTORY,
   later,
+  LazySet,
   NEVER,
   registeredChannel,
 } from "../../../core/kernel/index.ts";
@@ -38,7 +39,7 @@ export class OnDemandOverlay implements Tenant<Message, FloodCommand> {
   readonly #directory: DirectoryView;
   private readonly overlay: Tenant;
   /** The living 0.3 members that have topics. */
-  private readonly undeclared = new Set<PeerId>();
+  private readonly undeclared = new LazySet<PeerId>();
   private hasSubscribed = false;
   private phase: "unused" | "declaring" | "linking" | "started" = "unused";
   private linkedAt: Instant = NEVER;

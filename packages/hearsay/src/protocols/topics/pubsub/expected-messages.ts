@@ -3,7 +3,7 @@
  * out which of them never came.
  * @module
  */
-import { CONVERGENCE_MS, Fifo, later, NEVER } from "../../../core/kernel/index.ts";
+import { CONVERGENCE_MS, Fifo, later, LazySet, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { MessagesLost, TopicOrigin } from "./events.ts";
 import type { PubSubContext } from "./wire.ts";
@@ -32,8 +32,8 @@ interface Expected {
 
 export class ExpectedMessages {
   private readonly runs = new Fifo<Expected>();
-  private readonly awaited = new Set<string>();
-  private unnamed = new Set<string>();
+  private readonly awaited = new LazySet<string>();
+  private unnamed: Set<string> = new LazySet();
 
   get deadline(): Instant {
     return this.runs.first?.dueAt ?? NEVER;

@@ -13,6 +13,7 @@ import {
   Deadlines,
   earlier,
   later,
+  LazyMap,
   NEVER,
   NO_PEER,
   OUTAGE_MS,
@@ -77,7 +78,7 @@ export class Grafts {
   readonly #streams: TopicStreams;
   readonly #peers: Peers;
   readonly #directory: DirectoryView;
-  private readonly gaps = new Map<number, Gap>();
+  private readonly gaps = new LazyMap<number, Gap>();
   private readonly timers = new Deadlines<number>();
 
   constructor(streams: TopicStreams, peers: Peers, directory: DirectoryView) {

@@ -7,7 +7,7 @@
  * and fetches what it lacks while the publisher is still there. Flow control uses the same wave.
  * @module
  */
-import { NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import { LazyMap, NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Peers } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, Waves } from "../../../core/multicast/index.ts";
 import type { WaveSource } from "../../../core/multicast/index.ts";
@@ -32,11 +32,11 @@ export class StreamHandOvers {
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
   /** By the id of the stream. */
-  private readonly awaited = new Map<number, AwaitedHeads>();
+  private readonly awaited = new LazyMap<number, AwaitedHeads>();
   /** How many waves of each command are under way. */
-  private readonly tickets = new Map<number, number>();
+  private readonly tickets = new LazyMap<number, number>();
   /** The head that each wave of `confirm` asks about, by the id of its stream. */
-  private readonly confirming = new Map<number, number>();
+  private readonly confirming = new LazyMap<number, number>();
 
   constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
     this.#grafts = grafts;

@@ -9,7 +9,7 @@
  * gone. So the subscribers of a small topic need no connections among each other.
  * @module
  */
-import { earlier, later, NEVER } from "../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
@@ -37,9 +37,9 @@ export class LazyPush {
   readonly #eager: EagerPush;
   readonly #config: LazyPushConfig;
   /** Ids of streams that have grown since their last announcement to substitutes. */
-  private readonly grown = new Set<number>();
+  private readonly grown = new LazySet<number>();
   /** The same for successors, each with its head at the latest check. */
-  private readonly watched = new Map<number, { head: number; checks: number }>();
+  private readonly watched = new LazyMap<number, { head: number; checks: number }>();
   private announceAt: Instant = NEVER;
   private checkAt: Instant = NEVER;
 

@@ -14,6 +14,8 @@
 import {
   assertNever,
   earlier,
+  LazyMap,
+  LazySet,
   NEVER,
   NO_PEER,
   restoreState,
@@ -104,9 +106,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 
   /** Changes of one instant are applied together. */
   private reshapeAt: Instant = NEVER;
-  private readonly unsettled = new Set<string>();
+  private readonly unsettled = new LazySet<string>();
   /** Topics whose subscribers have changed, with those that have come or begun anew. */
-  private readonly changed = new Map<string, Set<PeerId>>();
+  private readonly changed = new LazyMap<string, Set<PeerId>>();
 
   constructor({ name, peers, directory, config }: PubSubOptions) {
     const streams = new TopicStreams(directory, config);

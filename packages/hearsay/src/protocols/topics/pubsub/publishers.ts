@@ -5,6 +5,7 @@
  * in any forgotten stream, prevents duplicates in all forgotten streams of that process.
  * @module
  */
+import { LazyMap } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant } from "../../../core/kernel/index.ts";
 import type { TopicOrigin } from "./events.ts";
 import type { TopicStream } from "./stream.ts";
@@ -23,9 +24,9 @@ interface Watermark {
 export class StreamPublishers {
   readonly #directory: DirectoryView;
   /** The latest epoch of each member that has published. */
-  private readonly epochs = new Map<string, number>();
+  private readonly epochs = new LazyMap<string, number>();
   /** The least recently raised comes first. */
-  private readonly watermarks = new Map<string, Watermark>();
+  private readonly watermarks = new LazyMap<string, Watermark>();
   /** When the latest message of any evicted watermark was published. */
   private horizon = -Infinity;
 

@@ -9,7 +9,7 @@
  * @see docs/protocols/publish-subscribe.md
  * @module
  */
-import { Fifo } from "../../../core/kernel/index.ts";
+import { Fifo, LazySet } from "../../../core/kernel/index.ts";
 import type { DirectoryView } from "../../../core/kernel/index.ts";
 import type { Grafts } from "./grafts.ts";
 import type { StreamPublishers } from "./publishers.ts";
@@ -46,7 +46,7 @@ export class StreamRetention {
   /** Reviewed in rotation, twice as fast as the queue can grow. */
   private readonly kept = new Fifo<TopicStream>();
   private keptOwn = 0;
-  private readonly absentTopics = new Set<string>();
+  private readonly absentTopics = new LazySet<string>();
 
   constructor(
     streams: TopicStreams,

@@ -4,7 +4,7 @@
  * Waiting messages stay in the log: a slow peer costs one position for each stream, and no copy.
  * @module
  */
-import { Deadlines, later, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap, NEVER, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import type { PubSubContext, PubSubMessage } from "./wire.ts";
 
@@ -37,7 +37,7 @@ interface TopicSendQueue {
 
 export class TopicSendQueues {
   readonly #peers: Peers;
-  private readonly queues = new Map<PeerId, TopicSendQueue>();
+  private readonly queues = new LazyMap<PeerId, TopicSendQueue>();
   private readonly timers = new Deadlines<PeerId>();
   private input = 0;
 

@@ -4,7 +4,7 @@
  * decides how long a stream without runs is remembered.
  * @module
  */
-import { Fifo, NEVER } from "../../../core/kernel/index.ts";
+import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT, MulticastTree } from "../../../core/multicast/index.ts";
 import { newStream } from "./stream.ts";
@@ -47,7 +47,7 @@ interface LogEntry {
 export class TopicStreams {
   readonly #directory: DirectoryView;
   readonly #limits: LogLimits;
-  readonly #trees = new Map<string, MulticastTree>();
+  readonly #trees = new LazyMap<string, MulticastTree>();
   private readonly rows = new Map<string, TopicRow>();
   private readonly streams = new Map<number, TopicStream>();
   /** Some entries are of runs that a gap has taken out already. */

@@ -18,7 +18,7 @@
  * @see SWIM §4.2; Lifeguard §III.B; docs/protocols/lifeguard.md, suspicion
  * @module
  */
-import { Deadlines, earlier, later } from "../../../../core/kernel/index.ts";
+import { Deadlines, earlier, later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { shrunkTimeout, suspicionTimeout } from "../formulas.ts";
@@ -72,7 +72,7 @@ export interface SuspicionEffects {
 
 export class Suspicions {
   readonly #config: SuspicionConfig;
-  private readonly running = new Map<Member, RunningSuspicion>();
+  private readonly running = new LazyMap<Member, RunningSuspicion>();
   private readonly deadlines = new Deadlines<Member>();
   /** Start of the current probe interval, and the last calls made in it. */
   private callsSince: Instant = -Infinity as Instant;

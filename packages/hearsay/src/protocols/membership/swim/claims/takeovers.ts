@@ -16,7 +16,7 @@
  * @see docs/protocols/healing.md, moves and conflicts
  * @module
  */
-import { Deadlines, later, Throttle } from "../../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap, Throttle } from "../../../../core/kernel/index.ts";
 import type { Address, Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Pinger } from "../probing/pinger.ts";
@@ -65,8 +65,8 @@ type TakeoversPinger = Pick<Pinger, "nextSeq" | "pingAt" | "pingByStream" | "end
 export class Takeovers {
   readonly #config: TakeoversConfig;
   readonly #pinger: TakeoversPinger;
-  private readonly bySeq = new Map<ProbeSeq, Verification>();
-  private readonly seqByName = new Map<string, ProbeSeq>();
+  private readonly bySeq = new LazyMap<ProbeSeq, Verification>();
+  private readonly seqByName = new LazyMap<string, ProbeSeq>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
   private readonly begun: Throttle;
 

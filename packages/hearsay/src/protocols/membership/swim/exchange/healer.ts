@@ -19,7 +19,7 @@
  * @see docs/protocols/healing.md
  * @module
  */
-import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
+import { earlier, later, LazyMap, NEVER } from "../../../../core/kernel/index.ts";
 import type { Address, ExchangeId, Instant, ProbeSeq, Rng } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { SeedsWantedEvent } from "../events.ts";
@@ -78,10 +78,10 @@ export class Healer {
   /** Seeds that were no members at the last lookup. */
   private unjoined = 0;
   /** Lost members that were pinged and may still answer: until `answersUntil`. */
-  private readonly pinged = new Map<ProbeSeq, Address>();
+  private readonly pinged = new LazyMap<ProbeSeq, Address>();
   private answersUntil: Instant = NEVER;
   /** First exchanges under way. */
-  private readonly open = new Map<ExchangeId, Address>();
+  private readonly open = new LazyMap<ExchangeId, Address>();
   /** Where to go for a second exchange, and when; the earliest first. */
   private readonly secondExchanges: SecondExchange[] = [];
 

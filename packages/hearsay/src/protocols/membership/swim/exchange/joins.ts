@@ -13,7 +13,7 @@
  * @see docs/protocols/healing.md, joins
  * @module
  */
-import { Deadlines, later } from "../../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Address, ExchangeId, Instant, Rng } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { FailedAddress, MembershipOutcome } from "../events.ts";
@@ -44,7 +44,7 @@ interface Attempt {
 
 export class Joins {
   readonly #config: JoinsConfig;
-  private readonly byExchange = new Map<ExchangeId, Attempt>();
+  private readonly byExchange = new LazyMap<ExchangeId, Attempt>();
   private readonly retries = new Deadlines<Attempt>();
   /** Running joins. */
   size = 0;

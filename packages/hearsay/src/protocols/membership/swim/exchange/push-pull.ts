@@ -23,6 +23,7 @@ import {
   earlier,
   encode,
   later,
+  LazyMap,
   NEVER,
 } from "../../../../core/kernel/index.ts";
 import type {
@@ -139,7 +140,7 @@ interface Session {
 export class PushPull {
   readonly #config: PushPullConfig;
   readonly #needs: PushPullNeeds;
-  private readonly sessions = new Map<ExchangeId, Session>();
+  private readonly sessions = new LazyMap<ExchangeId, Session>();
   private readonly deadlines = new Deadlines<ExchangeId>();
   private next: Instant = NEVER;
   /** Delay of the next follow-up exchange after a join; 0 if none is planned. */

@@ -9,6 +9,7 @@
  * @see docs/protocols/healing.md, no ghosts
  * @module
  */
+import { LazyMap } from "../../../../core/kernel/index.ts";
 import type { Incarnation, Instant } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 
@@ -22,7 +23,7 @@ interface Tombstone {
 export class Forgotten {
   readonly #config: ForgottenConfig;
   /** In the order in which they were forgotten. */
-  private readonly tombstones = new Map<string, Tombstone>();
+  private readonly tombstones = new LazyMap<string, Tombstone>();
 
   constructor(config: ForgottenConfig) {
     this.#config = config;

@@ -6,7 +6,7 @@
  * Only the application reads this list; the protocol does not.
  * @module
  */
-import { NO_PEER } from "../../../../core/kernel/index.ts";
+import { LazyMap, NO_PEER } from "../../../../core/kernel/index.ts";
 import type { Incarnation, Instant } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
@@ -27,7 +27,7 @@ type GoneMember = Pick<
 export class GoneMembers {
   readonly #config: GoneMembersConfig;
   /** In the order in which they were forgotten. */
-  private readonly byName = new Map<string, GoneMember>();
+  private readonly byName = new LazyMap<string, GoneMember>();
 
   constructor(config: GoneMembersConfig) {
     this.#config = config;

@@ -10,6 +10,7 @@
  * @see docs/protocols/healing.md
  * @module
  */
+import { LazyMap } from "../../../../core/kernel/index.ts";
 import type { Address, Incarnation, Instant } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import { aliveClaimAt } from "./member.ts";
@@ -34,7 +35,7 @@ const KEPT_LOST = 5;
 export class LostMembers {
   readonly #config: LostMembersConfig;
   /** In the order of the next attempts. */
-  private readonly byName = new Map<string, LostMember>();
+  private readonly byName = new LazyMap<string, LostMember>();
   /** Number of deaths so far. */
   losses = 0;
 

@@ -13,7 +13,13 @@
  * @see docs/doctor.md
  * @module
  */
-import { Deadlines, HearsayError, later, RESPONSE_MS } from "../../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  HearsayError,
+  later,
+  LazyMap,
+  RESPONSE_MS,
+} from "../../../../core/kernel/index.ts";
 import type { Address, Instant, PeerId, ProbeSeq } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
@@ -102,7 +108,7 @@ export class PathTrials {
   readonly #table: MemberTable;
   readonly #self: Member;
   readonly #pinger: Pinger;
-  private readonly trials = new Map<number, Trial>();
+  private readonly trials = new LazyMap<number, Trial>();
   private readonly deadlines = new Deadlines<number>();
   /** Running trials. A field, because every input reads it. */
   size = 0;

@@ -8,7 +8,7 @@
  * @see memberlist's Ping
  * @module
  */
-import { Deadlines, HearsayError, later } from "../../../../core/kernel/index.ts";
+import { Deadlines, HearsayError, later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
@@ -34,7 +34,7 @@ export class Pings {
   readonly #config: PingsConfig;
   readonly #call: CurrentCall;
   readonly #pinger: Pinger;
-  private readonly waiting = new Map<ProbeSeq, WaitingPing>();
+  private readonly waiting = new LazyMap<ProbeSeq, WaitingPing>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
 
   constructor(config: PingsConfig, call: CurrentCall, pinger: Pinger) {

@@ -12,7 +12,7 @@
  * @see SWIM §3.1, Lifeguard §III.A
  * @module
  */
-import { Deadlines, later } from "../../../../core/kernel/index.ts";
+import { Deadlines, later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Address, Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 
@@ -60,7 +60,7 @@ export class Relay {
   readonly #config: RelayConfig;
   readonly #needs: RelayNeeds;
   /** By the number of this node's ping. */
-  private readonly probes = new Map<ProbeSeq, IndirectProbe>();
+  private readonly probes = new LazyMap<ProbeSeq, IndirectProbe>();
   private readonly deadlines = new Deadlines<ProbeSeq>();
 
   constructor(config: RelayConfig, needs: RelayNeeds) {

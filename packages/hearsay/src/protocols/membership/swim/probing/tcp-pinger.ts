@@ -12,7 +12,7 @@
  */
 import { StreamReader, TYPE_BYTE } from "../../../../core/codec/index.ts";
 import type { Reader } from "../../../../core/codec/index.ts";
-import { assertNever, DecodeError, encode } from "../../../../core/kernel/index.ts";
+import { assertNever, DecodeError, encode, LazyMap } from "../../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
@@ -61,7 +61,7 @@ const MAX_ATTEMPTS = 64;
 
 export class TcpPinger {
   private dialed = FIRST_EXCHANGE;
-  private readonly attempts = new Map<ExchangeId, Attempt>();
+  private readonly attempts = new LazyMap<ExchangeId, Attempt>();
 
   /** Whether this exchange is a TCP ping. */
   owns(exchange: ExchangeId): boolean {

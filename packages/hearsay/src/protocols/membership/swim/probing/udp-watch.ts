@@ -11,7 +11,7 @@
  * @see docs/tcp-only.md
  * @module
  */
-import { later, MINUTE_MS } from "../../../../core/kernel/index.ts";
+import { later, LazyMap, MINUTE_MS } from "../../../../core/kernel/index.ts";
 import type {
   Instant,
   NodeEvent,
@@ -61,7 +61,7 @@ interface Trial {
 
 export class UdpWatch {
   /** When to report a member again. Each report removes the entries that have expired. */
-  private readonly reportAgainAt = new Map<Member, Instant>();
+  private readonly reportAgainAt = new LazyMap<Member, Instant>();
   /** Usually `undefined`, which is fast to check at each probe. */
   private blocked: Map<PeerId, Blocked> | undefined;
   /** Only the latest is kept, because one probe runs at a time. */

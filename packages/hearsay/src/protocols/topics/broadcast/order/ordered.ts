@@ -21,6 +21,7 @@ import {
   Deadlines,
   earlier,
   later,
+  LazyMap,
   NEVER,
   ORIGIN_SILENT_MS,
   restoreState,
@@ -90,9 +91,9 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
   private readonly inner: Broadcaster<M>;
   readonly #options: Required<OrderOptions>;
   /** The origin that has been silent longest first. */
-  private readonly buffers = new Map<string, OriginBuffer>();
+  private readonly buffers = new LazyMap<string, OriginBuffer>();
   /** The topics that are ordered, if not all are, and whether their history is wanted. */
-  private readonly named = new Map<string, boolean>();
+  private readonly named = new LazyMap<string, boolean>();
   /** When the gap of an origin is given up, the longest waited for first. */
   private readonly gaps = new Deadlines<string>();
   readonly #intercepted: InterceptedEffects<M>;

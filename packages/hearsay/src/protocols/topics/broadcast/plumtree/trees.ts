@@ -9,7 +9,7 @@
  * alone. With a tree for each origin that cannot happen: see decision 0019.
  * @module
  */
-import { NO_PEER, stateClass } from "../../../../core/kernel/index.ts";
+import { LazyMap, NO_PEER, stateClass } from "../../../../core/kernel/index.ts";
 import type { PeerId } from "../../../../core/kernel/index.ts";
 import type { PublicationId } from "../publication.ts";
 
@@ -62,7 +62,7 @@ export class Trees {
   readonly #kind: "one" | "each";
   readonly #max: number;
   /** The one that was used longest ago first. */
-  private readonly byName = new Map<string, Tree>();
+  private readonly byName = new LazyMap<string, Tree>();
   /** The one that was used last, which is often used again. */
   private last: Tree | undefined;
 

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { later } from "../../../../core/kernel/index.ts";
+import { later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../../../core/kernel/index.ts";
 import { ageSince } from "../publication.ts";
 import type { PublicationId } from "../publication.ts";
@@ -65,7 +65,7 @@ export class DeltaSender {
   readonly #log: RecentLog;
   /** Bytes of the publications in one packet. */
   readonly #room: number;
-  private readonly queued = new Map<PeerId, readonly PublicationId[]>();
+  private readonly queued = new LazyMap<PeerId, readonly PublicationId[]>();
 
   constructor(log: RecentLog, packetBytes: number) {
     this.#log = log;

@@ -9,7 +9,13 @@
  * @module
  */
 import type { Instant, Saved } from "../../../../core/kernel/index.ts";
-import { Fifo, restoreState, saveState, stateClass } from "../../../../core/kernel/index.ts";
+import {
+  Fifo,
+  LazyMap,
+  restoreState,
+  saveState,
+  stateClass,
+} from "../../../../core/kernel/index.ts";
 import { NumberTable } from "../number-table.ts";
 import { storedSizeOf } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
@@ -123,12 +129,12 @@ class OriginLog {
 export class RecentLog implements Reconcilable<LogDigest, Kept> {
   readonly #limits: RecentLogLimits;
   /** The origin that has been silent longest first. */
-  private readonly origins = new Map<string, OriginLog>();
+  private readonly origins = new LazyMap<string, OriginLog>();
   /**
    * The previous run of each origin. An origin may restart while peers still lack its last
    * publications.
    */
-  private readonly former = new Map<string, OriginLog>();
+  private readonly former = new LazyMap<string, OriginLog>();
   /** In the order of arrival. Some entries are evicted already. */
   private readonly order = new Fifo<Kept>();
   private count = 0;

@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { LazyMap, LazySet } from "./lazy-collections.ts";
+import { restoreState, saveState } from "./saved.ts";
+
+class Part {
+  readonly map = new LazyMap<string, number>();
+  readonly otherMap = new LazyMap<string, number>();
+  readonly set = new LazySet<string>();
+  readonly otherSet = new LazySet<string>();
+}
+
+function contentsOf({ map, otherMap, set, otherSet }: Part): unknown[][] {
+  return [[...map], [...otherMap], [...set], [...otherSet]];
+}
+
+test("a write changes only its own collection", () => {
+  const part = new Part();
+  part.map.set("a", 1).set("b", 2).delete("a");
+  part.set.add("a").add("b").delete("a");
+  part.otherMap.clear();
+  expect(contentsOf(part)).toEqual([[["b", 2]], [], ["b"], []]);
+  expect([part.map.get("b"), part.map.size, part.otherMap.has("b")]).toEqual([2, 1, false]);
+});
+
+test("an iteration sees later writes, also after `clear`, as that of a Map does", () => {
+  const map = new LazyMap<string, number>().set("a", 1);
+  const seen: string[] = [];
+  for (const key of map.keys()) {
+    if (seen.push(key) > 1) continue;
+    map.clear();
+    map.set("b", 2);
+  }
+  expect(seen).toEqual(["a", "b"]);
+});
+
+test("restored collections have their contents, and empty ones stay separate", () => {
+  const part = new Part();
+  part.set.add("a");
+  const restored = new Part();
+  restoreState(restored, saveState(part));
+  restored.map.set("b", 2);
+  expect(contentsOf(restored)).toEqual([[["b", 2]], [], ["a"], []]);
+});
