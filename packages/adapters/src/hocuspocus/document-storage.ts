@@ -8,6 +8,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import type { HearsayError } from "hearsay";
 import * as Y from "yjs";
 import type { DocumentPayload, HocuspocusDocument, RunHooks } from "./framework.ts";
 import { storePayloadOf } from "./framework.ts";
@@ -24,6 +25,16 @@ export interface DocumentPorts {
   readonly runHooks: RunHooks;
   /** A hook that no call of Hocuspocus waits for has thrown. */
   failed(hook: string, document: string, error: unknown): void;
+  /** Emits a `trouble` event. */
+  report(error: HearsayError): void;
+}
+
+interface LoadedCopy {
+  readonly update: Uint8Array;
+  readonly writers: readonly number[];
+  readonly fingerprint: string;
+  /** The fingerprint before the hooks ran. */
+  readonly before: string;
 }
 
 /** Documents into which the storage is read for a comparison. They are not shared. */
@@ -105,6 +116,17 @@ export class DocumentStorage {
     for (let awaited; awaited !== this.#queue;) await (awaited = this.#queue);
   }
 
+  /** Whether the hooks `onLoadDocument` would change the present document. They run on a copy. */
+  async wouldLoadChange(): Promise<boolean> {
+    const { fingerprint, before } = await this.#read(Y.encodeStateAsUpdate(this.#load.document));
+    return fingerprint !== before;
+  }
+
+  /** Whether the storage has a binary state of Yjs, which merges with the document. Content that a hook builds would be doubled. */
+  async hasBinaryState(): Promise<boolean> {
+    return this.#isBinary((await this.#read()).writers, []);
+  }
+
   async #storeLocked(payload: DocumentPayload, isExclusive: IsExclusive): Promise<boolean> {
     const { document } = this.#load;
     const { name } = document;
@@ -131,12 +153,7 @@ export class DocumentStorage {
     const { changes } = replicas;
     try {
       const { update, writers, fingerprint } = await this.#read();
-      const known = new Set(writersOf(document));
-      // A hook that makes new content at each call, such as a template, would double it. Its writers differ each time.
-      const isSaved =
-        writers.every((writer) => known.has(writer)) ||
-        (await this.#read()).writers.some((writer) => writers.includes(writer));
-      if (isSaved && writers.length > 0) {
+      if (await this.#isBinary(writers, writersOf(document))) {
         this.#stored = fingerprint;
         this.#share(update);
       }
@@ -146,12 +163,22 @@ export class DocumentStorage {
     }
   }
 
-  async #read(): Promise<{ update: Uint8Array; writers: number[]; fingerprint: string }> {
+  /** A hook that builds content, from a template or from stored text, has different writers at each call. */
+  async #isBinary(writers: readonly number[], known: readonly number[]): Promise<boolean> {
+    if (writers.length === 0) return false;
+    if (writers.every((writer) => known.includes(writer))) return true;
+    return (await this.#read()).writers.some((writer) => writers.includes(writer));
+  }
+
+  /** Runs the hooks `onLoadDocument` on a copy, which starts empty or with `initial`. */
+  async #read(initial?: Uint8Array): Promise<LoadedCopy> {
     const { document } = this.#load;
     const Document = document.constructor as new (name: string) => HocuspocusDocument;
     const copy = new Document(document.name);
     STORED_COPIES.add(copy);
     try {
+      if (initial !== undefined) Y.applyUpdate(copy, initial);
+      const before = fingerprintOf(copy);
       await this.#ports.runHooks("onLoadDocument", { ...this.#load, document: copy }, (result) => {
         if (result instanceof Uint8Array) Y.applyUpdate(copy, result);
         else if (result instanceof Y.Doc && result !== copy) {
@@ -159,7 +186,7 @@ export class DocumentStorage {
         }
       });
       const update = Y.encodeStateAsUpdate(copy);
-      return { update, writers: writersOf(copy), fingerprint: fingerprintOf(copy) };
+      return { update, writers: writersOf(copy), fingerprint: fingerprintOf(copy), before };
     } finally {
       copy.destroy();
     }

@@ -27,6 +27,7 @@ export class SharedDocuments {
   readonly #locks: StoreLocks;
   readonly #unsent: (error: unknown) => void;
   readonly #documents = new Map<string, SharedDocument>();
+  readonly #openings = new WeakMap<object, Promise<SharedDocument>>();
   #instance: HocuspocusInstance | undefined;
   #ports: DocumentPorts | undefined;
   #isClosed = false;
@@ -61,6 +62,7 @@ export class SharedDocuments {
       locks: this.#locks,
       remoteOrigin: remoteOriginOf(version),
       runHooks,
+      report: (error) => reportTrouble(this.#program, error),
       failed: (what, document, cause) => {
         const message = `a hook threw while ${what} the document ${JSON.stringify(document)}: ${String(cause)}`;
         reportTrouble(this.#program, new HearsayError("ERR_HANDLER", message, { cause }));
@@ -74,8 +76,28 @@ export class SharedDocuments {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`
    */
   async load(payload: DocumentPayload): Promise<void> {
+    if (!STORED_COPIES.has(payload.document)) await this.#openOnce(payload);
+  }
+
+  /** The instance that has made an edit may be killed before it stores, so no replica drops an edit that is not stored. */
+  async unload(name: string): Promise<void> {
+    const storage = this.#documents.get(name)?.storage;
+    await storage?.storeOrphaned();
+    await storage?.idle();
+  }
+
+  broadcast(name: string, payload: string): void {
+    this.#documents.get(name)?.broadcast(payload);
+  }
+
+  #openOnce(payload: DocumentPayload): Promise<SharedDocument> {
+    const opening = this.#openings.get(payload.document) ?? this.#open(payload);
+    this.#openings.set(payload.document, opening);
+    return opening;
+  }
+
+  async #open(payload: DocumentPayload): Promise<SharedDocument> {
     const { instance, document, documentName: name } = payload;
-    if (STORED_COPIES.has(document)) return;
     if (!((document as unknown) instanceof Doc)) throw twoCopiesOfYjs();
     await this.#replicas.ready();
     if (this.#ports === undefined || instance !== this.#instance) {
@@ -102,17 +124,7 @@ export class SharedDocuments {
     // Version 3 does not destroy a document whose loading has failed.
     instance.loadingDocuments.get(name)?.then(() => shared.loaded(), forget);
     await shared.open();
-  }
-
-  /** The instance that has made an edit may be killed before it stores, so no replica drops an edit that is not stored. */
-  async unload(name: string): Promise<void> {
-    const storage = this.#documents.get(name)?.storage;
-    await storage?.storeOrphaned();
-    await storage?.idle();
-  }
-
-  broadcast(name: string, payload: string): void {
-    this.#documents.get(name)?.broadcast(payload);
+    return shared;
   }
 
   /**
@@ -126,7 +138,18 @@ export class SharedDocuments {
       if (shared?.document !== payload.document) return runHooks("onStoreDocument", payload);
       return (await shared.storage.store(payload)) || skipped.add(payload);
     };
+    const load = async (
+      payload: DocumentPayload,
+      run: () => Promise<unknown>,
+    ): Promise<unknown> => {
+      // The extension's own hook rethrows an error, so that Hocuspocus logs it.
+      const shared = await this.#openOnce(payload).catch(() => undefined);
+      return shared === undefined ? run() : shared.load(run);
+    };
     return (name, payload, callback) => {
+      if (name === "onLoadDocument") {
+        return load(payload as DocumentPayload, () => runHooks(name, payload, callback));
+      }
       if (name === "onStoreDocument") return store(payload as DocumentPayload);
       if (name === "afterStoreDocument" && skipped.delete(payload)) return Promise.resolve();
       return runHooks(name, payload, callback);

@@ -17,7 +17,7 @@ export interface StorageFacts {
 export type DocumentHead = { readonly name: string } &
   /** The sender has the document open, and wants what its state vector lacks. With an `id`, it wants an answer in any case. */
   (
-    | { readonly type: "ask"; readonly id?: number }
+    | { readonly type: "ask"; readonly id?: number; readonly isOpening?: boolean }
     /** It has `facts` and a body if the sender has the document open. */
     | {
         readonly type: "answer";

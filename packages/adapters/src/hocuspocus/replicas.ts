@@ -71,6 +71,10 @@ export class DocumentReplicas {
     return (this.#ready ??= this.#channel.ready().catch(() => {}));
   }
 
+  get ownName(): string {
+    return this.#node.name;
+  }
+
   all(): string[] {
     return [...this.#open.keys()];
   }
@@ -94,11 +98,16 @@ export class DocumentReplicas {
    * suspect is not waited for, unless it holds the document.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`
    */
-  ask(members: readonly string[], name: string, stateVector: Uint8Array): Promise<void> {
+  ask(
+    members: readonly string[],
+    name: string,
+    stateVector: Uint8Array,
+    isOpening = false,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       const id = ++this.#lastId;
       this.#requests.set(id, { name, awaited: new Set(members), resolve, reject });
-      this.send(members, { type: "ask", name, id }, stateVector);
+      this.send(members, { type: "ask", name, id, isOpening }, stateVector);
       this.#settle(id);
     });
   }

@@ -2,10 +2,12 @@
  * One document that is open at this instance: it sends its changes to the other replicas, and applies theirs.
  * @module
  */
+import { HearsayError } from "hearsay";
 import * as Y from "yjs";
 import { DocumentStorage } from "./document-storage.ts";
 import type { DocumentPorts } from "./document-storage.ts";
 import type { DocumentPayload, HocuspocusDocument } from "./framework.ts";
+import { LoadOrder } from "./load-order.ts";
 import type { DocumentReplicas } from "./replicas.ts";
 import type { DocumentHead } from "./messages.ts";
 import { SharedAwareness } from "./shared-awareness.ts";
@@ -19,6 +21,9 @@ export class SharedDocument {
   readonly #ports: DocumentPorts;
   readonly #replicas: DocumentReplicas;
   readonly #awareness: SharedAwareness;
+  readonly #order: LoadOrder;
+  /** Updates of the hooks `onLoadDocument` that may double the content, and are not sent yet. */
+  #unverified: Uint8Array[] | undefined;
   /** Whether the update that is being applied comes from the storage, so that other replicas lack it. */
   #isFromStorage = false;
   /** Whether a replica has gone while the document was loading. */
@@ -32,6 +37,7 @@ export class SharedDocument {
     this.#name = name;
     this.#ports = ports;
     this.#replicas = ports.replicas;
+    this.#order = new LoadOrder(ports.replicas.ownName);
     this.#awareness = new SharedAwareness(document.awareness, ports.remoteOrigin, (update) =>
       this.#sendToReplicas({ type: "awareness", name }, update),
     );
@@ -40,15 +46,41 @@ export class SharedDocument {
 
   /** Notifies all instances that the document is open here. Resolves when it has the edits of the replicas. */
   open(): Promise<void> {
-    return this.#ask(this.#replicas.all());
+    return this.#order.wait(this.#replicas.all(), (members) => this.#ask(members, true));
+  }
+
+  /**
+   * Runs the hooks `onLoadDocument`, unless they would build the content that the replicas have sent a second time.
+   * @throws HearsayError `ERR_STATE` if the first store of such content overlaps with the hooks
+   */
+  async load(runHooks: () => Promise<unknown>): Promise<unknown> {
+    const { storage } = this;
+    if (this.document.store.clients.size === 0) return runHooks();
+    if (await storage.wouldLoadChange()) {
+      return (await storage.hasBinaryState()) ? runHooks() : undefined;
+    }
+    const updates: Uint8Array[] = (this.#unverified = []);
+    const result = await runHooks();
+    if (updates.length > 0 && !(await storage.hasBinaryState())) {
+      const message = `another instance stored the document ${JSON.stringify(this.#name)} while onLoadDocument was building it, which would double its content: open it again`;
+      const error = new HearsayError("ERR_STATE", message);
+      // Hocuspocus logs only the errors of hooks.
+      this.#ports.report(error);
+      throw error;
+    }
+    this.#unverified = undefined;
+    for (const update of updates) this.#onUpdate(update, null);
+    return result;
   }
 
   loaded(): void {
+    this.#order.finish();
     if (this.#hasOrphanedEdits) this.#storeOrphaned();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#order.finish();
     const isStored = this.storage.close();
     this.#replicas.send(this.#replicas.all(), { type: "close", name: this.#name, isStored });
   }
@@ -79,7 +111,9 @@ export class SharedDocument {
       case "awareness":
         return this.#awareness.apply(body, member);
       case "ask":
-        return this.#answer(head.id, body, member);
+        return this.#order.onAsk(member, head.isOpening === true, () =>
+          this.#answer(head.id, body, member),
+        );
       case "answer":
         return this.#onAnswer(head, body);
       case "stored":
@@ -98,6 +132,7 @@ export class SharedDocument {
 
   #onUpdate(update: Uint8Array, origin: unknown): void {
     if (origin === this.#ports.remoteOrigin && !this.#isFromStorage) return;
+    if (this.#unverified !== undefined) return void this.#unverified.push(update);
     const skipsStore = (origin as { skipStoreHooks?: unknown } | null)?.skipStoreHooks === true;
     const isEdited = !this.document.isLoading && !skipsStore;
     this.storage.isEdited ||= isEdited;
@@ -115,6 +150,7 @@ export class SharedDocument {
 
   #answer(id: number | undefined, stateVector: Uint8Array, member: string): void {
     const name = this.#name;
+    if (this.#isClosed) return this.#replicas.send([member], { type: "answer", name, id });
     const states = this.#awareness.own();
     if (states !== undefined) this.#replicas.send([member], { type: "awareness", name }, states);
     const update = Y.encodeStateAsUpdate(this.document, stateVector);
@@ -138,8 +174,8 @@ export class SharedDocument {
     else void this.storage.storeOrphaned();
   }
 
-  #ask(members: readonly string[]): Promise<void> {
-    return this.#replicas.ask(members, this.#name, Y.encodeStateVector(this.document));
+  #ask(members: readonly string[], isOpening = false): Promise<void> {
+    return this.#replicas.ask(members, this.#name, Y.encodeStateVector(this.document), isOpening);
   }
 
   #sendToReplicas(head: DocumentHead, body: Uint8Array): void {

@@ -14,10 +14,14 @@ export class Storage {
   readonly saved = new Map<string, Uint8Array>();
   /** For each store: the instance, and the user of the hook's context. */
   readonly stores: string[] = [];
+  /** The documents that the binary storage has loaded. */
+  readonly loaded: WeakSet<Y.Doc> = new WeakSet();
   afterStores = 0;
   overlaps = 0;
   /** The content of a document that is not stored yet. */
   template = "";
+  /** Replaces the binary storage: builds the document from the stored text, as an application that keeps HTML or JSON does. */
+  build: ((text: string, document: Y.Doc) => unknown) | undefined;
   /** Instances whose hooks throw. */
   readonly broken = new Set<string>();
   readonly #busy = new Set<string>();
@@ -38,10 +42,14 @@ export class Storage {
     return {
       onLoadDocument: async ({ document, documentName }) => {
         const saved = this.saved.get(documentName);
+        const text = this.text(documentName);
         await this.#cluster.sleep(20);
         if (this.broken.has(instance)) throw new Error("the storage is down");
+        if (this.build !== undefined) return this.build(text, document);
         if (saved !== undefined) Y.applyUpdate(document, saved);
         else if (textOf(document) === "") document.getText().insert(0, this.template);
+        this.loaded.add(document);
+        return undefined;
       },
       onStoreDocument: async ({ document, documentName, context }) => {
         if (this.broken.has(instance)) throw new Error("the storage is down");
