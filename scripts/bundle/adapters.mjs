@@ -35,6 +35,7 @@ export async function bundleAdapters() {
     await build.write({
       format,
       dir,
+      exports: "named",
       entryFileNames: "[name].js",
       chunkFileNames: "shared/[name].js",
       comments: { legal: false, jsdoc: false, annotation: true },

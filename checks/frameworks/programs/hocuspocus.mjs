@@ -18,6 +18,13 @@ process.on("warning", (warning) => warning.name.startsWith("Hearsay") && complai
 let saved;
 const stores = [];
 
+/** As the transformers of Hocuspocus do with stored JSON. */
+function build(text) {
+  const document = new Y.Doc();
+  document.getText().insert(0, text);
+  return document;
+}
+
 async function startServer(node) {
   const configuration = {
     quiet: true,
@@ -26,8 +33,10 @@ async function startServer(node) {
     debounce: 3_600_000,
     maxDebounce: 3_600_000,
     extensions: [createExtension(node)],
-    async onLoadDocument({ document }) {
+    async onLoadDocument({ document, documentName }) {
+      if (documentName === "built") return build("from text");
       if (saved !== undefined) Y.applyUpdate(document, saved);
+      return undefined;
     },
     async onStoreDocument({ document }) {
       saved = Y.encodeStateAsUpdate(document);
@@ -48,7 +57,7 @@ async function startServer(node) {
 }
 
 /** Resolves when the client is synced. */
-async function connect({ port }, user) {
+async function connect({ port }, user, name = "notes") {
   const url = `ws://127.0.0.1:${port}`;
   const socket = new HocuspocusProviderWebsocket({ url, WebSocketPolyfill: WebSocket });
   const document = new Y.Doc();
@@ -56,7 +65,7 @@ async function connect({ port }, user) {
   const client = { text, heard: [], synced: undefined };
   const provider = new HocuspocusProvider({
     websocketProvider: socket,
-    name: "notes",
+    name,
     document,
     // Clients of version 2 would reach each other inside the process.
     broadcast: false,
@@ -80,6 +89,12 @@ async function connect({ port }, user) {
 const nodes = await startNodes();
 const [a, b, c] = await Promise.all(nodes.map((node) => startServer(node)));
 const textAt = ({ instance }) => instance.documents.get("notes")?.getText().toString();
+
+const readers = await Promise.all([a, b].map((server) => connect(server, "reader", "built")));
+readers.push(await connect(c, "reader", "built"));
+for (const { synced } of readers) assert.equal(synced, "from text");
+for (const reader of readers) reader.end();
+await until(() => [a, b, c].every(({ instance }) => instance.getDocumentsCount() === 0));
 
 const ann = await connect(a, "ann");
 ann.text.insert(0, "tea");

@@ -78,6 +78,8 @@ async function tell(standalone) {
   two.release();
   await last;
   await Promise.all([one.shows("5"), two.ended()]);
+  await until("the instance is gone", () => one.departure !== undefined);
+  assert.equal(one.departure, "leave", "SIGTERM is a graceful leave");
 
   step("6", "an instance that starts serves no expired page of its image, not even once");
   await one.change("gently");

@@ -15,8 +15,10 @@ const root = dirname(project);
 /** The folder of the application inside the standalone output. */
 export const APPLICATION = join(basename(project), "next-application");
 
+const { version } = createRequire(import.meta.url)("next/package.json");
+
 /** Before 16.4, Next.js answers requests while it loads the cache handler. */
-export const SERVES_EARLY = process.env.SET === "oldest";
+export const SERVES_EARLY = version.localeCompare("16.4", "en", { numeric: true }) < 0;
 
 const FILES = {
   "package.json": `{ "private": true }\n`,
@@ -29,9 +31,11 @@ const FILES = {
 };
 `,
   "cache-handler.mjs": `import { createCacheHandler } from "@hearsay/adapters/next";
+import { sharedNode } from "hearsay";
 
 if (process.env.SLOW_START) await globalThis.hold();
 export default await createCacheHandler();
+if (globalThis.reportDepartures) globalThis.reportDepartures(sharedNode());
 `,
   "app/layout.js": `export default function Layout({ children }) {
   return <html><body>{children}</body></html>;

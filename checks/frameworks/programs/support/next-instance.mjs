@@ -15,6 +15,8 @@ import { APPLICATION } from "./next-application.mjs";
 const PATIENCE_MS = 120_000;
 
 export class Instance {
+  /** How the first other instance has gone: "leave" or "fail". */
+  departure;
   #child;
   #ended;
   #port;
@@ -27,7 +29,8 @@ export class Instance {
     const execArgv = ["--require", join(import.meta.dirname, "next-preload.cjs")];
     this.#child = fork(join(copy, APPLICATION, "server.js"), { cwd: copy, env, execArgv });
     this.#ended = once(this.#child, "exit");
-    this.#child.on("message", ({ port, isHeld }) => {
+    this.#child.on("message", ({ port, isHeld, departure }) => {
+      this.departure ??= departure;
       this.#port ??= port;
       this.#isHeld ||= isHeld;
     });

@@ -18,4 +18,8 @@ globalThis.hold = () => {
   return once(process, "message");
 };
 
+globalThis.reportDepartures = (node) => {
+  for (const event of ["leave", "fail"]) node.on(event, () => process.send({ departure: event }));
+};
+
 process.on("disconnect", () => process.exit(1));

@@ -15,6 +15,7 @@ import { optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { SharedDocuments } from "../hocuspocus/documents.ts";
 import type { DocumentPayload, HocuspocusInstance } from "../hocuspocus/framework.ts";
+import { expectFrameworkExit } from "../node/framework-exit.ts";
 import { passedOption, topicKeyOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
@@ -68,6 +69,10 @@ export function createExtension(
   const hooks = {
     onConfigure: ({ instance, version }: { instance: HocuspocusInstance; version: string }) =>
       documents.configure(instance, version),
+    // Only `listen()` installs the signal handler of Hocuspocus.
+    onListen: ({ configuration }: { configuration: { stopOnSignals?: boolean } }) => {
+      if (configuration.stopOnSignals === true) expectFrameworkExit();
+    },
     onLoadDocument: (payload: DocumentPayload) => documents.load(payload),
     beforeUnloadDocument: ({ documentName }: DocumentPayload) => documents.unload(documentName),
     beforeBroadcastStateless: (hook: { documentName: string; payload: string }) =>

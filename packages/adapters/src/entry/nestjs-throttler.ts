@@ -13,6 +13,7 @@
  * ```
  * @module
  */
+import { expectFrameworkExit } from "../node/framework-exit.ts";
 import { installedVersion } from "../node/installed-version.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { requireVersion } from "../node/versions.ts";
@@ -96,5 +97,7 @@ export class HearsayStorage {
  * @throws HearsayError `ERR_OPTION`
  */
 export function createStorage(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {
+  // With `enableShutdownHooks([], { useProcessExit: true })`.
+  expectFrameworkExit();
   return new HearsayStorage(sharedHits(node, options));
 }

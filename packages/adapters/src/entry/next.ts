@@ -14,12 +14,13 @@ import { option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import type { CacheHandler } from "../next/cache-handler.ts";
 import { earlyRevalidations } from "../next/early-revalidations.ts";
-import { startServerNode } from "../next/server-node.ts";
 import { SharedTags } from "../next/shared-tags.ts";
+import { expectFrameworkExit } from "../node/framework-exit.ts";
 import { installedVersion } from "../node/installed-version.ts";
 import { stringOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { startServerNode } from "../node/server-node.ts";
 import { requireVersion } from "../node/versions.ts";
 
 export type { CacheEntry, CacheHandler, TagDurations } from "../next/cache-handler.ts";
@@ -77,7 +78,9 @@ export async function createCacheHandler(
   const { NEXT_PHASE, NODE_ENV } = process.env;
   if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
     return { ...own, close: async () => {} };
-  if (node === undefined) await startServerNode();
+  expectFrameworkExit();
+  // Without a listener, no request outlives the signal.
+  if (node === undefined && process.listenerCount("SIGTERM") > 0) await startServerNode();
   const program = programNode(node);
   // A cache of 0 bytes ignores revalidations, but pages and `fetch` need them.
   const manifest = createDefaultCacheHandler(1);

@@ -11,11 +11,14 @@
  * ```
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { ReadyOptions } from "hearsay";
 import { option, optionError, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
+import { expectFrameworkExit } from "../node/framework-exit.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
+import { startServerNode } from "../node/server-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { checkDurable, DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
@@ -120,6 +123,34 @@ export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}):
     close: open.close,
     dispose: open.close,
   };
+}
+
+const NITRO_BUILDER = /node_modules[\\/]nitro[\w-]*[\\/]dist[\\/](?!runtime)/u;
+
+/** A mount in the option `storage` of Nitro. */
+export interface NitroMount extends DriverOptions {
+  /** The name by which Nitro has imported this module. */
+  readonly driver?: string;
+}
+
+/**
+ * Makes the driver for a mount in the option `storage` of Nitro or Nuxt, on the node of the process.
+ * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not replace the mount
+ */
+export default function createNitroDriver({
+  driver: _driver,
+  ...options
+}: NitroMount = {}): HearsayDriver {
+  // A server has Nitro's code in its own bundle. Nothing else tells the driver that the builder has loaded it.
+  if (NITRO_BUILDER.test(new Error("caller").stack ?? "")) {
+    const message =
+      "Nitro has loaded the driver during a build, where its node would keep the build from ending: " +
+      'add the same mount with { driver: "memory" } to the option devStorage';
+    throw new HearsayError("ERR_OPTION", message);
+  }
+  expectFrameworkExit();
+  void startServerNode();
+  return createDriver(undefined, options);
 }
 
 function ttlMsOf(ttl: number): number {

@@ -10,6 +10,7 @@
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
 import type { ServiceBroker, Transit } from "moleculer";
+import { expectFrameworkExit } from "../node/framework-exit.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
@@ -92,6 +93,7 @@ export class HearsayTransporter extends BaseTransporter {
     afterConnect: (wasReconnect: boolean) => void,
   ): void {
     super.init(transit, messageHandler, afterConnect);
+    if (this.broker.options.skipProcessEventRegistration !== true) expectFrameworkExit();
     // Heartbeats go on, because they carry the load of each broker. But the cluster detects a dead
     // one sooner.
     this.#registry.discoverer.opts.disableHeartbeatChecks = true;

@@ -1,0 +1,25 @@
+/**
+ * Promise: SIGTERM is a graceful leave, although the framework calls `process.exit()` right after its own shutdown.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { startServer } from "./support/servers.mjs";
+
+// The shared node closes at the signal. A node that the program has created stays open until the exit.
+for (const args of [
+  ["hocuspocus", "shared"],
+  ["moleculer", "own"],
+  ["nest", "own"],
+]) {
+  const start = () =>
+    startServer(["support/exiting-server.mjs", ...args], { HEARSAY_CLUSTER: args[0] });
+  const servers = [start(), start()];
+  await Promise.all(servers.map((server) => server.says(/met/u)));
+  servers[0].signal("SIGTERM");
+  assert.equal(await servers[1].says(/saw (\w+)/u), "leave", args[0]);
+  servers[1].signal("SIGTERM");
+  for (const { ended } of servers) {
+    // Before 11.1, NestJS ignores the option, and raises the signal again.
+    assert.ok([0, ...(args[0] === "nest" ? ["SIGTERM"] : [])].includes(await ended), args[0]);
+  }
+}
