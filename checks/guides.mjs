@@ -263,11 +263,19 @@ async function freePorts(page) {
   return (text) => text.replaceAll(/\b79\d\d\b/gu, (port) => free.get(port) ?? port);
 }
 
+/** The pages of `docs/guides/`, and every other page that shows the output of a block. */
+export function guidePages() {
+  const docs = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" });
+  const pages = docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`);
+  return ["README.md", ...pages.toSorted()].filter((page) => {
+    const blocks = guideBlocks(readFileSync(join(root, page), "utf8"));
+    return page.startsWith("docs/guides/") || blocks.some(({ kind }) => kind === "output");
+  });
+}
+
 if (runsAs(import.meta.url)) {
-  const folder = join(root, "docs", "guides");
   const named = process.argv.slice(2).map((path) => basename(path));
-  const guides = readdirSync(folder).filter((file) => file.endsWith(".md"));
-  const pages = [...guides.map((file) => `docs/guides/${file}`), "docs/ownership.md", "README.md"];
+  const pages = guidePages();
   const unknown = named.filter((name) => !pages.some((page) => basename(page) === name));
   if (unknown.length > 0) throw new Error(`no such guide: ${unknown.join(", ")}`);
   const assertions = new Assertions();

@@ -6,17 +6,10 @@
  * is checked as strictly. Needs a build. Run it: `node checks/typed-examples.mjs`.
  * @module
  */
-import {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { guidePages } from "./guides.mjs";
 import { describe, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
@@ -81,11 +74,9 @@ export async function checkTypedExamples(pages, assertions) {
 
 if (runsAs(import.meta.url)) {
   const paths = [
-    "README.md",
-    "docs/ownership.md",
+    ...guidePages(),
     ...["hearsay", "adapters", "agent"].map((name) => `packages/${name}/README.md`),
-    ...readdirSync(join(root, "docs", "guides")).map((file) => `docs/guides/${file}`),
-  ].filter((path) => path.endsWith(".md"));
+  ];
   const assertions = new Assertions();
   const pages = new Map(paths.map((path) => [path, readFileSync(join(root, path), "utf8")]));
   await checkTypedExamples(pages, assertions);
