@@ -11,6 +11,7 @@ import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { checkBundlers } from "./bundlers.mjs";
 import { checkCommand } from "./command.mjs";
+import { checkDevServers } from "./dev-servers.mjs";
 import { checkGit } from "./git.mjs";
 import { checkJest } from "./jest.mjs";
 import { checkManagers } from "./managers.mjs";
@@ -22,6 +23,7 @@ import { checkVitest } from "./vitest.mjs";
 /** The first has a bound on time, and runs alone. The others run two at a time, the longest first. */
 const parts = {
   git: checkGit,
+  servers: checkDevServers,
   typescript: checkTypeScript,
   bundlers: checkBundlers,
   nodes: checkNodes,
