@@ -118,6 +118,20 @@ describe("the handler", () => {
     expect(node.maps().map(({ name }) => name)).toEqual(["sessions"]);
   });
 
+  test("shows the values of a map with an asynchronous schema", async () => {
+    const node = await running();
+    const name = v.pipeAsync(
+      v.string(),
+      v.checkAsync(async (text) => text !== ""),
+    );
+    await node.map(defineMap("names", name)).set("1", "ann");
+    const read = async (path: string) => (await direct(node, true)(path)).json();
+    expect(await read("/v1/maps/names")).toMatchObject({ entries: [["1", "ann"]] });
+    expect(await read("/v1/dashboard/maps/names")).toMatchObject({
+      entries: [{ key: "1", texts: ['"ann"'] }],
+    });
+  });
+
   test("hides a value that a schema quotes", async () => {
     const [node, peer] = [await running(), make()];
     const [hiding, showing] = [direct(node), direct(node, true)];

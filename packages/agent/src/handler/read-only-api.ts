@@ -3,7 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, ReplicatedMap } from "hearsay";
 import * as z from "zod";
 import { createApi, dispatcherOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
@@ -91,10 +91,17 @@ function valuesRoute(node: HearsayNode): Route {
       if (view === undefined) throw new ApiError("ERR_NOT_FOUND", `no map ${name} is open here`);
       const { kind, keys } = view;
       if (kind === "counter") return { name, kind, value: node.counter(name).value };
-      const entries = firstOf(kind === "set" ? node.set(name) : node.map(name));
+      const entries = firstOf(kind === "set" ? node.set(name) : entriesOf(node.map(name)));
       return { name, kind, keys, entries: new Listing(entries) };
     },
   });
+}
+
+function* entriesOf(map: ReplicatedMap<unknown>): Generator<unknown> {
+  for (const key of map.keys()) {
+    const [value] = map.unvalidated(key) ?? [map.get(key)];
+    if (value !== undefined) yield [key, value];
+  }
 }
 
 function* firstOf(entries: Iterable<unknown>): Generator<unknown> {

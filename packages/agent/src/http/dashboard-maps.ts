@@ -77,7 +77,7 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
           { ...query, limit: MAX_BROWSED_KEYS },
           (key) => {
             if ((map ?? set)?.has(key) !== true) return undefined;
-            return { key, texts: (map?.all(key) ?? []).map(shortJson) };
+            return { key, texts: (map?.unvalidated(key) ?? map?.all(key) ?? []).map(shortJson) };
           },
         );
         return {

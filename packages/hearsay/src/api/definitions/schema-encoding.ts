@@ -44,13 +44,13 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
   }
 
   read(bytes: Uint8Array): Validation<T> {
-    const parsed = parse(bytes);
+    const parsed = parseJson(bytes);
     return parsed.error === undefined ? this.#validator.validate(parsed.value) : parsed;
   }
 
   /** `undefined` if the schema is asynchronous. */
   readNow(bytes: Uint8Array): Validated<T> | undefined {
-    const parsed = parse(bytes);
+    const parsed = parseJson(bytes);
     return parsed.error === undefined ? this.#validator.validateNow(parsed.value) : parsed;
   }
 
@@ -98,7 +98,7 @@ export function schemaOf<T>(encoding: TopicEncoding<T> | undefined): SchemaEncod
   return candidate?.["~hearsay"] === "schema" ? candidate : undefined;
 }
 
-function parse(bytes: Uint8Array): Validated<unknown> {
+export function parseJson(bytes: Uint8Array): Validated<unknown> {
   try {
     return { value: JSON.parse(decodeUtf8(bytes)) };
   } catch (error) {

@@ -11,7 +11,7 @@
 import { abortable, checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
-import { schemaOf } from "../definitions/schema-encoding.ts";
+import { parseJson, schemaOf } from "../definitions/schema-encoding.ts";
 import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
 import type { Written } from "../definitions/schema.ts";
 import { valueOf } from "../definitions/validator.ts";
@@ -306,6 +306,14 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   /** The keys that have several values, with all of these, as this node has them now. */
   *conflicts(): IterableIterator<[key: string, values: V[]]> {
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
+  }
+
+  /** @internal For the dashboard: the stored JSON of a key if the schema is asynchronous, and otherwise `undefined`. */
+  unvalidated(key: string): unknown[] | undefined {
+    const schema = this.#schema;
+    const stored = this.contents?.values(key) ?? [];
+    if (schema === undefined || stored.every((bytes) => schema.readNow(bytes))) return undefined;
+    return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
   /** @internal Resolves when the calls that wait for an asynchronous schema have been made. */
