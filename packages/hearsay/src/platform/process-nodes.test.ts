@@ -107,6 +107,19 @@ test("a process that would exit earlier is warned at once, unless the node was s
   expect(process.listeners("beforeExit")).toEqual(before);
 });
 
+test("under Jest, a node that a test file leaves open is stopped after the file's own hooks", async () => {
+  const listeners: ((event: { name: string }) => unknown)[] = [];
+  vi.stubGlobal(Symbol.for("EVENT_HANDLERS"), listeners);
+  vi.stubEnv("JEST_WORKER_ID", "1");
+  const node = kept(whole.createNode({ ...LOOPBACK, name: "a" }));
+  await node.start();
+  const emit = (name: string) => Promise.all(listeners.map((listener) => listener({ name })));
+  await emit("run_describe_finish");
+  expect(node.members()).toHaveLength(1);
+  await emit("teardown");
+  expect(node.members()).toEqual([]);
+});
+
 test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
   const first = kept(whole.createNode({ ...LOOPBACK, name: "first" }));
   await first.start();
