@@ -9,21 +9,10 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { isNightly } from "../scripts/gate.mjs";
+import { isGuide } from "./guides.mjs";
 import { describe, each, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
-
-const pages = [
-  "README.md",
-  "docs/arbiters.md",
-  "docs/channels.md",
-  "docs/postgres.md",
-  "docs/presence.md",
-  "docs/run-it-once.md",
-  "docs/testing.md",
-  "packages/hearsay/README.md",
-  "packages/agent/README.md",
-];
 
 /** For an example that hangs. The longest computes for ten seconds, and a busy machine gives it a twentieth of a core. */
 const HANGS_MS = 600_000;
@@ -70,8 +59,14 @@ function programs(top) {
       const expected = existsSync(out) ? readFileSync(out, "utf8") : undefined;
       return { name: `examples/${file}`, args: [join(folder, file)], stdin: "", expected };
     });
-  const blocks = pages
+  const docs = existsSync(join(top, "docs"))
+    ? readdirSync(join(top, "docs"), { recursive: true, encoding: "utf8" })
+    : [];
+  const blocks = ["README.md", "packages/hearsay/README.md", "packages/agent/README.md"]
+    .concat(docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`))
     .filter((path) => existsSync(join(top, path)))
+    // checks/guides.mjs runs the pages that show output.
+    .filter((path) => !isGuide(path, readFileSync(join(top, path), "utf8")))
     .flatMap((path) =>
       runnableBlocks(readFileSync(join(top, path), "utf8")).map(({ line, code }) => ({
         name: `${path}:${line}`,

@@ -263,14 +263,22 @@ async function freePorts(page) {
   return (text) => text.replaceAll(/\b79\d\d\b/gu, (port) => free.get(port) ?? port);
 }
 
-/** The pages of `docs/guides/`, and every other page that shows the output of a block. */
+/**
+ * Whether this check runs a page: those of `docs/guides/`, and all that show the output of a block.
+ * @param {string} page
+ * @param {string} markdown
+ */
+export function isGuide(page, markdown) {
+  const showsOutput = guideBlocks(markdown).some(({ kind }) => kind === "output");
+  return showsOutput || page.startsWith("docs/guides/");
+}
+
 export function guidePages() {
   const docs = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" });
   const pages = docs.filter((file) => file.endsWith(".md")).map((file) => `docs/${file}`);
-  return ["README.md", ...pages.toSorted()].filter((page) => {
-    const blocks = guideBlocks(readFileSync(join(root, page), "utf8"));
-    return page.startsWith("docs/guides/") || blocks.some(({ kind }) => kind === "output");
-  });
+  return ["README.md", ...pages.toSorted()].filter((page) =>
+    isGuide(page, readFileSync(join(root, page), "utf8")),
+  );
 }
 
 if (runsAs(import.meta.url)) {
