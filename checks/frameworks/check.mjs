@@ -13,7 +13,7 @@ import { isNightly } from "../../scripts/gate.mjs";
 import { describe, each, run } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
-import { installLatest, makeProject, nodeFor, SETS } from "./sets.mjs";
+import { envFor, installLatest, makeProject, nodeFor, SETS } from "./sets.mjs";
 
 const FOLDER = join(root, "checks/frameworks/programs");
 const PROGRAMS = readdirSync(FOLDER)
@@ -79,7 +79,8 @@ function printVersions(set, folder) {
  * @param {string} folder
  */
 async function reportNewMajors(folder) {
-  const outcome = await run("npm", ["outdated", "--json"], { cwd: folder, timeoutMs: 600_000 });
+  const options = { cwd: folder, env: envFor("newest"), timeoutMs: 600_000 };
+  const outcome = await run("npm", ["outdated", "--json"], options);
   const { error, ...outdated } = JSON.parse(outcome.stdout);
   assertions.that(error === undefined, "npm lists the new major versions", describe(outcome));
   const majors = Object.entries(outdated).map(([name, { latest }]) => `${name}@${latest}`);

@@ -13,7 +13,7 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
 import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { describe, run } from "../programs.mjs";
 import { runsAs } from "../report.mjs";
 import { root } from "../sources.mjs";
@@ -61,7 +61,7 @@ export async function installLatest(set) {
   const folder = makeDraft(set);
   try {
     writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
-    await npm(["install", "--prefer-online"], folder);
+    await npm(["install", "--prefer-online"], folder, envFor(set));
     return folder;
   } catch (error) {
     rmSync(folder, { recursive: true, force: true });
@@ -75,9 +75,9 @@ function makeDraft(set) {
   return mkdtempSync(join(INSTALLED, `${set}-draft-`));
 }
 
-/** @type {(command: readonly string[], cwd: string) => Promise<void>} */
-async function npm(command, cwd) {
-  const outcome = await run("npm", [...command, ...NPM_FLAGS], { cwd, timeoutMs: 600_000 });
+/** @type {(command: readonly string[], cwd: string, env?: NodeJS.ProcessEnv) => Promise<void>} */
+async function npm(command, cwd, env = process.env) {
+  const outcome = await run("npm", [...command, ...NPM_FLAGS], { cwd, env, timeoutMs: 600_000 });
   if (outcome.code !== 0)
     throw new Error(`npm ${command[0]} failed in ${cwd}: ${describe(outcome)}`);
 }
@@ -114,6 +114,15 @@ export function nodeFor(set) {
   const node = join(runtimes, "nodejs-24.16.0/bin/node");
   if (existsSync(node)) return node;
   throw new Error(`the set "newest" needs Node 22 or later, and ${node} is missing: run .ci/run`);
+}
+
+/**
+ * The environment in which npm runs on the set's Node.js. npm skips releases whose `engines` exclude the Node.js that runs it.
+ * @param {string} set
+ * @returns {NodeJS.ProcessEnv}
+ */
+export function envFor(set) {
+  return { ...process.env, PATH: `${dirname(nodeFor(set))}${delimiter}${process.env["PATH"]}` };
 }
 
 if (runsAs(import.meta.url)) for (const set of readdirSync(SOURCES)) await install(set);
