@@ -1,21 +1,21 @@
-// Anti-entropy: ten replicas of a store compare themselves and repair the differences. One was away
-// when a key was deleted.
+// Anti-entropy repairs the differences between ten replicas of a key-value store.
+// One replica is offline while a key is deleted, and the network loses 30% of all packets.
 import { text } from "hearsay/codec";
 import { AntiEntropy, KeyedComparison, KeyedStore } from "hearsay/anti-entropy";
 import { Crowd } from "hearsay/sim";
 
-const away = new Set();
-/** The peers that are running. A node that is away has none. */
-const present = (self, oracle) => ({
+const offline = new Set();
+/** Samples the peers that are online. An offline node has no peers. */
+const onlinePeers = (self, oracle) => ({
   get size() {
     return oracle.size;
   },
   sample: (count, except, rng) =>
-    away.has(self)
+    offline.has(self)
       ? []
       : oracle
           .sample(oracle.size, except, rng)
-          .filter((peer) => !away.has(peer))
+          .filter((peer) => !offline.has(peer))
           .slice(0, count),
 });
 
@@ -27,7 +27,7 @@ const crowd = new Crowd({
   tenants: ({ self, name, peers, oracle }) => [
     new AntiEntropy({
       peers,
-      sampler: present(self, oracle),
+      sampler: onlinePeers(self, oracle),
       epoch: 1_700_000_000,
       make: () => {
         const store = new KeyedStore({ origin: name, value: text(1000) });
@@ -54,13 +54,13 @@ mutate(second, { type: "set", key: "/b", value: "n2" });
 crowd.run(10_000);
 show("10 s later");
 
-// A third of all messages is lost. One node is cut off, and continues to write.
-away.add(last);
+// One replica goes offline, and continues to write.
+offline.add(last);
 mutate(first, { type: "delete", key: "/a" });
 mutate(last, { type: "set", key: "/c", value: "n10" });
 crowd.run(10_000);
-show("one is away");
+show("one replica is offline");
 
-away.delete(last);
+offline.delete(last);
 crowd.run(30_000);
-show("it is back");
+show("the replica is back");

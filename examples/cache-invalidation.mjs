@@ -1,5 +1,4 @@
-// Several processes cache rows of one slow source. A process that changes a row tells the others to
-// forget their copy.
+// Two instances cache the rows of a slow data source, and invalidate each other's copies on a topic.
 import { createNode } from "hearsay";
 
 const source = new Map([["price:7", 100]]);
@@ -20,7 +19,7 @@ class Cache {
     return this.#values.get(key);
   }
 
-  /** Forgets all rows. A node that was cut off may have missed a message. */
+  /** Removes all cached rows. */
   clear() {
     this.#values.clear();
   }
@@ -37,8 +36,7 @@ const a = createNode({ ...options, name: "a" });
 await a.start();
 const b = createNode({ ...options, name: "b", seeds: [a.address] });
 const [ours, theirs] = [new Cache(a), new Cache(b)];
-// A node that has lost all others may miss messages, so it empties its cache when it meets them
-// again.
+// A partitioned node may miss invalidations, so it clears its cache when a member joins or returns.
 b.on("join", () => theirs.clear());
 await b.start();
 while (b.members().length < 2) await new Promise((resolve) => setTimeout(resolve, 10));
@@ -46,6 +44,6 @@ while (b.members().length < 2) await new Promise((resolve) => setTimeout(resolve
 console.log(`b reads ${theirs.get("price:7")}`);
 await ours.set("price:7", 120);
 while (theirs.get("price:7") !== 120) await new Promise((resolve) => setTimeout(resolve, 10));
-console.log(`a has set it to ${ours.get("price:7")}, and b reads ${theirs.get("price:7")}`);
+console.log(`a has set the price to ${ours.get("price:7")}, and b reads ${theirs.get("price:7")}`);
 
 await Promise.all([a.stop(), b.stop()]);

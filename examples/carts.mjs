@@ -1,4 +1,4 @@
-// Shopping carts on two instances that cannot reach each other for a while. No item gets lost.
+// Shopping carts in an observed-remove map keep every item when two instances write concurrently.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -6,39 +6,38 @@ const left = createNode({ ...options, name: "left" });
 const right = createNode({ ...options, name: "right" });
 await Promise.all([left.start(), right.start()]);
 
-// Combines carts that were changed at the same time. The result is the same on every instance.
+// Merges carts that were written concurrently. The result is the same on every instance.
 const merge = (carts) => [...new Set(carts.flat())].sort();
 const cartsOf = (node) => node.map("carts", { conflict: "observed-remove", merge });
 
 /** Waits until a condition holds on both instances. */
-async function both(isSo) {
-  while (![left, right].every((node) => isSo(node))) {
+async function both(condition) {
+  while (![left, right].every((node) => condition(node))) {
     await new Promise((resolve) => void setTimeout(resolve, 5));
   }
 }
 
-// The instances have not met yet. In a normal map, only the later cart would stay.
+// The instances are not connected yet. A last-writer-wins map would keep only the later cart.
 await cartsOf(left).set("ann", ["milk"]);
 await cartsOf(right).set("ann", ["bread", "milk"]);
 await left.counter("orders").add(2);
 await right.counter("orders").add(1);
 await right.join(left.address);
 await both((node) => cartsOf(node).all("ann").length === 2);
-console.log(`set at once: ${cartsOf(left).all("ann").map(String).sort().join(" | ")}`);
-console.log(`in the cart: ${cartsOf(right).get("ann")}`);
+console.log(`concurrent values: ${cartsOf(left).all("ann").map(String).sort().join(" | ")}`);
+console.log(`merged cart: ${cartsOf(right).get("ann")}`);
 
-// An instance that has seen both carts writes the combined one. This ends the conflict everywhere.
+// Writing the merged cart resolves the conflict on every instance.
 await cartsOf(left).set("ann", cartsOf(left).get("ann"), { copies: 1 });
-console.log(`settled: ${cartsOf(right).all("ann").map(String).join(" | ")}`);
+console.log(`after resolving the conflict: ${cartsOf(right).all("ann").map(String).join(" | ")}`);
 
-// One instance empties the cart. The other does not know this yet, and adds an item: the item
-// stays.
+// One instance deletes the cart while the other instance adds an item. The write wins.
 await Promise.all([
   cartsOf(left).delete("ann"),
   cartsOf(right).set("ann", [...cartsOf(right).get("ann"), "tea"]),
 ]);
 await both((node) => String(cartsOf(node).get("ann")) === "bread,milk,tea");
-console.log(`emptied and filled at once: ${cartsOf(left).get("ann")}`);
+console.log(`after a concurrent delete and write: ${cartsOf(left).get("ann")}`);
 
 await both((node) => node.counter("orders").value === 3);
 console.log(`orders: ${left.counter("orders").value}`);

@@ -1,6 +1,6 @@
-// How fast does news spread? Clusters of three sizes, in which each node gossips to 1, 2, 3 or 5
-// members in a round. Prints the seconds until all nodes know, and packets per node: medians of
-// nine pieces of news.
+// Measures how fast a gossip update spreads, for three cluster sizes and four fan-outs.
+// Prints the seconds until all nodes have the update, and the packets per node. Each figure is the
+// median of nine updates.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 
@@ -25,16 +25,16 @@ for (const gossipNodes of [1, 2, 3, 5]) {
       const { datagrams } = cluster.world.counts;
       const began = cluster.world.now;
       cluster.setTags(`n${i}`, new Map([["version", String(i)]]));
-      // The node that sends the news has changed its own tags.
+      // The count includes the node that has changed its own tags.
       cluster.world.runUntil(() => heard.size >= n, 9000);
       const seconds = (cluster.world.now - began) / 1000;
       cluster.world.run(10_000 - (cluster.world.now - began));
       return { seconds, packets: (cluster.world.counts.datagrams - datagrams) / n - 20 };
     });
     const seconds = median(results.map((result) => result.seconds)).toFixed(2);
-    assert(seconds < 9, "most news reaches all");
+    assert(seconds < 9, "most updates reach all nodes");
     const packets = median(results.map((result) => result.packets)).toFixed(1);
     return `n=${n}: ${seconds} s, ${packets} packets`;
   });
-  console.log(`to ${gossipNodes} each round   ${cells.join("   ")}`);
+  console.log(`fan-out ${gossipNodes}   ${cells.join("   ")}`);
 }

@@ -1,5 +1,4 @@
-// Feature flags without a server: every instance has a copy of all flags, so reads are local, and a
-// change arrives in a moment.
+// Feature flags without a server: every instance has a copy of all flags, so reads are local.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -8,9 +7,7 @@ await shop.start();
 const desk = createNode({ ...options, name: "desk", seeds: [shop.address] });
 await desk.start();
 
-/**
- * Whether a user belongs to the share that gets the feature. All instances give the same answer.
- */
+/** Whether the rollout includes this user. All instances give the same answer. */
 function isOn(flags, name, user) {
   const share = flags.get(name)?.share ?? 0;
   let hash = 2166136261;
@@ -21,7 +18,7 @@ function isOn(flags, name, user) {
 const flags = shop.map("flags");
 const heard = new Promise((resolve) => {
   flags.watch(({ type, key, value }) => {
-    console.log(`shop hears: ${type} ${key} ${JSON.stringify(value)}`);
+    console.log(`shop sees: ${type} ${key} ${JSON.stringify(value)}`);
     if (value.share === 1) resolve();
   });
 });
@@ -30,11 +27,11 @@ const users = ["ann", "bob", "cem", "dora"];
 const who = () => users.filter((user) => isOn(flags, "new-cart", user)).join(", ") || "nobody";
 console.log(`before: ${who()}`);
 
-// Resolves when another instance has the flag, too. So it survives if this one crashes now.
+// With `copies: 1`, the write resolves when another instance has it, so it survives a crash of desk.
 await desk.map("flags").set("new-cart", { share: 0.5 }, { copies: 1 });
-console.log(`half of them: ${who()}`);
+console.log(`50% rollout: ${who()}`);
 await desk.map("flags").set("new-cart", { share: 1 }, { copies: 1 });
 await heard;
 await desk.stop();
-console.log(`everybody: ${who()}`);
+console.log(`100% rollout: ${who()}`);
 await shop.stop();

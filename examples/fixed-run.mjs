@@ -1,4 +1,4 @@
-// The same seed gives the same run: the same events at the same times, on every machine.
+// The simulator is deterministic: the same seed gives the same events at the same times.
 import { createHash } from "node:crypto";
 import { Cluster } from "hearsay/sim";
 
@@ -15,6 +15,6 @@ function run(seed) {
   return createHash("sha256").update(lines.join("\n")).digest("hex");
 }
 
-const story = run(1);
-console.log(`seed 1 again: ${run(1) === story ? "the same story" : "another story"}`);
-console.log(`seed 2:       ${run(2) === story ? "the same story" : "another story"}`);
+const first = run(1);
+console.log(`seed 1 again: ${run(1) === first ? "the same events" : "different events"}`);
+console.log(`seed 2:       ${run(2) === first ? "the same events" : "different events"}`);

@@ -1,4 +1,4 @@
-// A counter on several replicas. Each sends its count to some others, and nothing is counted twice.
+// A grow-only counter (a CRDT) converges on five replicas, and counts no increment twice.
 import { GCounter } from "hearsay/crdt";
 import { Sfc32 } from "hearsay/kernel";
 
@@ -9,8 +9,8 @@ const replicas = ["ann", "bob", "cee", "dan", "eve"].map((replica) => new GCount
 for (const [at, counter] of replicas.entries()) counter.increment(10 * (at + 1));
 console.log("before:", replicas.map((counter) => counter.value()).join(" "));
 
-// In each round, a replica sends a random other one what that one lacks. A third of the messages is
-// lost.
+// In each round, every replica sends a random peer the changes that the peer is missing. A third of
+// the messages are lost.
 let rounds = 0;
 while (replicas.some((counter) => counter.value() !== 150)) {
   rounds++;

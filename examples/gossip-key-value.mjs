@@ -1,12 +1,11 @@
-// A key-value store with versions. A write can require that the version has not changed, and
-// changes travel as bytes.
+// A versioned key-value store (a CRDT) with conditional writes, whose deltas are sent as bytes.
 import { Reader, text, Writer } from "hearsay/codec";
 import { deltaField, VersionedMap } from "hearsay/crdt";
 
 const make = (replica) => new VersionedMap({ replica, value: text });
 const [ann, bob] = [make("ann"), make("bob")];
 
-// How a change is encoded. Decoded fields are checked against limits.
+// The encoding of a delta. Decoding checks each field against the limits.
 const field = deltaField(text, ann.limits);
 
 function send(delta, to) {
@@ -18,19 +17,19 @@ function send(delta, to) {
 
 const show = ({ value, version, by }) => `${value} (version ${version}, by ${by})`;
 
-console.log(`${send(ann.set("leader", "n1"), bob)} bytes`);
+console.log(`ann sends a delta of ${send(ann.set("leader", "n1"), bob)} bytes`);
 console.log("bob reads", show(bob.get("leader")));
 
-// Bob writes over the version that he has read. A write over an older version is refused.
+// Bob overwrites the version that he has read. A write that expects an older version is refused.
 send(bob.set("leader", "n2", 1), ann);
 try {
   ann.set("leader", "n3", 1);
 } catch (error) {
-  console.log(error.code, error.message);
+  console.log(`ann expects version 1, and her write fails with ${error.code}`);
 }
 
-// Two writes at the same moment can both pass the check. When the replicas meet, the greater name
-// wins on both.
+// Two concurrent writes can both pass the version check. After the merge, the write of the replica
+// with the greater name wins on both replicas.
 const [anns, bobs] = [ann.set("leader", "n4", 2), bob.set("leader", "n5", 2)];
 send(anns, bob);
 send(bobs, ann);

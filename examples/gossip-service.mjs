@@ -1,6 +1,6 @@
-// A small service with the API of the Rust crate `gossip`: `start` with a function that returns
-// peers and a handler for updates, `submit`, `shutdown`. Here each node sends an update to others
-// up to ten times, and then it expires.
+// Rumor mongering on real sockets, wrapped in the API of the Rust crate `gossip`.
+// `start` takes a function that returns the peers, and a handler for updates. Each node forwards an
+// update up to ten times, and then the update expires.
 import { createNode } from "hearsay";
 import { textEncoding } from "hearsay/runtime";
 
@@ -40,5 +40,5 @@ await eve.start(
 );
 
 await bob.submit("the coffee is ready");
-console.log(`ann hears: ${await heard}`);
+console.log(`ann receives: ${await heard}`);
 for (const service of [ann, bob, eve]) await service.shutdown();

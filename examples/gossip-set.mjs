@@ -1,5 +1,4 @@
-// A set that several replicas change at the same time, while messages get lost or arrive in another
-// order.
+// An observed-remove set (a CRDT) converges although its deltas are lost, repeated or reordered.
 import { ORSet } from "hearsay/crdt";
 
 const ann = new ORSet({ replica: "ann" });
@@ -14,20 +13,20 @@ bob.merge(tea);
 bob.merge(tea);
 console.log("bob has", show(bob));
 
-// Bob removes the milk. Ann does not know this yet, and adds it again: the addition wins.
+// Bob removes the milk while Ann concurrently adds it again. The addition wins.
 const out = bob.delete("milk");
 const again = ann.add("milk");
 ann.merge(out);
 bob.merge(again);
 console.log("both have", show(ann), show(bob));
 
-// This message to Bob is lost.
+// The deltas of these two changes never reach Bob.
 ann.delete("tea");
 ann.add("jam");
 
-// Anti-entropy: Bob says what he has seen, and gets what he lacks. Then both sets are equal.
+// Anti-entropy: Bob tells Ann which changes he has seen, and gets the missing changes.
 const missing = ann.delta(bob.context());
-console.log(`bob lacks ${missing.rows.map(({ key }) => key).join(", ")}, and a removal`);
+console.log(`bob is missing ${missing.rows.map(({ key }) => key).join(", ")}, and a removal`);
 bob.merge(missing);
 console.log("both have", show(ann), show(bob));
-console.log("left to tell:", ann.delta(bob.context()).rows.length);
+console.log("rows still missing:", ann.delta(bob.context()).rows.length);

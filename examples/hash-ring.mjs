@@ -1,9 +1,9 @@
-// Splits keys among the living members. Each key has an owner and a substitute, and few keys move
-// when a member comes or goes.
+// A ring shards keys among the live members with rendezvous hashing.
+// Each key has an owner and a backup. When a member leaves, only that member's keys move.
 import { createNode } from "hearsay";
 
-const until = async (isSo) => {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 10));
+const until = async (condition) => {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 10));
 };
 const options = { bind: "127.0.0.1:0", preset: "local" };
 const nodes = [];
@@ -29,15 +29,15 @@ const shares = () => {
   }
   return counts;
 };
-console.log("jobs of each:", Object.fromEntries([...shares()].sort()));
+console.log("jobs per member:", Object.fromEntries([...shares()].sort()));
 const theirs = bob.ring("jobs");
 console.log(
-  "bob sees the same:",
+  "bob computes the same owners:",
   jobs.every((job) => ring.owner(job) === theirs.owner(job)),
 );
 
-const standIns = new Map(jobs.map((job) => [job, ring.owners(job, 2)[1]]));
-const handedOver = new Promise((resolve) => {
+const backups = new Map(jobs.map((job) => [job, ring.owners(job, 2)[1]]));
+const rebalanced = new Promise((resolve) => {
   ring.watch(({ moveOf }) => {
     const moves = jobs.map((job) => ({ job, move: moveOf(job) }));
     resolve(moves.filter(({ move }) => move !== undefined));
@@ -45,14 +45,14 @@ const handedOver = new Promise((resolve) => {
 });
 await cem.leave();
 await cem.stop();
-const moved = await handedOver;
+const moved = await rebalanced;
 console.log(
-  `${moved.length} jobs were handed over, all of them cem's:`,
+  `${moved.length} jobs moved, all of them from cem:`,
   moved.every(({ move }) => move.from === "cem"),
 );
 console.log(
-  "each to its stand-in:",
-  moved.every(({ job, move }) => standIns.get(job) === move.to),
+  "each job moved to its backup:",
+  moved.every(({ job, move }) => backups.get(job) === move.to),
 );
 
 await Promise.all([ann.stop(), bob.stop()]);

@@ -1,6 +1,6 @@
-// Eight nodes know each other. Then each can only reach its two neighbours, and the first one has
-// news for all. Gossip goes to random members, so here most of it is lost: news that each node
-// sends more often gets further.
+// Gossip on a line of eight nodes, where each node can reach only its two neighbours.
+// Gossip goes to random members, so most packets are lost here. An update from one end of the line
+// travels further if each node retransmits it more often.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 
@@ -24,11 +24,11 @@ for (const retransmitMult of [4, 16]) {
     for (const [j, to] of names.entries()) if (Math.abs(i - j) > 1) cluster.world.cut(from, to);
   }
   const began = cluster.world.now;
-  cluster.setTags("n0", new Map([["news", "of the far end"]]));
+  cluster.setTags("n0", new Map([["news", "from the far end"]]));
   cluster.world.run(15_000);
 
   const after = (at) => (at === undefined ? "not yet" : `${((at - began) / 1000).toFixed(1)} s`);
   const line = names.map((name) => `${name} ${after(heard.get(name))}`);
-  console.log(`told ${retransmitMult}-fold:  ${line.join("   ")}`);
-  if (retransmitMult === 16) assert.equal(heard.size, names.length, "the far end has heard");
+  console.log(`retransmitMult ${retransmitMult}:  ${line.join("   ")}`);
+  if (retransmitMult === 16) assert.equal(heard.size, names.length, "all nodes have the update");
 }

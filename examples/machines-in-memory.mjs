@@ -1,5 +1,5 @@
-// Two nodes without sockets, clocks or timers. Each call gives a node one input and returns its
-// effects. The same inputs always cause the same effects.
+// Two nodes run SWIM without sockets, clocks or timers.
+// Each call gives a node one input and returns its effects. The same inputs cause the same effects.
 import { NodeMachine, PeerTable, RecordedNodeEffects } from "hearsay/composition";
 import { parseAddress, Sfc32 } from "hearsay/kernel";
 import { Membership } from "hearsay/membership";
@@ -30,7 +30,7 @@ function makeNode(name) {
 const nodes = { ann: makeNode("ann"), bob: makeNode("bob") };
 const nodeAt = (address) => Object.values(nodes).find(({ machine }) => machine.address === address);
 
-// What one node sends is the next input of the other.
+// Whatever one node sends becomes an input of the other node.
 const inbox = [];
 const wires = new Map();
 let now = 0;
@@ -81,4 +81,4 @@ runUntil(5000);
 
 give(nodes.bob, { type: "command", tenant: "membership", command: { type: "leave", id: 2 } });
 runUntil(6000);
-console.log(`ann sees bob ${nodes.ann.membership.member("bob").state}`);
+console.log(`ann sees bob's state as ${nodes.ann.membership.member("bob").state}`);

@@ -1,12 +1,8 @@
-/**
- * The mean of a number over all nodes. Five nodes in one process have a queue of jobs each, and one
- * only reads the result.
- *
- *     node examples/mean-load.mjs
- */
+// Gossip averaging computes the mean, sum and extremes of a value over all nodes.
+// Five nodes have a job queue each, and a sixth node only reads the result.
 import { createNode } from "hearsay";
 
-/** All nodes get the same result, every half second. */
+// 20 cycles of 25 ms give a new result every half second.
 const aggregates = { intervalMs: 25, cycles: 20, replyMs: 20 };
 const nodes = [];
 for (let i = 0; i < 6; i++) {

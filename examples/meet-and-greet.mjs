@@ -1,8 +1,8 @@
-// Two nodes meet: one broadcasts "ping", the other answers with a reliable message.
+// Two nodes form a cluster: one broadcasts "ping", and the other replies with a reliable message.
 import { createNode } from "hearsay";
 
 const text = (bytes) => new TextDecoder().decode(bytes);
-const bytes = (words) => new TextEncoder().encode(words);
+const bytes = (string) => new TextEncoder().encode(string);
 
 const ann = createNode({ name: "ann", bind: "127.0.0.1:0", preset: "local" });
 const bob = createNode({ name: "bob", bind: "127.0.0.1:0", preset: "local" });
@@ -11,7 +11,7 @@ await bob.start();
 
 const done = new Promise((resolve) => {
   ann.on("join", ({ member }) => {
-    console.log(`ann: ${member.name} is here`);
+    console.log(`ann: ${member.name} has joined`);
     ann.broadcast(bytes("ping"));
   });
   bob.on("message", async ({ from, payload }) => {

@@ -1,6 +1,6 @@
-// The same crash on good and bad networks. When does the first member declare the node dead, when
-// do all know, and which living nodes are declared dead by mistake? Twelve nodes, a minute of
-// virtual time each.
+// Measures how fast SWIM detects a crash on good and bad networks.
+// For twelve simulated nodes, it prints when the first and the last member declare the crashed node
+// dead, and how often a live node is declared dead by mistake.
 import assert from "node:assert/strict";
 import { Cluster } from "hearsay/sim";
 
@@ -29,8 +29,8 @@ for (const [name, network] of Object.entries(NETWORKS)) {
   const times = fails.filter((fail) => fail.name === "n7").map(({ at }) => (at - began) / 1000);
   const [first, last] = [Math.min(...times).toFixed(1), Math.max(...times).toFixed(1)];
   const others = fails.length - times.length;
-  assert.equal(times.length, 11, "all have heard of the crash");
+  assert.equal(times.length, 11, "all survivors have detected the crash");
   console.log(
-    `${name.padEnd(15)} first ${first} s, all ${times.length} after ${last} s, in error ${others}`,
+    `${name.padEnd(15)} first ${first} s, all ${times.length} after ${last} s, false positives ${others}`,
   );
 }

@@ -1,6 +1,6 @@
-// Your own code on a hundred nodes in virtual time, without sockets. Here it is a class that
-// divides 500 shards among the members that it knows. A fifth of all packets is lost, and ten nodes
-// crash at once. Do the others then agree on the owner of each shard?
+// Your own code runs on 100 simulated nodes, in virtual time.
+// The example class divides 500 shards among the members that it knows. The network loses 20% of all
+// packets, and ten nodes crash at once. The survivors must agree on the owner of each shard.
 import { Cluster } from "hearsay/sim";
 
 class Shards {
@@ -21,6 +21,6 @@ for (let i = 10; i < 20; i++) cluster.world.crash(`node${i}`);
 cluster.world.run(30_000);
 
 const owners = (node) => Array.from({ length: 500 }, (_, shard) => appOf(node).owner(shard)).join();
-console.log(`${cluster.live.length} nodes live`);
-console.log(`they agree: ${new Set(cluster.live.map(owners)).size === 1}`);
-console.log(`a shard of a dead node: ${/node1\d\b/.exec(owners("node0")) ?? "none"}`);
+console.log(`${cluster.live.length} nodes are alive`);
+console.log(`they agree on all owners: ${new Set(cluster.live.map(owners)).size === 1}`);
+console.log(`crashed nodes that own a shard: ${/node1\d\b/.exec(owners("node0")) ?? "none"}`);

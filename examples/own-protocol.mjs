@@ -1,4 +1,4 @@
-// A protocol of your own: all nodes learn the highest number that any node was given.
+// A custom protocol, in which all nodes learn the highest number that any node was given.
 // docs/protocols/your-own.md explains it.
 import { createNode } from "hearsay";
 import { channelMessage, float64, text } from "hearsay/codec";
@@ -7,7 +7,7 @@ import { channel, later, NO_PEER } from "hearsay/kernel";
 import { Speakers } from "hearsay/overlay";
 import { Cluster } from "hearsay/sim";
 
-// The letters q, t, u, x and y are free for protocols of your own.
+// The letters q, t, u, x and y are reserved for custom protocols.
 const letter = channel("q");
 const report = channelMessage(letter, 1, "report", { value: float64(), from: text(128) });
 
@@ -20,7 +20,7 @@ class Highest {
   constructor({ name, peers, sampler, now }) {
     this.self = name;
     this.deadline = now;
-    // Draws members that run this protocol.
+    // Samples the members that run this protocol.
     this.others = new Speakers(letter, peers, sampler);
   }
 
@@ -50,15 +50,15 @@ class Highest {
   }
 }
 
-// 1. Test it. The cases work with every test runner: each has a name, and a function that throws.
+// 1. Test the protocol. Each case has a name and a function that throws, so any test runner works.
 const cases = tenantConformance({
   make: (context) => new Highest(context),
   command: (choice) => ({ type: "raise", value: choice }),
 });
 for (const { run } of cases) run();
-console.log(`${cases.length} rules hold`);
+console.log(`${cases.length} conformance tests pass`);
 
-// 2. Run it on a hundred nodes in virtual time, where a tenth of all packets is lost.
+// 2. Run it on 100 simulated nodes, on a network that loses 10% of all packets.
 const informed = new Set();
 const cluster = new Cluster({
   seed: 7,

@@ -1,5 +1,5 @@
-// A store of your own: lines of logs from several nodes. It needs three methods: digest, delta and
-// merge.
+// Anti-entropy replicates a custom store, which holds the log lines of all nodes.
+// The store compares and repairs itself with three methods: `digest`, `delta` and `merge`.
 import { AntiEntropy, ByDigest } from "hearsay/anti-entropy";
 import { decodeUtf8, encodeUtf8 } from "hearsay/codec";
 import { DecodeError } from "hearsay/kernel";
@@ -10,12 +10,12 @@ const read = (bytes) => {
   try {
     return JSON.parse(decodeUtf8(bytes));
   } catch {
-    // Other nodes can send anything, so wrong messages are only counted.
+    // Peers can send anything. A DecodeError drops the message and counts it.
     throw new DecodeError("malformed", "not JSON");
   }
 };
 
-/** The lines of each node, in their order. */
+/** The log lines of each node, in order. */
 class Logs {
   lines = {};
 
@@ -32,7 +32,7 @@ class Logs {
     let gained = false;
     for (const [origin, first, lines] of read(delta)) {
       const known = (this.lines[origin] ??= []);
-      // Lines are missing in between. The next comparison brings them.
+      // Earlier lines are missing. The next comparison fetches them.
       if (first > known.length) continue;
       for (const line of lines.slice(known.length - first)) {
         known.push(line);
@@ -98,6 +98,6 @@ for (const [i, node] of crowd.live.slice(0, 4).entries()) {
 }
 
 crowd.run(300);
-console.log(`after 0.3 s, by news alone: ${heard} of ${4 * 49}`);
+console.log(`after 0.3 s, by rumors alone: ${heard} of ${4 * 49} lines delivered`);
 crowd.run(9700);
-console.log(`after 10 s: ${heard} of ${4 * 49}`);
+console.log(`after 10 s: ${heard} of ${4 * 49} lines delivered`);

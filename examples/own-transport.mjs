@@ -1,10 +1,10 @@
-// A transport of your own. This one uses Node's EventEmitter, in place of a bus or a radio. The
-// test cases of `hearsay/conformance` then check that a node can use it.
+// A custom transport on an EventEmitter, which stands in for a message bus or a radio.
+// The tests of `hearsay/conformance` then check that a node can use the transport.
 import { EventEmitter } from "node:events";
 import { HearsayError, formatAddress } from "hearsay/kernel";
 import { transportConformance } from "hearsay/conformance";
 
-/** The bus. A node listens to the event that has its address as the name. */
+/** The bus. Each node listens for the event that is named after its address. */
 const bus = new EventEmitter();
 let nextPort = 1;
 
@@ -21,9 +21,12 @@ class BusTransport {
 
   async bind(listener) {
     if (this.#state !== "fresh")
-      throw new HearsayError("ERR_STATE", `it is ${this.#state} already`);
+      throw new HearsayError("ERR_STATE", `the transport is already ${this.#state}`);
     if (bus.listenerCount(this.#address) > 0) {
-      throw new HearsayError("ERR_ADDRESS_IN_USE", `${this.#address} is taken; choose another`);
+      throw new HearsayError(
+        "ERR_ADDRESS_IN_USE",
+        `${this.#address} is in use; choose another address`,
+      );
     }
     this.#state = "bound";
     this.#listener = listener;
@@ -35,7 +38,7 @@ class BusTransport {
     if (this.#state !== "bound" || bytes.length > 65_507) return;
     // The sender may reuse its bytes after the call, so the message needs a copy.
     const copy = new Uint8Array(bytes);
-    // Deliver it in a later turn: a transport must not call back before `send` returns.
+    // Deliver asynchronously, because a transport must not call back before `send` returns.
     setImmediate(() => bus.emit(to, { from: this.#address, datagram: copy }));
   }
 
@@ -74,7 +77,7 @@ class BusTransport {
 class BusStream {
   peer;
   listener;
-  /** This end receives nothing from now on. */
+  /** Whether this end has stopped receiving. */
   silent = false;
   #siblings;
   #cut = false;
@@ -113,7 +116,7 @@ class BusStream {
     setImmediate(() => this.peer?.fail("reset"));
   }
 
-  /** The transport closes. A stream that has not ended yet breaks. */
+  /** Called when the transport closes. An unfinished stream is aborted. */
   leave() {
     if (this.#finished) this.#hush();
     else this.abort();
@@ -138,7 +141,7 @@ class BusStream {
     this.#siblings.delete(this);
   }
 
-  /** Data that is on its way when the stream breaks is lost. */
+  /** Data that is in flight when the stream is aborted is lost. */
   #later(task) {
     setImmediate(() => {
       if (!this.#cut && this.peer !== undefined) task();
@@ -148,11 +151,8 @@ class BusStream {
 
 const cases = transportConformance({
   make: (at) => new BusTransport(at),
-  // Real time: the suite polls with this, or watches that nothing comes.
+  // Real time: the suite uses this pause to poll, and to check that nothing arrives.
   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
 });
-for (const { name, run } of cases) {
-  await run();
-  console.log(`holds: ${name}`);
-}
-console.log(`all ${cases.length} cases hold`);
+for (const { run } of cases) await run();
+console.log(`${cases.length} conformance tests pass`);

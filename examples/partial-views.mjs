@@ -1,6 +1,6 @@
-// Forty nodes on real sockets, without a list of all members. Each keeps five links (HyParView).
-// Messages travel on a tree of these links (Plumtree), and neighbours compare what they have to
-// find missing ones (Repaired). Every node joins by one address.
+// HyParView, Plumtree and anti-entropy repair on real sockets: 40 nodes without a member list.
+// Each node joins through one address and keeps five links (HyParView). Messages travel on a tree of
+// these links (Plumtree), and neighbours compare their logs to find missing messages (Repaired).
 import { Plumtree, Repaired } from "hearsay/broadcast";
 import { PlainEnvelope } from "hearsay/codec";
 import { NodeMachine, PeerTable } from "hearsay/composition";
@@ -56,12 +56,12 @@ const nodes = Array.from({ length: NODES }, (_, i) => new PartialNode(`n${i}`));
 const [first] = nodes;
 for (const node of nodes) await node.start(node === first ? undefined : first);
 await until(() => nodes.every(({ views }) => views.active.size > 0));
-console.log(`links each: at most ${Math.max(...nodes.map(({ views }) => views.active.size))}`);
+console.log(`links per node: at most ${Math.max(...nodes.map(({ views }) => views.active.size))}`);
 
 nodes.at(-1).publish("hello, all");
 await until(() => nodes.every(({ heard }) => heard.length > 0));
 console.log(
-  `"hello, all" reached ${nodes.filter(({ heard }) => heard.length === 1).length} of ${NODES}`,
+  `"hello, all" reached ${nodes.filter(({ heard }) => heard.length === 1).length} of ${NODES} nodes`,
 );
 
 await Promise.all(nodes.map(({ driver }) => driver.stop()));

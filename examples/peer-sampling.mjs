@@ -1,5 +1,5 @@
-// Gossip-based peer sampling on real sockets. Each node knows a few others at a time, and its view
-// keeps changing. docs/protocols/peer-sampling.md explains it.
+// Gossip-based peer sampling on real sockets: each node knows only a few, changing peers.
+// docs/protocols/peer-sampling.md explains it.
 import { NO_PEER } from "hearsay/kernel";
 import { PlainEnvelope } from "hearsay/codec";
 import { NodeMachine, PeerTable } from "hearsay/composition";
@@ -7,7 +7,7 @@ import { nodePorts } from "hearsay/node";
 import { PeerSampling } from "hearsay/overlay";
 import { Driver } from "hearsay/runtime";
 
-// Real time: the interval of polling.
+// Real time: the polling interval.
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function start(name, contact) {
@@ -40,7 +40,7 @@ while (drawn.size < nodes.length - 1) {
   for (const name of last.sample(2)) drawn.add(name);
   await pause(10);
 }
-console.log(`${last.name} joined through n0, and has drawn all ${drawn.size} other nodes`);
+console.log(`${last.name} joined through n0, and has sampled all ${drawn.size} other nodes`);
 console.log(
   `the largest view has ${Math.max(...nodes.map(({ sampling }) => sampling.size))} entries`,
 );

@@ -1,4 +1,4 @@
-// Plumtree over HyParView, as in the two papers, on real sockets. No node has a member list.
+// Plumtree over HyParView on real sockets, as in the two papers. No node has a member list.
 // docs/protocols/plumtree.md explains it.
 import { Plumtree } from "hearsay/broadcast";
 import { PlainEnvelope } from "hearsay/codec";
@@ -7,7 +7,7 @@ import { nodePorts } from "hearsay/node";
 import { HyParView } from "hearsay/overlay";
 import { Driver } from "hearsay/runtime";
 
-// Real time: the interval of polling.
+// Real time: the polling interval.
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function start(name, contact) {

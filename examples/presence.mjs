@@ -1,4 +1,5 @@
-// Who is online, and where. A user with two tabs is listed once, and the entries of a node end with it.
+// Presence lists who is online, and on which instance.
+// A user with two tabs is listed once, and a node's entries are removed when the node closes.
 import { createNode } from "hearsay";
 
 const [a, b, c] = ["a", "b", "c"].map((name) => createNode({ name, bind: "127.0.0.1:0" }));

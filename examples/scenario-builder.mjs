@@ -1,9 +1,9 @@
-// A scenario as code: each command of scenario files is a method. The program runs it, and prints
-// it as a file that `runScenario` accepts.
+// Builds a simulator scenario in code: each command of a scenario file is a method.
+// The program runs the scenario, and prints it in the format that `runScenario` accepts.
 import { scenario } from "hearsay/sim";
 
 const story = scenario()
-  .note("Two halves lose each other for twenty seconds, on a network that is never quite well.")
+  .note("A partition splits the cluster for 20 seconds, on a network with duplicates and jitter.")
   .cluster("a b c d e", { preset: "local", seed: 7, latency: { type: "lognormal", medianMs: 20 } })
   .duplicate("5%")
   .jitter(50)
@@ -18,4 +18,4 @@ console.log(String(story));
 
 const { said, cluster } = story.play();
 console.log(said.at(-2));
-console.log(`the cut has struck: ${cluster.world.counts.cut > 0}`);
+console.log(`the partition dropped packets: ${cluster.world.counts.cut > 0}`);

@@ -1,10 +1,10 @@
-// A scenario as text: commands above the line, results below. The simulator writes the results, so
-// a test can compare them.
+// Runs a simulator scenario from a string, with commands above each `----` line.
+// The simulator writes the results below that line, so that a test can compare them.
 import assert from "node:assert/strict";
 import { runScenario } from "hearsay/sim";
 
-const story = `
-# Two halves lose each other, and find each other again by themselves.
+const input = `
+# A partition splits the cluster, and the two sides reconnect when it heals.
 cluster a b c d preset=local seed=7
 ----
 
@@ -19,6 +19,6 @@ agree
 ----
 `;
 
-const told = runScenario(story);
-console.log(told);
-assert.match(told, /4 live nodes agree: a b c d/);
+const output = runScenario(input);
+console.log(output);
+assert.match(output, /4 live nodes agree: a b c d/);

@@ -1,4 +1,4 @@
-// Each node has keys that only it writes and all others read. They disappear with the node.
+// Per-member state: each node writes its own keys, and all other nodes can read them.
 import { createNode } from "hearsay";
 
 const state = { intervalMs: 100, eagerMs: 20 };
@@ -20,16 +20,16 @@ web.state.set("lease", { job: 7 }, { ttlMs: 3000 });
 show(await next());
 console.log(Object.fromEntries(watcher.state.of("web-1")));
 
-// A lease that is not renewed disappears on all nodes.
+// A key with a time to live expires on all nodes unless it is set again.
 show(await next());
 
 web.state.set("zone", "eu-2");
 show(await next());
 
-// When a node leaves, its keys disappear.
+// When a node leaves, its keys are deleted.
 await web.leave();
 await web.stop();
 show(await next());
-console.log(watcher.state.of("web-1").size);
+console.log("keys of web-1:", watcher.state.of("web-1").size);
 
 await watcher.stop();

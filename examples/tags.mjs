@@ -1,4 +1,4 @@
-// Tags are short facts about a node. All others see them, and each change.
+// Tags are short key-value pairs that describe a node. All members see them, and every change.
 import { createNode } from "hearsay";
 
 const web = createNode({
@@ -20,7 +20,7 @@ show(watcher.member("web-1"));
 await web.setTags({ role: "web", version: "8" });
 show((await updated).member);
 
-// Tags travel in gossip, so they are limited to 512 bytes, encoded.
+// Tags travel in gossip, so their encoded size is limited to 512 bytes.
 try {
   await web.setTags({ novel: "x".repeat(1000) });
 } catch (error) {

@@ -1,5 +1,5 @@
-// Three nodes share a topic with typed values. One subscriber is called, one iterates, and one
-// joins late.
+// Three nodes share a topic: one publishes, one subscribes with a callback, and one joins late.
+// The late subscriber iterates over the messages, and gets those that were published earlier.
 import { createNode } from "hearsay";
 
 const options = { bind: "127.0.0.1:0", preset: "local" };
@@ -32,6 +32,6 @@ await late.start();
 for await (const { value } of messages) {
   if (seen.push(value.cents) === 2) break;
 }
-console.log(`late: ${seen.toSorted((a, b) => a - b).join(" and ")}, though it was not there then`);
+console.log(`late: ${seen.toSorted((a, b) => a - b).join(" and ")}, published before it joined`);
 
 await Promise.all([exchange, screen, late].map((node) => node.stop()));
