@@ -1,6 +1,7 @@
 /**
  * The whole examination of a clone: no step is skipped because another failed. The log ends with the names of what failed, and
  * the sum: `N passed, N failed`. Run it: `npm run check` or `.ci/run` for the gate, `npm run test:nightly` for all in full.
+ * Arguments select steps by name, as in `npm run test:nightly -- "slow tests" site`; `--list` prints the names. Run `npm test` first.
  *
  * Node built-ins only: the first step is what installs everything else.
  * @module
@@ -8,6 +9,7 @@
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { root } from "../scripts/bootstrap.mjs";
 import { conclusion, cpuSecondsOf, sum, tally } from "./conclusion.mjs";
 import { runsAs } from "./report.mjs";
@@ -188,18 +190,36 @@ async function runGate() {
   return [...results, ...lanes.flat()];
 }
 
-/** One step at a time, because tests have bounds on time. */
-async function runNightly() {
+const GATE = [...first, realTime, ...clusters, slow, ...sources];
+
+/**
+ * One step at a time, because tests have bounds on time.
+ * @param {readonly Step[]} steps
+ */
+async function runNightly(steps) {
   const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
   const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}\n`;
   print(again);
-  const results = await alone([...first, realTime, ...clusters, slow, ...sources, ...nightly]);
+  const results = await alone(steps);
   print(`\n${again}`);
   return results;
 }
 
 async function main() {
-  const results = await (process.argv.includes("--nightly") ? runNightly() : runGate());
+  const { values, positionals: asked } = parseArgs({
+    options: { nightly: { type: "boolean" }, list: { type: "boolean" } },
+    allowPositionals: true,
+  });
+  const all = values.nightly ? [...GATE, ...nightly] : GATE;
+  const names = all.map(({ name }) => name);
+  if (values.list) return print(`${names.join("\n")}\n`);
+  const unknown = asked.find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    throw new Error(`there is no step "${unknown}"; --list prints the names of the steps`);
+  }
+  const steps = all.filter(({ name }) => asked.length === 0 || asked.includes(name));
+  const run = values.nightly ? runNightly : asked.length === 0 ? runGate : alone;
+  const results = await run(steps);
   print(`\n${conclusion(results).join("\n")}\n`);
   process.exitCode = sum(results.map(tally)).failed === 0 ? 0 : 1;
 }

@@ -190,7 +190,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly aloneAfterMs?: number;
   /**
    * Ms after which `close()` has ended, whatever is stuck. Handlers, jobs and adapters get 5/8 of
-   * it. Keep it below the time after which your platform kills the process. @default 8000
+   * it. Keep it below the time after which your platform kills the process. @default 8000; on Fly.io, 4500
    */
   readonly closeTimeoutMs?: number;
   /**
