@@ -4,7 +4,7 @@
  *
  *     npm run build && node bench/ownership.mjs [SEEDS_OF_5 [SEEDS_OF_150]] [--only=WORD] [--write]
  *
- * `--write` renews what was measured in docs/results/data/ownership.csv and in the table of docs/ownership.md. With 150 nodes a fault
+ * `--write` renews what was measured in docs/results/data/ownership.csv and in the table of docs/internals/rings.md. With 150 nodes a fault
  * takes minutes, so `--only` measures those with this word in their name.
  * @module
  */
@@ -13,7 +13,7 @@ import { FAULTS, measure, POLICIES } from "./ownership-trials.mjs";
 import { quantile } from "./measure.mjs";
 
 const CSV = new URL("../docs/results/data/ownership.csv", import.meta.url);
-const PAGE = new URL("../docs/ownership.md", import.meta.url);
+const PAGE = new URL("../docs/internals/rings.md", import.meta.url);
 const SIZES = [5, 150];
 const HEAD =
   "nodes,fault,policy,two_acted_median_s,two_acted_worst_s,none_acted_median_s,none_acted_worst_s";
@@ -41,7 +41,7 @@ async function measureFault(fault, size, seeds) {
 const spread = (ms) => [0.5, 1].map((q) => (quantile(ms, q) / 1000).toFixed(1));
 
 /**
- * The table of docs/ownership.md: the worst run at each size.
+ * The table of docs/internals/rings.md: the worst run at each size.
  * @param {readonly string[]} csv
  */
 function tableOf(csv) {
