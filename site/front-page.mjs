@@ -11,7 +11,7 @@ const FEATURES = [
     "Nodes find each other, and notice a crash within seconds.",
     "guides/members",
   ],
-  ["Send messages", "Publish to a topic, or ask the instance that owns a key.", "guides/messages"],
+  ["Send messages", "Publish to a topic, or ask the instance that owns a key.", "topics"],
   ["Share state", "Maps, sets and counters that every instance reads locally.", "maps"],
   ["Run it once", "Jobs, cron tasks and locks that move when an instance dies.", "run-it-once"],
   ["Keep your framework", "Adapters for socket.io, sessions, caches and rate limits.", "adapters/"],
