@@ -2,7 +2,7 @@
  * Makes the files that a program loads when it imports `hearsay` or one of its subpaths.
  *
  *     dist/NAME.js           for `import`; NAME is a file of src/entry
- *     dist/whole.js          `hearsay` for bundlers: unlike index.js, it loads nothing later
+ *     dist/whole.js          `hearsay` for bundlers and for `require`: unlike index.js, it loads nothing later
  *     dist/cjs/NAME.js       for `require`
  *     dist/{,cjs/}shared/    what the subpaths are made of, so that each class exists once
  *     dist/types/            declarations (declarations.mjs)
@@ -132,7 +132,8 @@ function entry(name) {
  */
 async function sharedFiles() {
   const [atImport, atStart] = await Promise.all([
-    withAllExports([entry(DEFERRED)]),
+    // The adapters import the kernel, and `require` of an adapter fails while `start()` is importing one of its files.
+    withAllExports([entry(DEFERRED), entry("kernel")]),
     withAllExports([entry("index")]),
   ]);
   return (module) => {
