@@ -22,7 +22,7 @@ import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
 import type { ChangeValues } from "./own-updates.ts";
-import type { ReadOptions, UpdateOptions } from "./write-options.ts";
+import type { CheckedUpdateOptions, ReadOptions, UpdateOptions } from "./write-options.ts";
 import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
@@ -188,7 +188,14 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     options: UpdateOptions = {},
   ): Promise<V | undefined> {
     checkText("key", key);
-    const checked = UPDATE_OPTIONS.resolve(options);
+    return this.#update(key, fn, UPDATE_OPTIONS.resolve(options));
+  }
+
+  async #update(
+    key: string,
+    fn: (value: V | undefined) => unknown,
+    checked: CheckedUpdateOptions,
+  ): Promise<V | undefined> {
     let result: V | undefined;
     const change: ChangeValues = async (all) => {
       const decoded = this.#changes.inTime(this.#decodeAll(all));
@@ -211,10 +218,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * Gets and deletes a key in one `update`, for one-time tokens. At most one caller in the cluster gets the value, also through
    * crashes and partitions, so the map needs a `policy` or `durable`. The call sees every `update` that has resolved on any node;
    * in a durable map, also every `set`.
-   * @returns the value; `undefined` if the key is missing, has expired or was taken already
+   * @returns the value; `undefined` if the key is missing, has expired or was taken already, or if it was written before an `ERR_MEMORY_LOST` and so may have been taken
    * @throws HearsayError as `update` does; `ERR_OPTION` for a map with neither option. With `mayHaveRun`, the key may be deleted although no caller has got the value
    */
   async take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    checkText("key", key);
     const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
     this.checkOpen();
     if (!this.ports.isLinearizable()) {
@@ -222,7 +230,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       throw new HearsayError("ERR_OPTION", message, { option: "policy", received: "all" });
     }
     let taken: V | undefined;
-    await this.update(key, (value) => void (taken = value), { timeoutMs, signal });
+    await this.#update(key, (value) => void (taken = value), { timeoutMs, signal, isTake: true });
     return taken;
   }
 

@@ -104,12 +104,12 @@ export class OwnUpdates implements KeyUpdates {
   async #try(
     key: string,
     change: ChangeValues,
-    { timeoutMs, signal, ttlMs, optimistic }: CheckedUpdateOptions,
+    { timeoutMs, signal, ttlMs, optimistic, isTake }: CheckedUpdateOptions,
     earlier: Promise<readonly string[] | undefined> | undefined,
   ): Promise<readonly string[]> {
     const { clock } = this.#node.rings;
     const endsAt = later(clock.now(), timeoutMs);
-    const read = { store: this.#store, key, before: [] };
+    const read = { store: this.#store, key, before: [], isTake };
     const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
       const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
       return this.#ask(exchange, options, retry || optimistic === true) as Promise<SwapResult>;

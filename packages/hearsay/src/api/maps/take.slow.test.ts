@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
+import { VirtualCluster } from "../../../../simulator/src/programs/index.ts";
 import type { MapOptions } from "./open-options.ts";
 import { simulate } from "./test/durable-cluster.ts";
 import type { DurableCluster } from "./test/durable-cluster.ts";
@@ -20,6 +21,63 @@ const SAFE: [string, MapOptions<string>][] = [
   ["a policy and observed-remove", { policy: "majority", conflict: "observed-remove" }],
   ["a database", { durable: true }],
 ];
+
+test.each([2, 3])(
+  "an outdated survivor of %d instances does not give a token again",
+  async (size) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const names = NAMES.slice(0, size);
+      const codes: string[] = [];
+      const nodes = await cluster.form(names, { discovery: "auto" }, (node) => {
+        node.on("trouble", ({ error }) => codes.push(error.code));
+      });
+      const maps = nodes.map((node) => node.map<string>("tokens", { policy: "majority" }));
+      const [first, survivor] = [maps[0]!, maps.at(-1)!];
+      await first.update("old", () => "ann");
+      await cluster.sleep("5s");
+      cluster.partition(names.slice(0, -1), names.slice(-1));
+      await cluster.sleep("2s");
+      expect(await first.take("old")).toBe("ann");
+      for (const name of names.slice(0, -1)) await cluster.kill(name);
+      cluster.repair();
+      await cluster.sleep("10s");
+      expect(codes).toContain("ERR_MEMORY_LOST");
+      expect(survivor.get("old")).toBe("ann");
+      expect(await survivor.take("old")).toBeUndefined();
+
+      // The next leader must know of the loss too, and must accept newer tokens.
+      await survivor.update("new", () => "bob");
+      const [next] = await cluster.form(["d"], { discovery: "auto" });
+      const heir = next!.map<string>("tokens", { policy: "majority" });
+      await heir.latest("any");
+      await nodes.at(-1)!.close();
+      expect([await heir.take("old"), await heir.take("new")]).toEqual([undefined, "bob"]);
+    });
+  },
+);
+
+test("a token survives rolling deployments, and is valid a week later", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const start = async (name: string) => {
+      const [node] = await cluster.form([name], { discovery: "auto" });
+      const map = node!.map<string>("tokens", { policy: "majority" });
+      await map.latest("any");
+      return { node: node!, map };
+    };
+    let last = await start("a");
+    await last.map.update("invitation", () => "ann");
+    for (const name of ["b", "c", "d"]) {
+      const next = await start(name);
+      await last.node.close();
+      last = next;
+    }
+    cluster.stepClock("d", `${7 * 24}h`);
+    await cluster.sleep("5s");
+    expect(await last.map.take("invitation")).toBe("ann");
+  });
+});
 
 describe.each(SAFE)("take with %s", (_, options) => {
   test("gives a token that was just stored on another node to exactly one caller", () =>

@@ -91,6 +91,7 @@ export type CheckedWriteOptions = Resolved<WriteOptions, "copies" | "timeoutMs">
 export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
   readonly ttlMs?: number | undefined;
   readonly optimistic?: boolean | undefined;
+  readonly isTake?: boolean;
 };
 
 /** Time to live of an entry, in ms: a year. A longer one is refused. */

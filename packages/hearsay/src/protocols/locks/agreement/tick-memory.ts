@@ -25,8 +25,8 @@ import type { RingAnnouncement, RingStatus } from "./wire.ts";
  */
 export const TICK_MEMORY_FACTOR = 3;
 
-/** Older than any call, because a call waits a day at most. */
-const FULL_MEMORY_MS: number = 2 * DAY_MS;
+/** Older than any call, and than any one-time token of a map. */
+const FULL_MEMORY_MS: number = 10_000 * DAY_MS;
 
 /** A tick that has run in another history, so no claim here can take it. */
 export function takenTick(key: string, ttlMs: number): Grant {

@@ -20,6 +20,8 @@ export interface CompareAndSwap extends OfKey {
   readonly after?: string | undefined;
   /** It only asks for the values, with the turn or without, or gives the turn back. */
   readonly turn?: "take" | "none" | "pass" | undefined;
+  /** The call is `map.take`, which must not get a value that may have been taken already. */
+  readonly isTake?: boolean | undefined;
   /** The caller has lost a turn already. */
   readonly isSlow?: boolean | undefined;
 }

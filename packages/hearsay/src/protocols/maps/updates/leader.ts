@@ -69,7 +69,7 @@ function read(step: MapStep, store: MapStore, call: UpdateCall): UpdateSettled {
     return {
       type: "updateSettled",
       id,
-      answer: decide(step, call, liveValues(store, asked.key, wallMs, step.now)).answer,
+      answer: decide(step, call, liveValues(step, store, asked, wallMs)).answer,
     };
   } catch (error) {
     return { type: "updateSettled", id, error: describeThrown(error) };
@@ -202,7 +202,7 @@ function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
       const { answer, isWrite, value } = decide(
         step,
         call,
-        liveValues(store, key, wallMs, step.now),
+        liveValues(step, store, call.asked, wallMs),
       );
       const outcome = { type: "updateSettled", id, answer } as const;
       if (!isWrite) {
@@ -234,7 +234,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
     const { id } = call;
     const { key, ttlMs } = call.asked;
     try {
-      const known = drafts.get(key)?.values ?? liveValues(store, key, wallMs, now);
+      const known = drafts.get(key)?.values ?? liveValues(step, store, call.asked, wallMs);
       const { answer, isWrite, value } = decide(step, call, known);
       if (isWrite) {
         const row = store.draft({ key, value, ttlMs }, wallMs, now);

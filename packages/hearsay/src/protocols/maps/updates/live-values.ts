@@ -1,24 +1,32 @@
 /**
- * The values on which the leader decides. A store deletes an expired value only at its next periodic check, up to a second late,
- * and an update must not act on such a value: it may be a token whose time is over.
+ * The values on which the leader decides. Two kinds of stored values do not count:
+ *
+ * - An expired value, which the store deletes only at its next periodic check, up to a second late.
+ * - For `take`, a value from before the ring lost its latest updates, because one of those updates may have taken it.
  * @module
  */
-import type { Instant } from "../../../core/kernel/index.ts";
+import { stampMs } from "../crdt/index.ts";
 import type { Row, Sibling } from "../crdt/index.ts";
 import type { MapStore } from "../replication/index.ts";
+import type { AskedUpdate } from "./compare-and-swap.ts";
+import type { MapStep } from "./map-state.ts";
 
-/** The values of a key that have not expired, the latest first. */
+/** The values of the asked key that count, the latest first. */
 export function liveValues(
+  { ring, now }: MapStep,
   store: MapStore,
-  key: string,
+  asked: AskedUpdate,
   wallMs: number,
-  now: Instant,
 ): readonly Uint8Array[] {
-  const values = store.values(key);
-  const rows = store.map.rowsAt(key);
-  if (rows.every(({ expires }) => expires === undefined)) return values;
+  const values = store.values(asked.key);
+  const rows = store.map.rowsAt(asked.key);
+  const isTake = "before" in asked && asked.isTake === true;
+  if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
   const nowMs = store.clusterMsAt(wallMs, now);
-  const live = rows.filter(({ expires = Infinity }) => expires > nowMs);
+  const knownSinceMs = isTake ? nowMs - Math.ceil(now - ring.memory.since) : -Infinity;
+  const live = rows.filter(
+    ({ order, expires = Infinity }) => expires > nowMs && stampMs(order) >= knownSinceMs,
+  );
   if (live.length === rows.length) return values;
   return values.filter((value) => live.some((row) => hasValue(row, value)));
 }
