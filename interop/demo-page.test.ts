@@ -12,7 +12,7 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
     try {
       // Without a watcher the demo ends after its story, which can be before the browser has loaded the page.
       const watcher = await watchDemo(demo);
-      await demo.shows(/That was the story/);
+      await demo.shows(/The demo has finished/);
       const page = await openPage(browser);
       await page.goto(watcher.url);
       const says = (pattern: RegExp): Promise<void> =>

@@ -92,7 +92,7 @@ describe("the handler", () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const flags = node.map("flags");
     expect([node.members(), node.stats().packetsSent]).toEqual([[], 0]);
-    expect(await (await ask("/ready")).text()).toContain("does not run");
+    expect(await (await ask("/ready")).text()).toContain("is not running");
     await node.start();
     expect(await (await ask("/ready")).text()).toContain("has not joined");
     // The handler reads the node's events, but is no listener of the program.

@@ -3,7 +3,7 @@
  * event loop is measured. A new route is asked without a change here, and fails until it gets a request that it accepts.
  *
  * The gate asks everything of a smaller agent, and measures no time. Its heap is too small for the copies of a map that stalled readers would hold.
- * `HEARSAY_NIGHTLY=1 npm test -- route-turns` prints the figures of docs/http-api.md.
+ * `HEARSAY_NIGHTLY=1 npm test -- route-turns` prints the figures; see docs/internals/agent.md.
  */
 import { createHash } from "node:crypto";
 import { once } from "node:events";

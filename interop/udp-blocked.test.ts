@@ -62,7 +62,7 @@ test.skipIf(lacksNamespaces)(
         return node.told.filter(({ type }) => type === event).map(({ about }) => about);
       };
       expect(toldOf("udpBlocked")).toEqual(["agent"]);
-      const sentence = "udpBlocked  node  it answers on streams, but no packet gets through";
+      const sentence = "udpBlocked  node  it answers over TCP, but not over UDP";
       expect(monitor.stdout.split(sentence)).toHaveLength(2);
       const tags = hearsay("tags", "--set", "role=web");
       await until("the agent has a tag", 10_000, () => tags.status === 0);
@@ -73,7 +73,7 @@ test.skipIf(lacksNamespaces)(
       await until("the node knows that it is over", 5 * ROUNDS_MS, () => {
         return toldOf("udpRestored").includes("agent");
       });
-      const over = "udpRestored  node  packets get through to it again";
+      const over = "udpRestored  node  it answers over UDP again";
       await until("the agent knows it", 5 * ROUNDS_MS, () => monitor.stdout.includes(over));
       expect(await rescues()).toBe(1);
 

@@ -44,8 +44,8 @@ describe("the command line", () => {
   it.each([
     ["agnt", "hearsay: unknown command 'agnt' (Did you mean agent?)\n"],
     ["agent --bindd x", "hearsay: unknown option '--bindd' (Did you mean --bind?)\n"],
-    ["nonsense", "hearsay: unknown command 'nonsense'; --help has them all\n"],
-    ["members --zzz", "hearsay: unknown option '--zzz'; --help has them all\n"],
+    ["nonsense", "hearsay: unknown command 'nonsense'; see --help\n"],
+    ["members --zzz", "hearsay: unknown option '--zzz'; see --help\n"],
     ["agent --preset x", 'hearsay: --preset: expected one of lan, wan, local, got "x"\n'],
     [
       "agent --advertise x",
@@ -62,7 +62,7 @@ describe("the command line", () => {
     ],
     [
       "agent --keyring /nowhere/k",
-      /^hearsay: --keyring: there is no \/nowhere\/k; give the first key/u,
+      /^hearsay: --keyring: \/nowhere\/k does not exist; give the first key/u,
     ],
     ["demo --nodes 1", 'hearsay: --nodes: expected a whole number in 2..25, got "1"\n'],
     [
@@ -181,14 +181,16 @@ describe("commands to an agent", () => {
     expect(await run("explain nobody", env)).toEqual({
       status: 1,
       stdout: "",
-      stderr: expect.stringMatching(/^hearsay: no member "nobody" is known here\. .* another key/u),
+      stderr: expect.stringMatching(
+        /^hearsay: no member "nobody" is known to this agent\. .* a different key/u,
+      ),
     });
   });
 
   it("force-leave: a member that failed is declared gone", async () => {
     expect(await run("force-leave b", env)).toEqual({
       status: 0,
-      stdout: "b is declared gone\n",
+      stdout: "b is marked as left\n",
       stderr: "",
     });
     const json: unknown = JSON.parse((await run("force-leave b --json", env)).stdout);
@@ -272,7 +274,7 @@ describe("commands to an agent", () => {
     const { status, stderr } = await run(`agent --bind 127.0.0.1:0 --http ${server.address}`);
     expect({ status, stderr }).toEqual({
       status: 1,
-      stderr: `hearsay: --http: cannot listen on ${server.address}: it is in use; choose another\n`,
+      stderr: `hearsay: --http: cannot listen on ${server.address}: the address is in use; choose another\n`,
     });
   });
 });

@@ -7,7 +7,7 @@
 export const LAB_COMMANDS = {
   sim: {
     usage: "sim",
-    description: "simulate clusters: run scenarios, look for faults, measure, compare",
+    description: "simulate clusters: run scenarios, search for bugs, measure and compare",
   },
   papers: {
     usage: "papers [options] [paper] [cases...]",

@@ -87,7 +87,7 @@ function oneLine(text: string): string {
     .trim()
     .replaceAll(/\s*\n\s*/gu, " ")
     .replace(UNKNOWN, (_, what: string, word: string) => `${what} '${nameIn(word)}'`);
-  if (/^unknown (?:command|option) '[^']*'$/u.test(line)) return `${line}; --help has them all`;
+  if (/^unknown (?:command|option) '[^']*'$/u.test(line)) return `${line}; see --help`;
   if (line.startsWith("too many arguments")) return `${line} Put text with spaces in quotes.`;
   return line;
 }

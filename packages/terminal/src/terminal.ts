@@ -34,11 +34,11 @@ export const EXIT = { ok: 0, failed: 1, usage: 2, found: 3, interrupted: 130 } a
 /** The same for people, below what a command's help says. */
 export const EXIT_HELP = `
 Exit status:
-  0  done
+  0  success
   1  the operation failed: no member answered, an address is in use, no agent runs, a packet does not decode,
      or a scenario, campaign or replay found a difference
-  2  the command line, the environment or a file that was given is wrong
-  3  hearsay doctor has found something, or hearsay ring once was not the first
+  2  the command line, the environment or a given file is invalid
+  3  hearsay doctor found a problem, or hearsay ring once was not the first
   130  Ctrl-C stopped a campaign
 
 A flag wins over its environment variable; lists in variables are separated by commas.

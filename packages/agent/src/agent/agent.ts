@@ -203,7 +203,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     if (rpcAddr !== undefined) rpc = await serveRpc(rpcHost, rpcAddr);
     signals.onReload(() => {
       if (file !== undefined) reloading.ask();
-      else logger.warn("SIGHUP reads --config and --serf-config again, and this agent has neither");
+      else logger.warn("ignoring SIGHUP: the agent has no --config or --serf-config to reload");
     });
     terminal.stdout.write(readyLine(settings, node, http));
     await reportReady(env, `${printable(node.name)} is up at ${node.address}`, logger);
@@ -213,12 +213,10 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     // After a lost name, a leave would remove the other agent from the cluster.
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
     if (why !== "left" && hasLeft && !(await closeAndLeave(node))) {
-      logger.warn(
-        { boundMs: LEAVE_TIMEOUT_MS },
-        "no other member has confirmed that this node leaves",
-      );
+      logger.warn({ boundMs: LEAVE_TIMEOUT_MS }, "no other member confirmed this node's leave");
     }
-    if (nameLost !== undefined) throw new CommandError(`${nameLost}; choose another with --name`);
+    if (nameLost !== undefined)
+      throw new CommandError(`${nameLost}; choose another name with --name`);
     const maps = hasLeft ? [] : await node.handOverMaps(HAND_OVER_MS);
     if (maps.length > 0)
       logger.warn({ maps }, "no other replica has confirmed the hand-over of these maps");
@@ -275,7 +273,10 @@ function confirmKeys(
     try {
       keys.confirm();
     } catch (error) {
-      logger.error({ err: error }, "cannot write beside the keyring that its keys are confirmed");
+      logger.error(
+        { err: error },
+        "cannot write the marker file that confirms the keys of the keyring",
+      );
     }
   });
 }
@@ -297,7 +298,7 @@ function openRecording({ record }: AgentSettings, logger: Logger): RecordingFile
   if (record === undefined) return undefined;
   try {
     return new RecordingFile(record, (error) => {
-      logger.error({ err: error, file: record }, "the recording has ended: it cannot be written");
+      logger.error({ err: error, file: record }, "recording stopped: the file cannot be written");
     });
   } catch (error) {
     throw new CommandError(`--record: cannot write ${record}: ${(error as Error).message}`);

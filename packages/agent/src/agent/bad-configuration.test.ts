@@ -141,7 +141,7 @@ it.each([
 
 it("an invisible character that is not the cause is not blamed", async () => {
   const [status, text] = await checkFile("--config", "a.yaml", "# a\u00A0comment\nnmae: a");
-  expect([status, text]).toEqual(refused(/no option is called "nmae"/u));
+  expect([status, text]).toEqual(refused(/unknown option "nmae"/u));
   expect(text).not.toContain("U+");
 });
 
@@ -159,7 +159,7 @@ it("an empty folder of --serf-config starts no agent without a key", async () =>
   expect(await check(["--serf-config", folder])).toEqual(refused(/would start without a key/u));
   expect(await check(["--serf-config", folder], { HEARSAY_ENCRYPT: KEY })).toEqual([
     0,
-    expect.stringContaining("has no file whose name ends with .json"),
+    expect.stringContaining("contains no .json file"),
   ]);
 });
 
@@ -204,10 +204,10 @@ describe("tokens with fewer rights", () => {
   it.each(["HEARSAY_HTTP_APP_TOKEN", "HEARSAY_HTTP_READ_TOKEN"])(
     "%s is refused while the API or the RPC port is open",
     async (variable) => {
-      expect(await check([], { [variable]: APP })).toEqual(refused(/an admin token beside it/u));
+      expect(await check([], { [variable]: APP })).toEqual(refused(/an admin token as well/u));
       expect(
         await check(["--rpc-addr", "127.0.0.1:0", "--rpc-open"], { ...admin, [variable]: APP }),
-      ).toEqual(refused(/--rpc-auth beside it/u));
+      ).toEqual(refused(/--rpc-auth as well/u));
     },
   );
 });

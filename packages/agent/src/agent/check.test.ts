@@ -53,7 +53,7 @@ it("lists the ports of Serf's configuration, and what would differ", async () =>
   expect(stdout.split("\n\n")[0]?.split("\n")).toEqual([
     "Ports:",
     "  web-1.invalid:7946  UDP and TCP  gossip, encrypted; the name is resolved at the start",
-    "  127.0.0.1:7980      TCP          HTTP API and dashboard, needs the key of the RPC; a free port if this one is taken",
+    "  127.0.0.1:7980      TCP          HTTP API and dashboard, needs the key of the RPC; a free port if this one is in use",
     "  127.0.0.1:7373      TCP          Serf's RPC, needs its key",
     "  0.0.0.0:5353        UDP          multicast DNS, answers without a key",
     "  0.0.0.0:0           UDP          multicast DNS, questions; any free port",
@@ -61,7 +61,7 @@ it("lists the ports of Serf's configuration, and what would differ", async () =>
   const differences = stdout.split("Differences from serf agent:")[1];
   for (const words of [
     "statsd_addr",
-    "counts as 9216 bytes",
+    "is changed to 9216 bytes",
     "HTTP API",
     "seed",
     "tag hs",
@@ -116,13 +116,13 @@ it.each([
   [`--max-packet-bytes=256 --label=${"x".repeat(200)}`, 2, "--max-packet-bytes: expected"],
   ["--allow=all", 2, "--allow: expected"],
   ["-event-handler=member-jion=x", 2, "member-jion"],
-  ["--keyring=DIR/none", 2, "--keyring: there is no"],
+  ["--keyring=DIR/none", 2, "none does not exist"],
   [`--keyring=DIR/no/keys --encrypt=${KEY}`, 1, "--keyring: cannot write"],
   ["--record=DIR/no/r", 1, "--record: cannot write"],
   ["--record=DIR", 1, "name a file"],
   ["--serf-snapshot=DIR", 1, "--serf-snapshot: cannot read"],
   ["--bind=203.0.113.77:1", 1, "--bind: this machine has no address 203.0.113.77"],
-  ["--http=127.0.0.1:7946", 1, "--http: --bind has 0.0.0.0:7946"],
+  ["--http=127.0.0.1:7946", 1, "--http: --bind already uses 0.0.0.0:7946"],
   ["--discover=a --discover-interface=none0", 2, "--discover-interface: expected"],
 ])("case %# ends with the status of a start", async (line, expected, message) => {
   const { status, stdout, stderr } = await check(line);
@@ -157,7 +157,7 @@ it.each([
   ["--database-file DIR/a.json", "expected a URL such as postgres://"],
   [`--database ${DATABASE}`, "HEARSAY_SECRET"],
   [`--database ${DATABASE} --database-schema a'b`, "--database-schema: expected"],
-  ["--durable-map flags", "a database beside it"],
+  ["--durable-map flags", "a database as well"],
 ])("refuses %s without showing the password", async (line, words) => {
   const { status, stdout, stderr } = await check(line, { database: DATABASE });
   expect({ status, stdout }).toEqual({ status: 2, stdout: "" });

@@ -33,7 +33,7 @@ describe("the token of the HTTP API", () => {
 
   it("is no short key of the RPC on the network", () => {
     const flags = { ...RPC, http: "0.0.0.0:7980" };
-    expect(() => credentials({ ...flags, rpcAuth: "sesame" })).toThrow("or a token beside it");
+    expect(() => credentials({ ...flags, rpcAuth: "sesame" })).toThrow("or a token from");
     expect(credentials({ ...flags, rpcAuth: TOKEN }).token).toBe(TOKEN);
   });
 });

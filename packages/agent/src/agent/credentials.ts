@@ -57,7 +57,7 @@ export function readCredentials(
   const hasKey = keys.length > 0 || typeof secret === "string";
   if (file?.isEmpty === true && !hasKey) {
     throw new UsageError(
-      `--serf-config: ${file.path} has no file whose name ends with .json, so the agent would start without a key; add the files, or remove the option`,
+      `--serf-config: ${file.path} contains no .json file, so the agent would start without a key; add the files, or remove the option`,
     );
   }
   const warnings = [
@@ -95,17 +95,17 @@ function portsOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): G
     hasKey: hasKey && verifyIncoming,
     cure: hasKey
       ? "remove --verify-incoming false when all members encrypt"
-      : "give all members a key, by --encrypt-file or HEARSAY_ENCRYPT (encrypt_key in Serf's files)",
+      : "give all members a key with --encrypt-file or HEARSAY_ENCRYPT (encrypt_key in Serf's files)",
   };
   const http = {
     name: "the HTTP API",
     hasKey: hasToken,
-    cure: "give it a token, by --http-token-file or HEARSAY_HTTP_TOKEN",
+    cure: "set a token with --http-token-file or HEARSAY_HTTP_TOKEN",
   };
   const rpc = {
     name: "Serf's RPC port",
     hasKey: rpcAuth !== undefined,
-    cure: "give it a key, by HEARSAY_RPC_AUTH (rpc_auth in Serf's files)",
+    cure: "set a key with HEARSAY_RPC_AUTH (rpc_auth in Serf's files)",
   };
   return rpcAddr === undefined ? [gossip, http] : [gossip, http, rpc];
 }

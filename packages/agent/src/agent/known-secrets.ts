@@ -49,7 +49,7 @@ export class KnownSecrets {
       if (!this.#isIn(String(this.#settings[key]))) continue;
       const flag = key.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`);
       const problem = "contains a secret of this agent, which others would see";
-      throw new UsageError(`--${flag}: ${problem}; give it a value of its own`);
+      throw new UsageError(`--${flag}: ${problem}; use a different value`);
     }
     const problem = this.#problemOf(savedTags ?? this.#settings.tag);
     if (problem !== undefined) throw new UsageError(problem);

@@ -44,8 +44,8 @@ it("logs each change of another member, a death with what to do", () => {
   change("leave");
   expect(lines).toEqual([
     "info b joined: started here",
-    "warn b died: suspected by a, not refuted within 3.0 s. If it should run, start it again. " +
-      "If it is gone for good, remove it with hearsay force-leave.",
+    "warn b died: suspected by a, not refuted within 3.0 s. If it should be running, restart it. " +
+      "If it will not return, remove it with hearsay force-leave.",
     "info b joined: started here",
     "info b left: an operator removed it",
   ]);

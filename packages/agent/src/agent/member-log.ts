@@ -97,4 +97,4 @@ export class MemberLog {
 }
 
 const CURE =
-  "If it should run, start it again. If it is gone for good, remove it with hearsay force-leave.";
+  "If it should be running, restart it. If it will not return, remove it with hearsay force-leave.";

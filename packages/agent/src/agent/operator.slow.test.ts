@@ -48,7 +48,7 @@ it(
 
     const without = await run(["tags", "--http", at]);
     expect([without.status, without.stdout]).toEqual([1, ""]);
-    expect(without.stderr).toContain("wants its token, by --http-token-file");
+    expect(without.stderr).toContain("requires a valid token; pass it with --http-token-file");
     const tags = () => run(["tags", "--http", at], { HEARSAY_HTTP_TOKEN: TOKEN });
     expect(await tags()).toEqual({ status: 0, stdout: "role=web\n", stderr: "" });
 
@@ -87,7 +87,9 @@ it.runIf(existsSync("/proc/self/status"))(
     const storm = setInterval(() => agent.child.kill("SIGHUP"), 5);
     try {
       await agent.shows(/\n/u);
-      await until(() => expect(agent.stderr).toContain("this agent has neither"));
+      await until(() =>
+        expect(agent.stderr).toContain("the agent has no --config or --serf-config"),
+      );
     } finally {
       clearInterval(storm);
     }

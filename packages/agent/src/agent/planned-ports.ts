@@ -69,7 +69,7 @@ export function portRemarks({ at, mayMove }: PlannedPort): string[] {
     ...(isHostName(at.host) ? ["the name is resolved at the start"] : []),
     ...(at.host === "::" ? ["IPv6 and IPv4"] : []),
     ...(at.port === 0 ? ["any free port"] : []),
-    ...(mayMove === true ? ["a free port if this one is taken"] : []),
+    ...(mayMove === true ? ["a free port if this one is in use"] : []),
   ];
 }
 
@@ -90,8 +90,10 @@ export function checkPorts(
     }
     const other = listening.slice(0, i).find((one) => overlaps(one.at, at));
     if (other !== undefined) {
-      const cure = "give each a port of its own";
-      throw new CommandError(`${flag}: ${other.flag} has ${formatHostPort(other.at)}; ${cure}`);
+      const cure = "use a different port for each";
+      throw new CommandError(
+        `${flag}: ${other.flag} already uses ${formatHostPort(other.at)}; ${cure}`,
+      );
     }
   }
   if (discoverInterface === undefined) return;

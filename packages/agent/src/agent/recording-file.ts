@@ -125,7 +125,7 @@ export class RecordingFile implements RecordingSink {
 /** Refuses a folder or device, which would be renamed to FILE.old. */
 export function whyNoRecording(path: string): string | undefined {
   const isOther = existsSync(path) && !statSync(path).isFile();
-  return isOther ? "it is a folder or a device; name a file" : undefined;
+  return isOther ? "the path is a directory or a device; name a file" : undefined;
 }
 
 /** A write can be partial. */

@@ -66,7 +66,7 @@ export class Reloading {
         logger.warn({ options: waiting }, "changed options that need a restart");
       }
     } catch (error) {
-      logger.error({ err: error }, "options were not reloaded; the present ones stay in force");
+      logger.error({ err: error }, "options were not reloaded; the current options stay in effect");
     }
   }
 }

@@ -36,14 +36,14 @@ function ofPorts(settings: AgentSettings, { token }: Credentials): Row[] {
       rpcAddr !== undefined,
       "A query ends as soon as all members have answered, and one with an invalid regular expression is refused.",
     ],
-    [true, "Filters with regular expressions that would hold up the agent are refused."],
+    [true, "Filters with regular expressions that would block the agent are refused."],
     [
       rpcAddr !== undefined,
       "The RPC has limits on clients, requests and unread events; docs/fixed-limits.md lists them.",
     ],
     [
       bind.host === "::" && advertise === undefined,
-      "The agent announces an address of this machine; Serf announces [::] itself.",
+      "The agent advertises an address of this machine; Serf advertises [::] itself.",
     ],
     [discover !== undefined, "Multicast DNS uses IPv4 only."],
   ];
@@ -53,13 +53,22 @@ function ofCluster(settings: AgentSettings, { secret }: Credentials): Row[] {
   const { applicationVersions, label, tcpOnly, cluster, compress, maxPacketBytes } = settings;
   const apart = "Serf's agents cannot be members of this cluster";
   return [
-    [!areSerfs(applicationVersions), `${apart}: --application-versions are not theirs.`],
+    [
+      !areSerfs(applicationVersions),
+      `${apart}: --application-versions differs from Serf's versions.`,
+    ],
     [label !== undefined, `${apart}: they have no --label.`],
-    [typeof secret === "string", "Serf's agents have no --secret; share a key by --encrypt."],
+    [typeof secret === "string", "Serf's agents have no --secret; share a key with --encrypt."],
     [tcpOnly, "The agent uses no UDP, and Serf's agents gossip by UDP."],
-    [true, "Members show the tag hs beside yours. It does not count for the 512 bytes of tags."],
-    [cluster !== undefined, "Members show the name of the cluster as the tag hc, which counts."],
-    [!compress, "The agent reads compressed packets, but sends none; --compress does."],
+    [
+      true,
+      "Members show the tag hs in addition to your tags. It does not count toward the limit of 512 bytes.",
+    ],
+    [
+      cluster !== undefined,
+      "Members show the cluster name as the tag hc, which counts toward that limit.",
+    ],
+    [!compress, "The agent reads compressed packets, but sends them only with --compress."],
     [
       maxPacketBytes !== undefined && maxPacketBytes !== 1400,
       `Packets have at most ${maxPacketBytes} bytes; Serf's agents send up to 1400.`,
@@ -72,27 +81,27 @@ function ofProcess(settings: AgentSettings): Row[] {
   return [
     [
       join.length > 0,
-      "If no seed answers, the agent runs and tries again; Serf ends, unless they are in retry_join.",
+      "If no seed answers, the agent keeps running and retries; Serf exits, unless the seeds are in retry_join.",
     ],
     [
       eventHandler.length > 0,
-      `An event handler is ended after ${eventHandlerTimeout} s (--event-handler-timeout); Serf waits for ever.`,
+      `An event handler is killed after ${eventHandlerTimeout} s (--event-handler-timeout); Serf waits indefinitely.`,
     ],
     [
       eventHandler.length > 0,
-      "A child that an event handler leaves in the background holds up no other handler.",
+      "A background process that an event handler starts does not delay other handlers.",
     ],
     [
       eventHandler.length > 0,
-      "If too many event handlers wait for their turn, further ones are not run, and the log says so.",
+      "If too many event handlers are queued, further handlers are skipped, and the log says so.",
     ],
     [
       tagsFile !== undefined && Object.keys(tag).length > 0,
-      "The file of tags wins over the given tags once it exists; Serf refuses both together.",
+      "Once the tags file exists, it overrides the configured tags; Serf refuses to use both.",
     ],
     [
       keyring !== undefined && encrypt.length > 0,
-      "The keyring wins over the given key once it exists; Serf refuses both together.",
+      "Once the keyring exists, it overrides the configured key; Serf refuses to use both.",
     ],
     [true, "The log goes to standard error, as JSON lines unless that is a terminal."],
   ];
@@ -100,10 +109,13 @@ function ofProcess(settings: AgentSettings): Row[] {
 
 function ofOwnDefaults({ leaveOnTerminate, yieldName }: AgentSettings): Row[] {
   return [
-    [leaveOnTerminate, "SIGTERM makes the agent leave the cluster; Serf ends without a leave."],
+    [
+      leaveOnTerminate,
+      "SIGTERM makes the agent leave the cluster gracefully; Serf exits without leaving.",
+    ],
     [
       !yieldName,
-      "Of two agents with one name, both run on; with --yield-name one ends, as in Serf.",
+      "If two agents have the same name, both keep running; with --yield-name, one exits, as in Serf.",
     ],
   ];
 }

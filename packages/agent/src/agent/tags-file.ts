@@ -23,7 +23,7 @@ export function readTagsFile(file: string): Readonly<Record<string, string>> | u
     parsePasted(file, content.text, (text) => parseJsonText(file, text)),
   );
   if (result.success) return result.data;
-  throw new UsageError(`--tags-file: expected a JSON object of texts in ${file}`);
+  throw new UsageError(`--tags-file: expected a JSON object of strings in ${file}`);
 }
 
 /**
@@ -41,7 +41,7 @@ export function savedTags(file: string, node: Tagged, logger: Pick<Logger, "erro
       try {
         write(tags);
       } catch (error) {
-        const cure = "let the agent write it, or give another with --tags-file";
+        const cure = "make the file writable for the agent, or choose another with --tags-file";
         const message = `nothing was changed: cannot write the tags to ${file} (${(error as Error).message}); ${cure}`;
         throw new ApiError("ERR_TAGS_FILE", message);
       }
@@ -51,7 +51,10 @@ export function savedTags(file: string, node: Tagged, logger: Pick<Logger, "erro
         try {
           write(givenTags(node.local));
         } catch (error) {
-          logger.error({ err: error, file }, "the file has tags that were refused: correct it");
+          logger.error(
+            { err: error, file },
+            "the tags file contains tags that were refused and could not be restored; correct the file",
+          );
         }
         throw refusal;
       }

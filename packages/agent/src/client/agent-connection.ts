@@ -70,7 +70,7 @@ export class AgentConnection {
     const json = await jsonOf(answer);
     if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
     if (guard(json)) return json;
-    throw new UnreadableAnswer(`what answers at ${this.at} is not a hearsay agent of this version`);
+    throw new UnreadableAnswer(`the server at ${this.at} is not a hearsay agent of this version`);
   }
 
   #refused(json: unknown): never {
@@ -108,15 +108,15 @@ export class AgentConnection {
 }
 
 function notAnAgent(at: string): CommandError {
-  return new CommandError(`what answers at ${at} is not a hearsay agent`);
+  return new CommandError(`the server at ${at} is not a hearsay agent`);
 }
 
 function noAgent(at: string, error: unknown): CommandError {
   return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`);
 }
 
-const ADVICE = "start one with `hearsay agent`, or say where its HTTP API is with --http";
-const TOKEN_ADVICE = "wants its token, by --http-token-file or HEARSAY_HTTP_TOKEN";
+const ADVICE = "start one with `hearsay agent`, or pass the address of its HTTP API with --http";
+const TOKEN_ADVICE = "requires a valid token; pass it with --http-token-file or HEARSAY_HTTP_TOKEN";
 
 function whyNot(error: unknown): string {
   const { code, message, name } = error as NodeJS.ErrnoException;

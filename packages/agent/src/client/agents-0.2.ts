@@ -20,7 +20,7 @@ export async function ignoresConditions(
 
 /** The error message for such an agent. */
 export function upgradeMessage(at: string): string {
-  const lack = "has no conditional writes, and cannot ask a map's owner";
+  const lack = "does not support conditional writes or reads from a map's owner";
   return `the agent at ${at} runs hearsay 0.1 or 0.2, which ${lack}; upgrade it`;
 }
 

@@ -59,14 +59,15 @@ export async function runAnswering(
     const cancelled = new AbortController();
     running.set(request.id, cancelled);
     try {
-      if (running.size > MAX_ANSWERING_PROGRAMS) throw new Error("too many programs run already");
+      if (running.size > MAX_ANSWERING_PROGRAMS)
+        throw new Error("too many handler programs are already running");
       const output = await outputOf(answering, request, cancelled.signal);
       const body = request.bytes === undefined ? answering.bodyOf(output.toString()) : output;
       await agent.call("POST", path, anything, body);
     } catch (error) {
       if (cancelled.signal.aborted) return;
       const { message } = error as Error;
-      note(`a request of ${request.from} has failed: ${message}`);
+      note(`a request from ${request.from} failed: ${message}`);
       await agent.call("POST", `${path}/error`, anything, { message }).catch(() => {});
     } finally {
       running.delete(request.id);
@@ -80,7 +81,7 @@ export async function runAnswering(
         else if (event.type === "request") void answer(event);
         else running.get(event.id)?.abort();
       }
-      if (!stop.aborted) note(`the agent at ${agent.at} is gone; waiting for one`);
+      if (!stop.aborted) note(`lost the connection to the agent at ${agent.at}; reconnecting`);
     } catch (error) {
       if (isFirst) throw error;
     }
@@ -126,7 +127,7 @@ function outputOf(
       // A child in the background may go on writing. A closed pipe would end it with SIGPIPE.
       (child.stdout.off("data", collect).resume() as Socket).unref();
       if (status === 0) resolve(Buffer.concat(pieces));
-      else reject(new Error(`${file} has ended with ${by ?? `status ${status}`}`));
+      else reject(new Error(`${file} exited with ${by ?? `status ${status}`}`));
     });
   });
 }

@@ -52,7 +52,7 @@ export async function follow(
         // The agent has gone in the middle of a line.
       }
       if (stop.aborted) return;
-      terminal.stderr.write("hearsay: the agent is gone; waiting for one\n");
+      terminal.stderr.write("hearsay: lost the connection to the agent; reconnecting\n");
     }
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

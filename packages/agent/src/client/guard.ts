@@ -154,7 +154,7 @@ function warn(pids: readonly number[]): void {
   try {
     writeSync(
       2,
-      `hearsay: waiting for processes that SIGKILL did not end (${pids.join(", ")}): ${cause}\n`,
+      `hearsay: waiting for processes that SIGKILL did not terminate (${pids.join(", ")}): ${cause}\n`,
     );
   } catch {
     // Standard error is closed.

@@ -91,7 +91,7 @@ class Holder {
     const path = `/v1/${kind}s/${segment(name)}${queryText({ ...query, ttlMs: TTL_MS })}`;
     const { signal } = this.#done;
     while (!signal.aborted) {
-      let why = `the agent at ${this.#agent.at} has gone, or has ended the connection`;
+      let why = `the agent at ${this.#agent.at} has exited or closed the connection`;
       try {
         for await (const event of heldEvents(this.#agent, path, isLeaseEvent, signal)) {
           await this.#take(event);
@@ -147,7 +147,9 @@ class Holder {
     const loss = late ?? this.#loss;
     // The program may still run, so the lease is not released, and runs out by itself.
     if (report === undefined) {
-      return this.#end(new CommandError(`${this.#what}: the guard of the program was killed`));
+      return this.#end(
+        new CommandError(`${this.#what}: the guard process of the program was killed`),
+      );
     }
     if (report.failure !== undefined) {
       const file = JSON.stringify(this.#holding.command[0]);
@@ -157,9 +159,9 @@ class Holder {
       this.#end(report.failure === "ENOENT" ? 127 : 126);
     } else if (loss === undefined) this.#end(this.#statusAfter(report.status ?? 1));
     else if (this.#holding.kind === "lock") {
-      this.#end(new CommandError(`${this.#what} was lost, and its program was ended: ${loss}`));
+      this.#end(new CommandError(`${this.#what} was lost, and its program was stopped: ${loss}`));
     } else if (this.#isInterrupted) this.#end(0);
-    else this.#note(`the program was ended: ${loss}`);
+    else this.#note(`the program was stopped: ${loss}`);
     await run.release();
   }
 

@@ -78,7 +78,7 @@ describe("monitor", () => {
     const { terminal, ended, stop } = monitor(first.server.address);
     await until(() => expect(terminal.stdout.text).toContain("members"));
     await first.server.close(0);
-    await until(() => expect(terminal.stderr.text).toContain("is gone; waiting for one"));
+    await until(() => expect(terminal.stderr.text).toContain("; reconnecting"));
     const second = await serve(Number(first.server.address.split(":")[1]));
     await until(() => expect(terminal.stdout.text.match(/members/gu)).toHaveLength(2));
     second.node.emitter.emit(join("c"));
@@ -86,8 +86,8 @@ describe("monitor", () => {
     stop();
     await ended;
     expect(terminal.stdout.text.match(/ members /gu)).toHaveLength(2);
-    expect(terminal.stderr.text.match(/gone/gu)).toHaveLength(1);
-    expect(terminal.stdout.text).toContain("an unknown number of events are lost to us");
+    expect(terminal.stderr.text.match(/reconnecting/gu)).toHaveLength(1);
+    expect(terminal.stdout.text).toContain("an unknown number of events were missed");
   });
 
   it("goes on after the last event that it has shown", async () => {
@@ -152,10 +152,10 @@ it("every event has a line", () => {
   expect(lines).toEqual([
     `${at}  suspect     b  no answer to probe`,
     `${at}  conflict    b  it is at 10.0.0.8:1, and another node uses its name at 10.0.0.9:1`,
-    `${at}  udpBlocked  b  it answers on streams, but no packet gets through`,
+    `${at}  udpBlocked  b  it answers over TCP, but not over UDP`,
     `${at}  probed      b  answered our probe in 1.2 ms`,
     `${at}  message     b  3 bytes by stream`,
     `${at}  tenant      mine`,
-    `${at}  missed      3 events are lost to us: too fast, or too long ago`,
+    `${at}  missed      3 events were missed: they arrived too fast, or are too old`,
   ]);
 });

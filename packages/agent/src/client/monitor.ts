@@ -42,7 +42,8 @@ export async function runMonitor(
       isFollowing = true;
       const serf = await client.stream("GET", "/v1/serf/events", over.signal).catch((error) => {
         const { cause, message } = error as Error;
-        if (!stop.aborted && !WITHOUT_SERF.has(cause)) note(`no events of Serf: ${message}`);
+        if (!stop.aborted && !WITHOUT_SERF.has(cause))
+          note(`cannot receive Serf events: ${message}`);
       });
       if (serf !== undefined) void showSerf(serf, json, terminal).then((isRead) => isRead || end());
       for await (const { id, data } of readEvents(answer)) {
@@ -57,7 +58,7 @@ export async function runMonitor(
       stop.removeEventListener("abort", end);
       end();
     }
-    if (isFollowing) note(`the agent at ${client.at} is gone; waiting for one`);
+    if (isFollowing) note(`lost the connection to the agent at ${client.at}; reconnecting`);
     isFollowing = false;
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

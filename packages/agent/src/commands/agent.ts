@@ -11,10 +11,10 @@ import type { AddCommand } from "./command.ts";
 export const addAgent: AddCommand = (program, context) => {
   const command = program
     .command("agent")
-    .description("run a member of a cluster until SIGINT or SIGTERM, then leave it")
+    .description("run a cluster member until SIGINT or SIGTERM, then leave the cluster")
     .option(
       "--check",
-      "start nothing: read the configuration, and list the ports and what would differ from Serf",
+      "validate the configuration without starting, and list the ports and the differences from Serf",
     )
     .addHelpText("after", EXIT_HELP);
   addOptions(command, AGENT_OPTIONS).action(async (flags: Flags) => {

@@ -46,7 +46,7 @@ describe("hearsay aggregate", () => {
     };
     const want = vi.spyOn(nodes[0]!.aggregates()[0]!, "next");
     const asleep = await ask("GET");
-    expect(asleep).toMatchObject({ status: 504, body: expect.stringContaining("as POST") });
+    expect(asleep).toMatchObject({ status: 504, body: expect.stringContaining("use POST") });
     expect(want).not.toHaveBeenCalled();
     const { body } = await ask("POST");
     expect(JSON.parse(body)).toMatchObject({ aggregate: "load" });
@@ -80,7 +80,7 @@ describe("hearsay aggregate", () => {
   });
 
   it.each([
-    [["nothing"], 1, 'no aggregate "nothing" is defined here'],
+    [["nothing"], 1, 'no aggregate "nothing" is defined on this agent'],
     [["--watch"], 2, "--watch: expected the name of an aggregate"],
     [["rss", "--watch", "--count", "0"], 2, "--count: expected a whole number of 1 or more"],
   ])("%j ends with %i and says why", async (line, status, why) => {

@@ -8,11 +8,14 @@ import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addAggregate: AddCommand = (program, context) => {
-  clientCommand(program, "aggregate", "show a figure over all nodes, such as their mean load")
-    .argument("[name]", "load, rss, or what programs have defined; without it, what there is")
+  clientCommand(program, "aggregate", "show an aggregate over all nodes, such as their mean load")
+    .argument(
+      "[name]",
+      "load, rss, or an aggregate that a program has defined; omit it to list all aggregates",
+    )
     .option("--watch", "print new results, one per line, until Ctrl-C")
-    .option("--count <results>", "with --watch, end after this many")
-    .option("--json", "print JSON; with --watch an object a line, as the API sends it")
+    .option("--count <results>", "with --watch, exit after this many results")
+    .option("--json", "print JSON; with --watch, one object per line, as the API sends it")
     .action(async (name: string | undefined, flags: Flags) => {
       const aggregateText = await import("../output/aggregate-text.ts");
       if (flags["watch"] === true) {

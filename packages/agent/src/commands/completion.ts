@@ -7,7 +7,7 @@ import type { AddCommand } from "./command.ts";
 
 const HELP = `
 For the current shell:          source <(hearsay completion bash)
-For all later ones, as root:
+For all future shells, as root:
   hearsay completion bash > /etc/bash_completion.d/hearsay
   hearsay completion zsh > /usr/local/share/zsh/site-functions/_hearsay
   hearsay completion fish > /etc/fish/completions/hearsay.fish`;
@@ -16,7 +16,7 @@ For all later ones, as root:
 export const addCompletion: AddCommand = (program, context) => {
   program
     .command("completion")
-    .description("print a script that completes command lines in bash, zsh or fish")
+    .description("print a completion script for bash, zsh or fish")
     .argument("<shell>", "bash, zsh or fish")
     .addHelpText("after", HELP)
     .action(async (shell: string) => {

@@ -8,7 +8,7 @@ import { wholeNumberFlag } from "./command.ts";
 
 export const COPIES = [
   "--copies <nodes>",
-  'wait until this many other nodes have it, or "all" that hold it',
+  'wait until this many other replicas confirm the write, or "all" replicas',
 ] as const;
 
 /** @throws UsageError */
@@ -19,7 +19,10 @@ export function copiesOf({ copies = "0" }: Flags): number | "all" {
 }
 
 /** For how long a value or an element stays. */
-export const TTL = ["--ttl-ms <ms>", "time in ms after which it is gone, on all nodes"] as const;
+export const TTL = [
+  "--ttl-ms <ms>",
+  "time in ms after which the entry expires on all nodes",
+] as const;
 
 /** @throws UsageError */
 export function ttlOf(flags: Flags): number | undefined {
@@ -36,7 +39,9 @@ export function copiesText({
 }): string {
   if (unconfirmed.length > 0)
     return `, but not confirmed by ${unconfirmed.map((name) => JSON.stringify(name)).join(", ")}`;
-  if (copies === "all") return ", and all holders that answer have it";
+  if (copies === "all") return ", confirmed by all reachable replicas";
   if (copies === 0) return "";
-  return copies === 1 ? ", and another node has it" : `, and ${copies} other nodes have it`;
+  return copies === 1
+    ? ", confirmed by 1 other replica"
+    : `, confirmed by ${copies} other replicas`;
 }

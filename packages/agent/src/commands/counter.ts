@@ -9,9 +9,7 @@ import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf } from "./copies.ts";
 
 export const addCounter: AddCommand = (program, context) => {
-  const counter = program
-    .command("counter")
-    .description("read and count with the counters that the cluster shares");
+  const counter = program.command("counter").description("read and change shared counters");
 
   clientCommand(counter, "get", "print the value of a counter")
     .argument("<counter>", "name of the counter")

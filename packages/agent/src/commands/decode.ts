@@ -8,11 +8,11 @@ import { addOptions } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 const HELP = `
-Packets are arguments, lines of a file, or lines on standard input; "#" begins a comment. Each gives one line of
-JSON. Every layer is an object with a type; it has the next layer as "inner", or several as "parts". Bytes are
+Packets are arguments, lines of a file, or lines on standard input; "#" begins a comment. Each packet prints one line of
+JSON. Every layer is an object with a type; the next layer is in "inner", or several are in "parts". Bytes are
 {"$hex":"..."}. A packet that cannot be decoded gives {"error":{"code","message"}}, and exit status 1.
 
---stream: the side that answers does not repeat the label of the cluster; give it with --label.
+--stream: the responding side does not repeat the cluster label, so pass it with --label.
 --key: the output has keyUsed and plaintextHex, which are as secret as the key.
 
 Example:

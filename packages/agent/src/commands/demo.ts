@@ -10,7 +10,7 @@ import type { AddCommand } from "./command.ts";
 export const addDemo: AddCommand = (program, context) => {
   const command = program
     .command("demo")
-    .description("run a small cluster on this machine, to kill and pause nodes");
+    .description("run a small cluster on this machine, in which you can kill and pause nodes");
   addOptions(command, DEMO_OPTIONS).action(async (flags: Flags) => {
     const { demoSettings } = await import("../configuration/settings.ts");
     const { runDemo } = await import("../demo/run.ts");

@@ -55,7 +55,7 @@ describe("hearsay doctor", () => {
     expect(await doctor("--http", server.address, "--http", ended.address)).toEqual({
       status: 3,
       stdout: expect.stringContaining("1 agent asked"),
-      stderr: expect.stringContaining(`not asked: no agent answers at ${ended.address}`),
+      stderr: expect.stringContaining(`skipped an agent: no agent answers at ${ended.address}`),
     });
   });
 
@@ -64,7 +64,9 @@ describe("hearsay doctor", () => {
       return { name, address: `10.0.0.${at}:1` as Path["address"], state: "alive" as const };
     });
     node.report = { ...node.report, members };
-    expect((await doctor()).stdout).toMatch(/\n2 members not asked\. A cut .* `--http`\.\n$/u);
+    expect((await doctor()).stdout).toMatch(
+      /\n2 members not asked\. A blocked link .* `--http`\.\n$/u,
+    );
   });
 
   it("passes on seeds, tags and measured sizes", async () => {
@@ -111,7 +113,7 @@ describe("hearsay doctor", () => {
     const { status, stdout } = await doctor();
     expect(status).toBe(0);
     expect(stdout).toMatch(/^note, member-dead: c at 10\.0\.0\.2:99 has been dead for 2 hours/u);
-    expect(stdout).toMatch(/\nNothing new is wrong, 1 note: 1 agent asked, 0 members tried\.\n$/u);
+    expect(stdout).toMatch(/\nNo new problem found, 1 note: 1 agent asked, 0 members tried\.\n$/u);
     expect(await doctor("--recent", "180")).toMatchObject({
       status: 3,
       stdout: expect.stringMatching(/^member-dead: /u),

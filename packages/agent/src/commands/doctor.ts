@@ -9,19 +9,19 @@ import type { AddCommand } from "./command.ts";
 
 const HELP = `
 Exit status:
-  0  nothing is wrong that can be seen from there, or there are only notes
-  1  no agent runs where one was asked for
-  2  the command line or the environment is wrong
-  3  something is wrong: see above`;
+  0  the agents found no problem, or only notes
+  1  no agent could be reached
+  2  the command line or the environment is invalid
+  3  a problem was found, or one of several agents could not be reached`;
 
 export const addDoctor: AddCommand = (program, context) => {
   const command = program
     .command("doctor")
-    .description("find what is wrong with the cluster, and what to do")
+    .description("diagnose problems in the cluster and suggest remedies")
     .option("--json", "print JSON")
     .option(
       "--recent <minutes>",
-      "a death that is longer ago is a note and does not set the status (default: 60)",
+      "report older failures of members as notes, which do not affect the exit status (default: 60)",
     )
     .addHelpText("after", HELP);
   addOptions(command, DOCTOR_OPTIONS).action(async (flags: Flags) => {

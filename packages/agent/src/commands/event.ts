@@ -8,9 +8,9 @@ import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addEvent: AddCommand = (program, context) => {
-  clientCommand(program, "event", "send an event to all members, Serf agents too")
+  clientCommand(program, "event", "send a Serf event to all members, including Serf agents")
     .argument("<name>", "name of the event")
-    .argument("[payload...]", "what to send with it, words with a space between them")
+    .argument("[payload...]", "the payload; several words are joined with spaces")
     .option("--coalesce", "members may keep only the latest event of this name")
     .option("--json", "print JSON")
     .action(async (name: string, words: string[], flags: Flags) => {

@@ -9,7 +9,7 @@ import type { AddCommand } from "./command.ts";
 
 export const addExplain: AddCommand = (program, context) => {
   clientCommand(program, "explain", "show why a member has its state")
-    .argument("<name...>", "names of members, also of forgotten ones")
+    .argument("<name...>", "names of members, including members that are no longer listed")
     .option("--json", "print JSON")
     .action(async (names: string[], flags: Flags) => {
       const agent = await context.client(flags);

@@ -8,13 +8,13 @@ import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addForceLeave: AddCommand = (program, context) => {
-  clientCommand(program, "force-leave", "remove failed members that will not come back")
+  clientCommand(program, "force-leave", "mark failed members that will not return as left")
     .argument("<name...>", "names of suspect or dead members")
     .option("--json", "print JSON")
     .action(async (names: string[], flags: Flags) => {
       const agent = await context.client(flags);
       await context.showEach(flags, names, async (name) => {
-        return [await agent.forceLeave(name), `${printable(name)} is declared gone`];
+        return [await agent.forceLeave(name), `${printable(name)} is marked as left`];
       });
     });
 };

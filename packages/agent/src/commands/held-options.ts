@@ -13,7 +13,7 @@ export function ringOptions(defaultPolicy: string): readonly OptionSpec[] {
     {
       key: "policy",
       flags: "--policy <policy>",
-      description: `which side of a partition acts: majority, oldest, none, all or quorum:3 (default: ${defaultPolicy}; if the agent has a database, the database decides)`,
+      description: `which side of a partition keeps working: majority, oldest, none, all or quorum:3 (default: ${defaultPolicy}; if the agent has a database, the database decides)`,
     },
     {
       key: "tag",

@@ -9,7 +9,7 @@ import type { AddCommand } from "./command.ts";
 
 export const addInfo: AddCommand = (program, context) => {
   const { env, stdout } = context.terminal;
-  clientCommand(program, "info", "show the agent and its counters")
+  clientCommand(program, "info", "show the agent's status and counters")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);

@@ -11,9 +11,9 @@ import type { CommandContext } from "./command.ts";
 
 export function withKeyChoice(command: Command, what: "keys" | "elements"): Command {
   return command
-    .option("--prefix <text>", `only ${what} that begin with this`)
-    .option("--limit <count>", `at most so many ${what}`)
-    .option("--after <text>", `only ${what} that are sorted after this: the next page`);
+    .option("--prefix <text>", `list only ${what} with this prefix`)
+    .option("--limit <count>", `list at most this many ${what}`)
+    .option("--after <text>", `list only ${what} that sort after this value, to get the next page`);
 }
 
 /** @throws UsageError */
@@ -25,5 +25,7 @@ export function keyChoiceOf(flags: Flags): PageQuery {
 /** On stderr, so that the output stays a list. JSON has `next`. */
 export function reportRest({ terminal }: CommandContext, flags: Flags, next?: string): void {
   if (next === undefined || flags["json"] === true) return;
-  terminal.stderr.write(`hearsay: there is more; go on with --after ${printable(next)}\n`);
+  terminal.stderr.write(
+    `hearsay: more results are available; continue with --after ${printable(next)}\n`,
+  );
 }

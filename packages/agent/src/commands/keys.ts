@@ -12,14 +12,14 @@ import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 const HELP = `
-A key is told by its fingerprint, the first 16 hex digits of its SHA-256. Without KEY it is read from standard input,
-so that others on this machine do not see it.
+A key is identified by its fingerprint, the first 16 hex digits of its SHA-256. Without KEY, the key is read from standard
+input, so that other users of this machine cannot see it.
 
-To rotate, do each step on every agent before the next:
+To rotate a key, complete each step on every agent before you start the next step:
   hearsay keygen > new.key
   hearsay keys install < new.key
   hearsay keys use < new.key
-  hearsay keys remove FINGERPRINT-OF-THE-OLD
+  hearsay keys remove OLD-FINGERPRINT
 
 An agent with a secret refuses these steps. Change its secret instead: deploy HEARSAY_SECRET=new,old everywhere, then
 HEARSAY_SECRET=new.`;
@@ -32,7 +32,7 @@ type Change = (agent: AgentClient, key: string) => Promise<KeysJson>;
 export const addKeys: AddCommand = (program, context) => {
   const keys = program
     .command("keys")
-    .description("show and change the keys of the agent, for rotation while the cluster runs")
+    .description("list and rotate the agent's encryption keys while the cluster runs")
     .addHelpText("after", HELP);
 
   const show = async (flags: Flags, { keys: list }: KeysJson): Promise<void> => {
@@ -43,7 +43,7 @@ export const addKeys: AddCommand = (program, context) => {
     await context.showTable(flags, { keys: list }, ["FINGERPRINT", "BITS", "USE"], rows);
   };
 
-  const list = "list the fingerprints of the keys; the primary one encrypts";
+  const list = "list the fingerprints of the keys; the primary key encrypts";
   clientCommand(keys, "list", list, { isDefault: true })
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
@@ -52,9 +52,9 @@ export const addKeys: AddCommand = (program, context) => {
     });
 
   const changes: [usage: string, description: string, change: Change][] = [
-    ["install [key]", "add a key, to decrypt with it", install],
-    ["use [key]", "encrypt with this key or fingerprint", use],
-    ["remove [key]", "remove a key, by itself or by its fingerprint", remove],
+    ["install [key]", "add a key for decryption", install],
+    ["use [key]", "make this key, or the key with this fingerprint, the primary key", use],
+    ["remove [key]", "remove a key, given as the key or its fingerprint", remove],
   ];
   for (const [usage, description, change] of changes) {
     clientCommand(keys, usage, description)
@@ -89,5 +89,5 @@ async function firstLine({ stdin }: Terminal): Promise<string> {
   for await (const line of readLines(stdin, MAX_KEY_LINE_CHARS)) {
     if (line !== undefined && line.trim() !== "") return line.trim();
   }
-  throw new UsageError("key: expected one as an argument or on standard input, got none");
+  throw new UsageError("key: expected a key as an argument or on standard input, got none");
 }

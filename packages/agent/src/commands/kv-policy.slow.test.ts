@@ -57,7 +57,7 @@ it(
     }
     for (const line of ["set ids n 1", "get ids n", "delete ids n"]) {
       expect(await kv(ready, `${line} --policy majority`), line).toContain(
-        "does not ask the map's owner",
+        "does not go to the map's owner",
       );
     }
     expect(await kv(ready, "get ids n --latest --policy majority")).toBe("1");

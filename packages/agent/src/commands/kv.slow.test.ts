@@ -47,7 +47,9 @@ const said = (stdout: string) => ({ status: 0, stdout, stderr: "" });
 describe("hearsay kv", () => {
   it("sets at one agent what another has, although nobody has opened the map there", async () => {
     const set = ["set", "flags", "dark mode", "true", "--copies", "1"];
-    expect(await kv(0, ...set)).toEqual(said("flags dark mode is set, and another node has it\n"));
+    expect(await kv(0, ...set)).toEqual(
+      said("flags dark mode is set, confirmed by 1 other replica\n"),
+    );
     expect(await kv(1, "get", "flags", "dark mode")).toEqual(said("true\n"));
     await kv(1, "set", "flags", "who", "ann \u001B[2J");
     await until(async () => {
@@ -94,7 +96,7 @@ describe("hearsay kv", () => {
       value: { on: [1] },
     });
     const gone = await kv(0, "delete", "more", "x", "--copies", "1");
-    expect(gone).toEqual(said("more x is deleted, and another node has it\n"));
+    expect(gone).toEqual(said("more x is deleted, confirmed by 1 other replica\n"));
     expect(await kv(1, "get", "more", "x")).toEqual({
       status: 1,
       stdout: "",
@@ -111,7 +113,7 @@ describe("hearsay kv", () => {
     });
     await kv(0, "set", "watched", "x", "1", "--copies", "1");
     const shared = await kv(0, "set", "watched", "y", "two", "--copies", "all");
-    expect(shared.stdout).toContain("all holders that answer have it");
+    expect(shared.stdout).toContain("confirmed by all reachable replicas");
     await kv(0, "delete", "watched", "x", "--copies", "1");
     expect(await watched).toEqual(said("x  1\ny  two\nx  is deleted\n"));
     const change = { type: "set", map: "watched", key: "x", value: 1, local: false };
@@ -120,7 +122,7 @@ describe("hearsay kv", () => {
 
   it("takes several elements, keys and words at once", async () => {
     const added = await command(0, "set", "add", "guests", "zoë", "ann", "bob");
-    expect(added).toEqual(said("guests zoë is in it\nguests ann is in it\nguests bob is in it\n"));
+    expect(added).toEqual(said("guests zoë is added\nguests ann is added\nguests bob is added\n"));
     const removed = await command(0, "set", "delete", "guests", "bob", "zoë", "--json");
     expect(JSON.parse(removed.stdout)).toMatchObject([{ element: "bob" }, { element: "zoë" }]);
     expect(await command(0, "set", "list", "guests")).toEqual(said("ann\n"));
@@ -141,7 +143,7 @@ describe("hearsay kv", () => {
     expect(await kv(0, "list", "paged", "--prefix", "u/", "--limit", "2")).toEqual({
       status: 0,
       stdout: "KEY  VALUE\nu/1  1\nu/2  1\n",
-      stderr: "hearsay: there is more; go on with --after u/2\n",
+      stderr: "hearsay: more results are available; continue with --after u/2\n",
     });
     const rest = await kv(0, "list", "paged", "--prefix", "u/", "--limit", "1", "--after", "u/2");
     expect(rest).toEqual(said("KEY  VALUE\nu/3  1\n"));
@@ -199,7 +201,7 @@ describe("hearsay kv", () => {
     const first = await race("first", "--if-absent");
     const second = await race("second", "--if-match", first);
     const stale = await kv(0, "delete", "seats", "1a", "--if-match", first);
-    expect(stale.stderr).toContain("If-Match: the key has another value");
+    expect(stale.stderr).toContain("If-Match: the key has a different value");
     expect(await kv(0, "delete", "seats", "1a", "--if-match", second)).toMatchObject({ status: 0 });
     expect((await kv(1, "get", "seats", "1a", "--latest")).stderr).toContain('no key "1a"');
   });
@@ -273,10 +275,10 @@ describe("hearsay kv", () => {
       expect(await command(1, "counter", "get", "hits")).toEqual(said("4\n"));
     });
     const added = await run("set", "add", "tags", "new\u001B[2J", "--copies", "1");
-    expect(added).toEqual(said("tags new\\u{1b}[2J is in it, and another node has it\n"));
+    expect(added).toEqual(said("tags new\\u{1b}[2J is added, confirmed by 1 other replica\n"));
     expect(await command(1, "set", "list", "tags")).toEqual(said("new\\u{1b}[2J\n"));
     const gone = await command(1, "set", "delete", "tags", "new\u001B[2J", "--copies", "1");
-    expect(gone.stdout).toMatch(/is removed, and another node has it/);
+    expect(gone.stdout).toMatch(/is removed, confirmed by 1 other replica/);
     const { stdout } = await run("set", "list", "tags", "--json");
     expect(JSON.parse(stdout)).toEqual({ set: "tags", elements: [] });
     expect((await kv(0, "list")).stdout).toMatch(/hits +counter +0 +0 +0 +b\n/);
@@ -287,9 +289,9 @@ describe("hearsay kv", () => {
   it.each([
     [["list", "m", "--conflict", "none"], 2, /--conflict: expected last-writer-wins or obs/],
     [["set", "m", "x", "1", "--copies", "many"], 2, /--copies: expected a whole number/],
-    [["list", "--prefix", "a"], 2, /name their map/],
+    [["list", "--prefix", "a"], 2, /need the name of the map/],
     [["add", "m", "x", "1.5"], 2, /amount: expected a whole number/],
-    [["set", "m", "x", "1", "--if-match", ""], 2, /--if-match: expected a tag/],
+    [["set", "m", "x", "1", "--if-match", ""], 2, /--if-match: expected an ETag/],
     [["set", "m", "x", "1", "--if-absent", "--copies", "1"], 1, /copies: expected none/],
     [["watch", "m", "--count", "0"], 2, /--count: expected a whole number of 1 or more/],
     [["get", "x".repeat(65), "x"], 1, /map: expected text of 1 to 64 bytes/],
@@ -320,6 +322,6 @@ describe("hearsay kv", () => {
   it("tells of a value that is no JSON", async () => {
     const encoding = { encode: () => Uint8Array.of(0xff), decode: () => 1 };
     await nodes[0]!.map("bytes", { encoding }).set("x", 1, { copies: 1 });
-    expect((await kv(1, "get", "bytes", "x")).stderr).toMatch(/"x" in map "bytes" is no JSON/);
+    expect((await kv(1, "get", "bytes", "x")).stderr).toMatch(/"x" in map "bytes" is not JSON/);
   });
 });

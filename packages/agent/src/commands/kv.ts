@@ -15,22 +15,22 @@ import { valueOf } from "./value.ts";
 
 const CONFLICT = new ValuedOption(
   "--conflict <kind>",
-  "last-writer-wins (default) or observed-remove: the kind of the map; a new map becomes this kind",
+  "how the map resolves concurrent writes: last-writer-wins (default) or observed-remove; a new map is created with this rule",
   ["last-writer-wins", "observed-remove"],
 );
 const IF_MATCH = [
   "--if-match <etag>",
-  "only if the key still has the value with this tag, which `get --etag` prints",
+  "write only if the value still has this ETag, which `get --etag` prints",
 ] as const;
 const POLICY = [
   "--policy <policy>",
-  "which side of a cut network answers add, conditions and --latest: majority, oldest, none, all or quorum:3; the map keeps it at this agent",
+  "which side of a partition serves add, conditional writes and --latest: majority, oldest, none, all or quorum:3; the agent keeps the map's policy until it exits",
 ] as const;
 
 const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as const;
 
 export const addKv: AddCommand = (program, context) => {
-  const kv = program.command("kv").description("read and write the maps that the cluster shares");
+  const kv = program.command("kv").description("read and write shared maps");
   for (const add of [addGet, addWrites, addLists, addOpen]) add(kv, context);
 };
 
@@ -39,15 +39,20 @@ const addGet: AddCommand = (kv, context) => {
     .argument("<map>", "name of the map")
     .argument("<key>")
     .option("--all", "print all concurrent values, one per line, the latest first")
-    .option("--latest", "ask the map's owner, which has the latest update")
-    .option("--etag", "print the value's tag for --if-match on a line before it; implies --latest")
+    .option("--latest", "read from the map's owner, which has the latest update")
+    .option(
+      "--etag",
+      "print the value's ETag, for --if-match, on the line before the value; implies --latest",
+    )
     .option(...POLICY)
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, flags: Flags) => {
       const latest = flags["latest"] === true || flags["etag"] === true || undefined;
       if (latest && flags["all"] === true) {
-        throw new UsageError("--all shows this agent's copy: leave out --latest and --etag");
+        throw new UsageError(
+          "--all reads this agent's replica, so it cannot be combined with --latest or --etag",
+        );
       }
       const agent = await context.client(flags);
       const [result, quoted] = await agent.key(map, key, { ...mapQueryOf(flags), latest });
@@ -63,12 +68,12 @@ const addWrites: AddCommand = (kv, context) => {
   clientCommand(kv, "set", "set a key of a map, on all nodes")
     .argument("<map>", "name of the map")
     .argument("<key>")
-    .argument("<value>", "JSON, or a text that is none")
+    .argument("<value>", "a JSON value; anything else is stored as a string")
     .option(...COPIES)
     .option(...TTL)
     .option(...IF_MATCH)
     .option(...POLICY)
-    .option("--if-absent", "only if the key has no value")
+    .option("--if-absent", "write only if the key has no value")
     .addOption(CONFLICT)
     .option("--json", "print JSON")
     .action(async (map: string, key: string, value: string, flags: Flags) => {
@@ -84,10 +89,10 @@ const addWrites: AddCommand = (kv, context) => {
       context.show(flags, result, `${done}${copiesText(result)}`);
     });
 
-  clientCommand(kv, "add", "add a whole number to that of a key, and print the result")
+  clientCommand(kv, "add", "atomically add an integer to the value of a key, and print the result")
     .argument("<map>", "name of the map")
     .argument("<key>")
-    .argument("[amount]", "1 by default; write -- before a negative one")
+    .argument("[amount]", "the amount (default: 1); write -- before a negative amount")
     .option(...POLICY)
     .option(...TTL)
     .addOption(CONFLICT)
@@ -132,7 +137,9 @@ const addLists: AddCommand = (kv, context) => {
       const which = keyChoiceOf(flags);
       if (map === undefined) {
         if (Object.values(which).some((given) => given !== undefined)) {
-          throw new UsageError("--prefix, --limit and --after choose keys: name their map");
+          throw new UsageError(
+            "--prefix, --limit and --after select keys of a map, so they need the name of the map",
+          );
         }
         const { maps } = await agent.maps();
         const rows = maps.map(({ name, kind, keys, conflicts, deleted, holders }) => {
@@ -152,8 +159,8 @@ const addLists: AddCommand = (kv, context) => {
   clientCommand(kv, "watch", "print changes of a map, one per line, until Ctrl-C")
     .argument("<map>", "name of the map")
     .addOption(CONFLICT)
-    .option("--count <changes>", "end after this many")
-    .option("--json", "print JSON, an object a line, as the API sends it")
+    .option("--count <changes>", "exit after this many changes")
+    .option("--json", "print one JSON object per line, as the API sends it")
     .action(async (map: string, flags: Flags) => {
       const conflict = conflictOf(flags);
       const { mapChangeLine } = await import("../output/map-change-line.ts");
@@ -194,7 +201,7 @@ function conditionsOf({ ifMatch, ifAbsent }: Flags): Record<string, string> {
   if (ifAbsent === true) throw new UsageError("expected --if-match or --if-absent, got both");
   const [, tag] = /^"?([\da-f]+)"?$/u.exec(String(ifMatch)) ?? [];
   if (tag !== undefined) return { "if-match": `"${tag}"` };
-  throw expected("--if-match", "a tag as `hearsay kv get --etag` prints it", String(ifMatch));
+  throw expected("--if-match", "an ETag as `hearsay kv get --etag` prints it", String(ifMatch));
 }
 
 /** @throws UsageError */

@@ -8,7 +8,7 @@ import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addLeave: AddCommand = (program, context) => {
-  clientCommand(program, "leave", "make the agent leave the cluster and end")
+  clientCommand(program, "leave", "make the agent leave the cluster and exit")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);
@@ -17,7 +17,7 @@ export const addLeave: AddCommand = (program, context) => {
       if (told || flags["json"] === true) context.show(flags, { name, told }, `${name} has left`);
       if (told) return;
       throw new CommandError(
-        `${name} has ended, but no other member learned in time that it leaves`,
+        `${name} has shut down, but no other member confirmed its leave in time`,
       );
     });
 };

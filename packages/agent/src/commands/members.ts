@@ -14,10 +14,14 @@ export const addMembers: AddCommand = (program, context) => {
   const { env, stdout } = context.terminal;
   clientCommand(program, "members", "list the members, with the reason for each state")
     .addOption(
-      new ValuedOption("--state <state...>", "only alive, suspect, dead or left ones", STATES),
+      new ValuedOption(
+        "--state <state...>",
+        "only members in these states: alive, suspect, dead or left",
+        STATES,
+      ),
     )
-    .option("--tag <key=value...>", "only those with all of these tags; * stands for any text")
-    .option("--name <name...>", "only those with one of these names; * stands for any text")
+    .option("--tag <key=value...>", "only members with all of these tags; * is a wildcard")
+    .option("--name <name...>", "only members with one of these names; * is a wildcard")
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {
       const { memberFilter } = await import("../output/member-filter.ts");

@@ -7,8 +7,12 @@ import { clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 
 export const addMonitor: AddCommand = (program, context) => {
-  clientCommand(program, "monitor", "print events, also Serf's events and queries, until Ctrl-C")
-    .option("--json", "print JSON, an object a line, as the API sends it")
+  clientCommand(
+    program,
+    "monitor",
+    "print events, including Serf's events and queries, until Ctrl-C",
+  )
+    .option("--json", "print one JSON object per line, as the API sends it")
     .action(async (flags: Flags) => {
       const agent = await context.client(flags);
       const { runMonitor } = await import("../client/monitor.ts");

@@ -10,7 +10,9 @@ import { callsOf, jsonBody } from "./held-options.ts";
 import { valueOf } from "./value.ts";
 
 export const addPresence: AddCommand = (program, context) => {
-  const parent = program.command("presence").description("see who is in a room, or be in it");
+  const parent = program
+    .command("presence")
+    .description("see who is present in a room, or add a key to the room");
   clientCommand(parent, "list <room>", "print the keys that are present")
     .option("--json", "print JSON")
     .action(async (room: string, flags: Flags) => {
@@ -19,9 +21,13 @@ export const addPresence: AddCommand = (program, context) => {
       if (present.length === 0 && flags["json"] !== true) return;
       context.show(flags, { present }, present.map(presentLine).join("\n"));
     });
-  clientCommand(parent, "watch <room>", "print them, and then the differences, until Ctrl-C")
-    .option("--count <differences>", "end after this many")
-    .option("--json", "print JSON, an object a line")
+  clientCommand(
+    parent,
+    "watch <room>",
+    "print the keys that are present, and then each change, until Ctrl-C",
+  )
+    .option("--count <differences>", "exit after this many changes")
+    .option("--json", "print one JSON object per line")
     .action(async (room: string, flags: Flags) => {
       const { roomChangeLines } = await import("../output/held-lines.ts");
       await context.follow(

@@ -14,7 +14,7 @@ export const addPublish: AddCommand = (program, context) => {
     .argument("<topic>", "name of the topic")
     .argument(
       "[text...]",
-      "what to publish, words with a space between them; without it, standard input",
+      "the message; several words are joined with spaces (default: standard input)",
     )
     .option("--file <file>", "publish the bytes of a file instead")
     .option("--json", "print JSON")
@@ -34,7 +34,7 @@ async function payloadOf(
   stdin: Input,
 ): Promise<Uint8Array> {
   if (text !== undefined && file !== undefined) {
-    throw new UsageError("publish: expected a text or --file, got both");
+    throw new UsageError("publish: expected a message or --file, got both");
   }
   if (text !== undefined) return Buffer.from(text);
   const { MAX_PUBLICATION_BYTES } = await import("../http/topic-routes.ts");
@@ -48,7 +48,9 @@ async function payloadOf(
     }
   }
   if (stdin.isTTY === true) {
-    throw new UsageError("publish: expected a text, --file, or something on standard input");
+    throw new UsageError(
+      "publish: expected a message as an argument, in --file or on standard input",
+    );
   }
   const pieces: Buffer[] = [];
   let bytes = 0;

@@ -33,11 +33,11 @@ export const addQuery: AddCommand = (program, context) => {
   const command = clientCommand(
     program,
     "query",
-    "ask all members, Serf agents too, and print their answers",
+    "send a Serf query to all members, including Serf agents, and print their responses",
   );
   addOptions(command, FILTERS)
     .argument("<name>", "name of the query")
-    .argument("[payload...]", "what to send with it, words with a space between them")
+    .argument("[payload...]", "the payload; several words are joined with spaces")
     .option("--timeout <seconds>", "how long to wait (default: 3.2 s, longer in large clusters)")
     .option("--json", "print JSON, payloads in base64")
     .action(async (name: string, words: string[], flags: Flags) => {

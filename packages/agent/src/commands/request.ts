@@ -11,14 +11,23 @@ import { callsOf, jsonBody, msFlag } from "./held-options.ts";
 import { HIDE_SECRETS_OPTIONS, programEnvironment } from "./hide-secrets.ts";
 import { valueOf } from "./value.ts";
 
+const HANDLE_HELP = `
+The program runs once for each request, with HEARSAY_REQUEST_KEY and HEARSAY_REQUEST_FROM in its environment. Its
+standard output is the response. A background process that it starts keeps running, and delays the response by at most
+0.2 s.`;
+
 export const addRequests: AddCommand = (program, context) => {
-  clientCommand(program, "request", "ask the owner of a key, or a member, and print its answer")
+  clientCommand(
+    program,
+    "request",
+    "send a request to the owner of a key or to a member, and print the response",
+  )
     .argument("<name>", "name of the request")
-    .argument("[value]", "JSON, or else text")
-    .option("--key <key>", "ask the member that owns this key")
-    .option("--member <name>", "ask this member")
+    .argument("[value]", "a JSON value; anything else is sent as a string")
+    .option("--key <key>", "send the request to the member that owns this key")
+    .option("--member <name>", "send the request to this member")
     .option("--timeout <seconds>", "how long to wait (default: 10)")
-    .option("--retry", "ask again if a member was lost; the handler may run twice")
+    .option("--retry", "retry if the member fails; the handler may then run twice")
     .option("--json", "print JSON")
     .action(async (name: string, text: string | undefined, flags: Flags) => {
       const { key, member, retry } = flags;
@@ -37,7 +46,11 @@ export const addRequests: AddCommand = (program, context) => {
   const description = "answer requests with the output of a program, until Ctrl-C";
   addOptions(clientCommand(program, "handle", description), HIDE_SECRETS_OPTIONS)
     .argument("<name>", "name of the requests")
-    .argument("<program...>", "after --, a program that reads the value from its input")
+    .argument(
+      "<program...>",
+      "after --, a program that reads the request's value from standard input",
+    )
+    .addHelpText("after", HANDLE_HELP)
     .action(async (name: string, command: string[], flags: Flags) => {
       const env = await programEnvironment(flags, context.terminal.env);
       const agent = await context.client(flags);

@@ -11,7 +11,7 @@ import { callsOf } from "./held-options.ts";
 export const addRespond: AddCommand = (program, context) => {
   clientCommand(program, "respond", "answer a query that hearsay monitor has shown")
     .argument("<id>", "id of the query")
-    .argument("[payload...]", "the answer, words with a space between them")
+    .argument("[payload...]", "the response; several words are joined with spaces")
     .action(async (id: string, words: string[], flags: Flags) => {
       const calls = await callsOf(context.client(flags));
       const { name, bytes } = await calls.respond(id, Buffer.from(words.join(" ")));

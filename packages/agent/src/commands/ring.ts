@@ -32,7 +32,10 @@ export const addRing: AddCommand = (program, context) => {
       await context.showTable(flags, result, head, rows);
     });
   clientCommand(parent, "owner <ring> <key>", "print the owner of a key")
-    .option("--count <owners>", "print those next in line too")
+    .option(
+      "--count <owners>",
+      "print this many members: the owner, and then the members that would own the key next",
+    )
     .option("--json", "print JSON")
     .action(async (ring: string, key: string, flags: Flags) => {
       const count = wholeNumberFlag(flags, "count", 1);
@@ -42,11 +45,11 @@ export const addRing: AddCommand = (program, context) => {
   const once = clientCommand(
     parent,
     "once <ring> <key>",
-    "succeed for one of all calls with this key",
+    "succeed for only the first call with this key, on any machine",
   );
-  addOptions(once, ringOptions("that of the open ring, or else majority"))
+  addOptions(once, ringOptions("the policy of the open ring, or else majority"))
     .option("--ttl-ms <ms>", "how long the members remember the key (default: 300000)")
-    .option("--timeout <seconds>", "how long to wait for a ring that has halted (default: 10)")
+    .option("--timeout <seconds>", "how long to wait while the ring is unavailable (default: 10)")
     .option("--json", "print JSON")
     .addHelpText("after", ONCE_HELP)
     .action(async (ring: string, key: string, flags: Flags) => {
@@ -59,14 +62,21 @@ export const addRing: AddCommand = (program, context) => {
       if (!result.isFirst) context.end(EXIT.found);
     });
 
-  addOptions(clientCommand(parent, "open <ring>", "let the agent take part"), ringOptions("all"))
-    .option("--weight-tag <key>", "the tag with the weight of a member")
+  addOptions(
+    clientCommand(
+      parent,
+      "open <ring>",
+      "open a ring, so that the agent votes in it and owns keys",
+    ),
+    ringOptions("all"),
+  )
+    .option("--weight-tag <key>", "the tag that holds a member's weight")
     .action(async (ring: string, flags: Flags) => {
       const options = { ...ringQuery(flags), weightTag: flags["weightTag"] };
       await (await callsOf(context.client(flags))).changeRing("PUT", ring, options);
       context.print(`ring ${printable(ring)} is open`);
     });
-  clientCommand(parent, "close <ring>", "end the agent's part").action(
+  clientCommand(parent, "close <ring>", "close a ring at this agent").action(
     async (ring: string, flags: Flags) => {
       await (await callsOf(context.client(flags))).changeRing("DELETE", ring);
       context.print(`ring ${printable(ring)} is closed`);

@@ -9,8 +9,11 @@ import type { AddCommand } from "./command.ts";
 
 export const addRtt: AddCommand = (program, context) => {
   clientCommand(program, "rtt", "estimate round-trip times without sending a packet")
-    .argument("[from]", "a member, or the only one if the other end is this agent")
-    .argument("[to]", "another member; with neither, all members are listed, the nearest first")
+    .argument("[from]", "a member; if it is the only argument, the other end is this agent")
+    .argument(
+      "[to]",
+      "a second member; without arguments, all members are listed, the nearest first",
+    )
     .option("--json", "print JSON")
     .action(async (from: string | undefined, to: string | undefined, flags: Flags) => {
       const agent = await context.client(flags);

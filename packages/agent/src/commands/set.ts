@@ -10,7 +10,7 @@ import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
 
 export const addSet: AddCommand = (program, context) => {
-  const set = program.command("set").description("read and write the sets that the cluster shares");
+  const set = program.command("set").description("read and write shared sets");
 
   withKeyChoice(clientCommand(set, "list", "list the elements of a set"), "elements")
     .argument("<set>", "name of the set")
@@ -23,7 +23,7 @@ export const addSet: AddCommand = (program, context) => {
     });
 
   for (const [verb, words, done] of [
-    ["add", "add elements to a set", "is in it"],
+    ["add", "add elements to a set", "is added"],
     [
       "delete",
       "remove elements from a set, unless another node adds them at the same time",

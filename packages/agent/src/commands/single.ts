@@ -10,9 +10,27 @@ import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
 import { HIDE_SECRETS_OPTIONS, programEnvironment } from "./hide-secrets.ts";
 
 const KINDS = [
-  ["job", "single", "run a program on exactly one of the machines that run this command"],
-  ["lock", "lock", "wait for a lock, run a program, and end with its exit status"],
+  ["job", "single", "run a program on only one of the machines that run this command"],
+  ["lock", "lock", "wait for a lock, run a program, and exit with the program's status"],
 ] as const;
+
+const HELP = {
+  job: `
+The command exits with the program's status when the program exits, and with 0 after a signal. Signals and child
+processes are handled as in hearsay lock.`,
+  lock: `
+The program gets its fencing token in HEARSAY_FENCING_TOKEN. It keeps standard input and output, but cannot open
+/dev/tty. SIGINT, SIGTERM and SIGHUP are forwarded to it, and SIGKILL follows after --grace.
+
+When the program exits, its remaining processes get SIGTERM, and the lock is released after they have exited. These are
+the processes in its session and their descendants. A daemon, which has its own session and whose parent has exited,
+keeps running; on macOS and BSD, so does a process group whose parent has exited.
+
+Exit statuses are those of a shell: 127 if the program is not found, 126 if it cannot be executed, and 128 + n if signal
+n kills it. A real-time signal (34 to 64) gives 0, because Node.js does not report it.
+
+With the preset local, a pause of 0.3 s in the agent stops the program.`,
+};
 
 export const addJobsAndLocks: AddCommand = (program, context) => {
   for (const [kind, usage, description] of KINDS) {
@@ -22,7 +40,11 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       .argument("<name>", `name of the ${kind}`)
       .argument("<program...>", "after --, the program and its arguments")
       .option("--ring <name>", `the ring whose members vote (default: ${defaultRing})`)
-      .option("--grace <seconds>", "from SIGTERM to SIGKILL, while the lease lasts (default: 10)");
+      .option(
+        "--grace <seconds>",
+        "time from SIGTERM to SIGKILL, as long as the lease is valid (default: 10)",
+      )
+      .addHelpText("after", HELP[kind]);
     if (kind === "lock")
       declared.option(
         "--timeout <seconds>",

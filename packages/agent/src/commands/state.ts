@@ -13,7 +13,7 @@ const MEMBERS_HEAD = ["MEMBER", "KEYS", "BYTES", "VERSION"] as const;
 export const addState: AddCommand = (program, context) => {
   const state = program
     .command("state")
-    .description("read the state of members, and change that of this agent's node");
+    .description("read the state of any member, and change this agent's state");
 
   clientCommand(state, "get", "print the value of a member's key")
     .argument("<member>", "name of the member")
@@ -25,9 +25,9 @@ export const addState: AddCommand = (program, context) => {
       context.show(flags, result, printableValue(result.value));
     });
 
-  clientCommand(state, "set", "set a key of this agent's node, which all can read")
+  clientCommand(state, "set", "set a key in this agent's state, which all members can read")
     .argument("<key>")
-    .argument("<value>", "JSON, or a text that is none")
+    .argument("<value>", "a JSON value; anything else is stored as a string")
     .option("--ttl-ms <ms>", "time in ms after which the key is deleted on all nodes")
     .option("--json", "print JSON")
     .action(async (key: string, value: string, flags: Flags) => {
@@ -37,7 +37,7 @@ export const addState: AddCommand = (program, context) => {
       context.show(flags, result, `${printable(key)} of ${printable(result.member)} is set`);
     });
 
-  clientCommand(state, "delete", "delete keys of this agent's node")
+  clientCommand(state, "delete", "delete keys from this agent's state")
     .argument("<key...>")
     .option("--json", "print JSON")
     .action(async (keys: string[], flags: Flags) => {
@@ -66,10 +66,10 @@ export const addState: AddCommand = (program, context) => {
     });
 
   clientCommand(state, "watch", "print changes of the members' state, until Ctrl-C")
-    .argument("[member]", "name of the member; without it, of all")
+    .argument("[member]", "name of the member (default: all members)")
     .option("--key <key>", "only this key")
-    .option("--count <changes>", "end after this many")
-    .option("--json", "print JSON, an object a line, as the API sends it")
+    .option("--count <changes>", "exit after this many changes")
+    .option("--json", "print one JSON object per line, as the API sends it")
     .action(async (member: string | undefined, flags: Flags) => {
       const { key } = flags;
       const watched = {

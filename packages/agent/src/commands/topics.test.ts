@@ -102,7 +102,7 @@ describe("publish and subscribe", () => {
   });
 
   it.each([
-    [["publish", "t", "x", "--file", "y"], 2, "publish: expected a text or --file, got both"],
+    [["publish", "t", "x", "--file", "y"], 2, "publish: expected a message or --file, got both"],
     [["publish", "t", "--file", "/nowhere"], 2, /--file: .*ENOENT/],
     [
       ["subscribe", "t", "--count", "0"],

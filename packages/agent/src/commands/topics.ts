@@ -13,7 +13,7 @@ export const addTopics: AddCommand = (program, context) => {
   clientCommand(
     program,
     "topics",
-    "list the topics that the agent has open, and those of other members",
+    "list the topics that are open at this agent or at other members",
   )
     .option("--json", "print JSON")
     .action(async (flags: Flags) => {

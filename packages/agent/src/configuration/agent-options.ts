@@ -19,14 +19,15 @@ export const CONFIG_OPTION = {
   flags: "--config <file>",
   variable: "HEARSAY_CONFIG",
   description:
-    "a JSON, YAML or TOML file with options, named as here in camelCase; SIGHUP applies changed tags, log level and event handlers",
+    "a JSON, YAML or TOML file with these options in camelCase; SIGHUP reloads tags, log level, event handlers and the leave-on options",
 } as const satisfies OptionSpec;
 
 export const SERF_CONFIG_OPTION = {
   key: "serfConfig",
   flags: "--serf-config <path>",
   variable: "HEARSAY_SERF_CONFIG",
-  description: "configuration of Serf's agent, a JSON file or a folder of them, to take its place",
+  description:
+    "read the configuration of Serf's agent from a JSON file or a directory of JSON files",
 } as const satisfies OptionSpec;
 
 export const AGENT_OPTIONS = [
@@ -43,19 +44,21 @@ export const AGENT_OPTIONS = [
     flags: "--bind <host:port>",
     variable: "HEARSAY_BIND",
     description:
-      "address to listen on, UDP and TCP; port 0 takes a free one (default: 0.0.0.0:7946)",
+      "address to listen on for UDP and TCP; port 0 picks a free port, and [::] accepts IPv6 and IPv4; a host name is resolved once, at startup, preferring IPv4 (default: 0.0.0.0:7946)",
   },
   {
     key: "advertise",
     flags: "--advertise <host:port>",
     variable: "HEARSAY_ADVERTISE",
-    description: "address at which others reach this node (default: the bound one)",
+    description:
+      "address at which other members reach this node; a host name is resolved once, at startup (default: the bound address)",
   },
   {
     key: "join",
     flags: "--join <host:port>",
     variable: "HEARSAY_JOIN",
-    description: "a member to join; the agent tries all until one answers; repeatable",
+    description:
+      "address of a member to join; the agent retries until one of them answers; repeatable",
     list: true,
   },
   {
@@ -63,14 +66,14 @@ export const AGENT_OPTIONS = [
     flags: "--discovery <provider>",
     variable: "HEARSAY_DISCOVERY",
     description:
-      "find the members, for as long as the agent runs: auto, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
+      "discover members continuously: auto, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…",
   },
   {
     key: "database",
     flags: "--database <url>",
     variable: "HEARSAY_DATABASE",
     description:
-      "PostgreSQL, as postgres://user:password@host/name: finds the members, and decides jobs, locks and ticks. Prefer the variable or a file",
+      "PostgreSQL URL, postgres://user:password@host/name, with the pg driver's parameters such as sslmode; the database then finds the members and decides jobs, locks and ticks; prefer the variable or a file",
     secret: true,
   },
   {
@@ -89,7 +92,8 @@ export const AGENT_OPTIONS = [
     key: "tag",
     flags: "--tag <key=value>",
     variable: "HEARSAY_TAG",
-    description: "a tag of this node, which all members see; repeatable",
+    description:
+      "a tag of this node, visible to all members; all tags together may have 512 bytes, encoded; repeatable",
     list: true,
     isRecord: true,
   },
@@ -98,13 +102,13 @@ export const AGENT_OPTIONS = [
     flags: "--tags-file <file>",
     variable: "HEARSAY_TAGS_FILE",
     description:
-      "keep the tags in this file, a JSON object as Serf writes it; once the file exists, --tag has no effect",
+      "store the tags in this file, a JSON object in Serf's format; once the file exists, --tag has no effect",
   },
   {
     key: "preset",
     flags: "--preset <preset>",
     variable: "HEARSAY_PRESET",
-    description: "timing for lan, wan or local; the same on every node (default: lan)",
+    description: "timing preset: lan, wan or local; the same on every node (default: lan)",
     values: PRESETS,
   },
   {
@@ -112,14 +116,14 @@ export const AGENT_OPTIONS = [
     flags: "--application-versions <least,most,current>",
     variable: "HEARSAY_APPLICATION_VERSIONS",
     description:
-      "versions of the applications' protocol: 0,0,0 beside programs that use plain memberlist (default: 2,5,4, as Serf)",
+      "versions of the application protocol; use 0,0,0 in a cluster with programs that use plain memberlist (default: 2,5,4, as in Serf)",
   },
   {
     key: "secret",
     flags: "--secret <text>",
     variable: "HEARSAY_SECRET",
     description:
-      "a long text in place of keys, as programs have it; new,old while it changes; false for none with --discovery or --database. Prefer the variable",
+      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; false to use --discovery or --database without a secret; prefer the variable",
     secret: true,
   },
   {
@@ -133,8 +137,7 @@ export const AGENT_OPTIONS = [
     flags: "--encrypt <key>",
     variable: "HEARSAY_ENCRYPT",
     description:
-      "base64 of 16, 24 or 32 bytes; the first encrypts, all decrypt; repeatable. Others on this machine can " +
-      "see flags: prefer the variable or a file",
+      "encryption key, base64 of 16, 24 or 32 bytes; the first key encrypts, and all keys decrypt; repeatable; other users of this machine can see flags, so prefer the variable or a file",
     list: true,
     secret: true,
   },
@@ -142,29 +145,28 @@ export const AGENT_OPTIONS = [
     key: "encryptFile",
     flags: "--encrypt-file <file>",
     variable: "HEARSAY_ENCRYPT_FILE",
-    description: "read the keys from this file, one a line",
+    description: "read the keys from this file, one per line",
   },
   {
     key: "keyring",
     flags: "--keyring <file>",
     variable: "HEARSAY_KEYRING",
     description:
-      "keep the keys in this file, a JSON array as Serf writes it, so that rotations outlive the agent; " +
-      "once the file exists, it wins over --encrypt",
+      "store the keys in this file, a JSON array in Serf's format, so that rotations survive a restart; the file overrides --encrypt once another member has joined",
   },
   {
     key: "verifyIncoming",
     flags: "--verify-incoming <true|false>",
     variable: "HEARSAY_VERIFY_INCOMING",
     description:
-      "drop packets that are not encrypted; false only while a cluster changes to encryption (default: true)",
+      "drop unencrypted packets; set to false only while you turn on encryption in a running cluster (default: true)",
   },
   {
     key: "verifyOutgoing",
     flags: "--verify-outgoing <true|false>",
     variable: "HEARSAY_VERIFY_OUTGOING",
     description:
-      "encrypt what is sent; false only while a cluster changes to encryption (default: true)",
+      "encrypt outgoing traffic; set to false only while you turn on encryption in a running cluster (default: true)",
   },
   {
     key: "requireHandshake",
@@ -178,13 +180,14 @@ export const AGENT_OPTIONS = [
     flags: "--cluster <name>",
     variable: "HEARSAY_CLUSTER",
     description:
-      "name of the cluster: agents with another one never join; agents without one do, so it can be given agent by agent",
+      "name of the cluster; agents with a different name cannot join, but agents without a name can, so you can add the name one agent at a time",
   },
   {
     key: "label",
     flags: "--label <text>",
     variable: "HEARSAY_LABEL",
-    description: "keeps clusters on one network apart; the same on every node; not a secret",
+    description:
+      "label that separates clusters on one network; the same on every node; not a secret",
   },
   {
     key: "allow",
@@ -216,12 +219,12 @@ export const AGENT_OPTIONS = [
     key: "http",
     flags: "--http <host:port>",
     variable: "HEARSAY_HTTP",
-    description: `HTTP API; on other addresses than loopback it needs a token; port 0 takes a free one (default: ${DEFAULT_HTTP})`,
+    description: `address of the HTTP API; an address other than loopback requires a token; port 0 picks a free port (default: ${DEFAULT_HTTP})`,
   },
   {
     ...TOKEN_OPTIONS[0],
     description:
-      "admin token of the HTTP API, 16 to 256 characters; without one, the key of --rpc-auth counts; other users of this machine can see flags, so prefer the variable or a file",
+      "admin token of the HTTP API, 16 to 256 characters; the default is the key of --rpc-auth; other users of this machine can see flags, so prefer the variable or a file",
   },
   { ...TOKEN_OPTIONS[1], description: "read the admin token from this file" },
   {
@@ -256,7 +259,7 @@ export const AGENT_OPTIONS = [
     flags: "--http-host <name>",
     variable: "HEARSAY_HTTP_HOST",
     description:
-      "a host name that clients may use for the API without a token, beside IP addresses and localhost; repeatable",
+      "a host name that clients may use for the API without a token, in addition to IP addresses and localhost; repeatable",
     list: true,
   },
   {
@@ -276,54 +279,54 @@ export const AGENT_OPTIONS = [
     flags: "--rpc-addr <host:port>",
     variable: "HEARSAY_RPC_ADDR",
     description:
-      "port for Serf's command line, such as 127.0.0.1:7373; on other addresses than loopback it needs --rpc-auth (default: none)",
+      "address of the RPC port for Serf's command line, such as 127.0.0.1:7373; an address other than loopback requires --rpc-auth (default: none)",
   },
   {
     key: "rpcAuth",
     flags: "--rpc-auth <key>",
     variable: "HEARSAY_RPC_AUTH",
     description:
-      "key that clients of --rpc-addr must send, and those of the HTTP API unless it has a token. Others on this machine can see flags: prefer the variable",
+      "key that clients of --rpc-addr must send; it also protects the HTTP API if that has no token; other users of this machine can see flags, so prefer the variable",
     secret: true,
   },
   {
     key: "rpcOpen",
     flags: "--rpc-open",
     variable: "HEARSAY_RPC_OPEN",
-    description: "let everybody who reaches --rpc-addr change the cluster, without --rpc-auth",
+    description: "allow anyone who can reach --rpc-addr to change the cluster, without --rpc-auth",
   },
   {
     key: "coordinates",
     flags: "--coordinates",
     variable: "HEARSAY_COORDINATES",
     description:
-      "keep network coordinates, which hearsay rtt reads, as Serf's agents do; always on with --rpc-addr",
+      "maintain network coordinates for hearsay rtt, as Serf's agents do; always on with --rpc-addr",
   },
   {
     key: "serfSnapshot",
     flags: "--serf-snapshot <file>",
     variable: "HEARSAY_SERF_SNAPSHOT",
     description:
-      "keep the members in this file, as Serf's agent does, and join them again at the next start",
+      "store the members in this file, as Serf's agent does, and rejoin them at the next start",
   },
   {
     key: "rejoin",
     flags: "--rejoin",
     variable: "HEARSAY_REJOIN",
-    description: "join the members of --serf-snapshot also after this node has left",
+    description: "rejoin the members of --serf-snapshot even after a graceful leave",
   },
   {
     key: "replay",
     flags: "--replay",
     variable: "HEARSAY_REPLAY",
-    description: "deliver Serf's latest events from before the first join to event handlers, too",
+    description: "also pass Serf's recent events from before the first join to event handlers",
   },
   {
     key: "discover",
     flags: "--discover <name>",
     variable: "HEARSAY_DISCOVER",
     description:
-      "find agents of the same name on the local network by multicast DNS, Serf's too, and join them",
+      "find and join agents with this discovery name on the local network by multicast DNS (IPv4), including Serf agents",
   },
   {
     key: "discoverInterface",
@@ -335,34 +338,36 @@ export const AGENT_OPTIONS = [
     key: "leaveOnInterrupt",
     flags: "--leave-on-interrupt <true|false>",
     variable: "HEARSAY_LEAVE_ON_INTERRUPT",
-    description: "leave the cluster at SIGINT; otherwise the others see a failure (default: true)",
+    description:
+      "leave the cluster gracefully on SIGINT; if false, the other members see a failure (default: true)",
   },
   {
     key: "leaveOnTerminate",
     flags: "--leave-on-terminate <true|false>",
     variable: "HEARSAY_LEAVE_ON_TERMINATE",
-    description: "leave the cluster at SIGTERM; otherwise the others see a failure (default: true)",
+    description:
+      "leave the cluster gracefully on SIGTERM; if false, the other members see a failure (default: true)",
   },
   {
     key: "yieldName",
     flags: "--yield-name",
     variable: "HEARSAY_YIELD_NAME",
     description:
-      "end, as Serf's agent does, if most members see another agent under this one's name",
+      "exit, as Serf's agent does, if most members see another agent under this agent's name",
   },
   {
     key: "eventHandler",
     flags: "--event-handler <[events=]script>",
     variable: "HEARSAY_EVENT_HANDLER",
     description:
-      "run a script for events of the cluster, as Serf's agent does, such as member-join,user:deploy=./notify.sh; repeatable",
+      "run a script for cluster events, as Serf's agent does, such as member-join,user:deploy=./notify.sh; repeatable; the variable is split at commas, so use the flag or a file for a handler of several event types",
     list: true,
   },
   {
     key: "eventHandlerTimeout",
     flags: "--event-handler-timeout <seconds>",
     variable: "HEARSAY_EVENT_HANDLER_TIMEOUT",
-    description: `time after which a script of --event-handler is ended, because the others wait for it (default: ${DEFAULT_HANDLER_SECONDS})`,
+    description: `time after which a script of --event-handler is killed, because later scripts wait for it (default: ${DEFAULT_HANDLER_SECONDS})`,
   },
   {
     key: "hideSecrets",
@@ -376,21 +381,20 @@ export const AGENT_OPTIONS = [
     flags: "--ready-members <count>",
     variable: "HEARSAY_READY_MEMBERS",
     description:
-      "members, this one included, that must have been alive before /ready succeeds (default: 1)",
+      "number of members, including this agent, that must have been alive before /ready succeeds (default: 1)",
   },
   {
     key: "record",
     flags: "--record <file>",
     variable: "HEARSAY_RECORD",
     description:
-      "record all inputs and outputs of the node, for hearsay replay; the recording before it is <file>.old. " +
-      "It contains all messages in plain text, but no keys",
+      "record all inputs and outputs of the node for hearsay replay; the previous recording is kept as <file>.old; a recording contains all messages in plain text, but no keys",
   },
   {
     key: "recordBytes",
     flags: "--record-bytes <count>",
     variable: "HEARSAY_RECORD_BYTES",
-    description: "bytes of inputs after which the recording begins anew (default: 67108864)",
+    description: "start a new recording after this many bytes of input (default: 67108864)",
   },
   {
     key: "recordPayloads",
@@ -403,20 +407,20 @@ export const AGENT_OPTIONS = [
     flags: "--snapshots <directory>",
     variable: "HEARSAY_SNAPSHOTS",
     description:
-      "store snapshots of maps in this directory, so that they survive the end of all agents (default: none)",
+      "store snapshots of maps in this directory, so that maps survive a restart of all agents (default: none)",
   },
   {
     key: "snapshotEvery",
     flags: "--snapshot-every <seconds>",
     variable: "HEARSAY_SNAPSHOT_EVERY",
-    description: "time between two snapshots of a map that changes, 1 to 3600 (default: 5)",
+    description: "time between snapshots of a map that changes, 1 to 3600 (default: 5)",
   },
   {
     key: "durableMap",
     flags: "--durable-map <name>",
     variable: "HEARSAY_DURABLE_MAP",
     description:
-      "keep this map in the database: writes are answered after their commit; repeatable",
+      "store this map in the database, and acknowledge writes after their commit; the same list on every agent; repeatable",
     list: true,
   },
   {
@@ -424,7 +428,7 @@ export const AGENT_OPTIONS = [
     flags: "--map-policy <policy>",
     variable: "HEARSAY_MAP_POLICY",
     description:
-      "which side of a cut network answers add and conditional writes, for maps without a policy of their own: majority, oldest, none or quorum:3; the same on every agent (default: all sides)",
+      "which side of a partition serves add and conditional writes, for maps without their own policy: majority, oldest, none or quorum:3; the same on every agent (default: all sides)",
   },
   {
     key: "logLevel",
@@ -437,6 +441,6 @@ export const AGENT_OPTIONS = [
     key: "readyJson",
     flags: "--ready-json",
     variable: "HEARSAY_READY_JSON",
-    description: "print the line that says that the agent runs as JSON",
+    description: "print the startup line as JSON, with name, address, http and pid",
   },
 ] as const satisfies readonly OptionSpec[];

@@ -66,7 +66,7 @@ const SEED: Rule<string> = {
 };
 
 const VERSIONS: Rule<{ least: number; most: number; current: number }> = {
-  expected: "least,most,current, each 0 to 255, such as 2,5,4",
+  expected: "min,max,current, each 0 to 255, such as 2,5,4",
   read: (text) => {
     const parts = text.split(",").map((part) => (/^\d{1,3}$/u.test(part) ? Number(part) : NaN));
     const [least = NaN, most = NaN, current = NaN] = parts;
@@ -143,7 +143,7 @@ const AGENT_FIELDS = {
   leaveOnInterrupt: one(ON_OFF, true),
   leaveOnTerminate: one(ON_OFF, true),
   yieldName: off,
-  eventHandler: several(textThat("a script, with its events before it", NOT_EMPTY)),
+  eventHandler: several(textThat("a script, optionally preceded by its event types", NOT_EMPTY)),
   eventHandlerTimeout: one(wholeNumber(HANDLER_SECONDS), DEFAULT_HANDLER_SECONDS),
   hideSecrets: off,
   readyMembers: one(wholeNumber(READY_MEMBERS), 1),
@@ -182,9 +182,9 @@ export function agentSettings(
 }
 
 const LOOPBACK_RULE =
-  "a loopback address such as 127.0.0.1:7980, or a token beside it, by --http-token-file or HEARSAY_HTTP_TOKEN";
-const DATABASE_RULE = "a database beside it, by --database or --database-file";
-const KEYS_RULE = "keys beside it, by --encrypt, --encrypt-file or --keyring";
+  "a loopback address such as 127.0.0.1:7980, or a token from --http-token-file or HEARSAY_HTTP_TOKEN";
+const DATABASE_RULE = "a database as well, from --database or --database-file";
+const KEYS_RULE = "keys as well, from --encrypt, --encrypt-file or --keyring";
 
 /** A token with fewer rights protects nothing while another way into the agent needs no key. */
 const LIMITED_TOKENS = [
@@ -217,13 +217,13 @@ function unmetRequirementOf(
   if (limited !== undefined && rpcAddr !== undefined && rpcAuth === undefined) {
     return {
       key: limited,
-      rule: "--rpc-auth beside it, because every client of Serf's RPC port can read the cluster key",
+      rule: "--rpc-auth as well, because every client of Serf's RPC port can read the cluster key",
     };
   }
   if (limited !== undefined && (httpToken ?? httpTokenFile ?? rpcAuth) === undefined) {
     return {
       key: limited,
-      rule: "an admin token beside it, by --http-token-file or HEARSAY_HTTP_TOKEN",
+      rule: "an admin token as well, from --http-token-file or HEARSAY_HTTP_TOKEN",
     };
   }
   // A short key of the RPC could be guessed from the network.
@@ -233,24 +233,27 @@ function unmetRequirementOf(
   if (rpcAddr !== undefined && !isLoopback(rpcAddr.host) && !hasKey) {
     return {
       key: "rpcAddr",
-      rule: "a loopback address such as 127.0.0.1:7373, or --rpc-auth beside it",
+      rule: "a loopback address such as 127.0.0.1:7373, or a key from --rpc-auth",
     };
   }
   if (rpcAuth !== undefined && rpcAddr === undefined) {
-    return { key: "rpcAuth", rule: "an address beside it, by --rpc-addr" };
+    return { key: "rpcAuth", rule: "--rpc-addr as well" };
   }
   const ofSerf = SERF_ONLY.find(({ isGiven }) => isGiven(settings));
   if (!areSerfs(settings.applicationVersions) && ofSerf !== undefined) {
-    return { key: "applicationVersions", rule: `Serf's, such as 2,5,4, beside ${ofSerf.flag}` };
+    return {
+      key: "applicationVersions",
+      rule: `Serf's versions, such as 2,5,4, when ${ofSerf.flag} is set`,
+    };
   }
   if (settings.rejoin && settings.serfSnapshot === undefined) {
-    return { key: "rejoin", rule: "a file beside it, by --serf-snapshot" };
+    return { key: "rejoin", rule: "--serf-snapshot as well" };
   }
   if (settings.discoverInterface !== undefined && settings.discover === undefined) {
-    return { key: "discoverInterface", rule: "a name beside it, by --discover" };
+    return { key: "discoverInterface", rule: "--discover as well" };
   }
   if (settings.snapshotEvery !== undefined && settings.snapshots === undefined) {
-    return { key: "snapshotEvery", rule: "a directory beside it, by --snapshots" };
+    return { key: "snapshotEvery", rule: "--snapshots as well" };
   }
   if ((settings.database ?? settings.databaseFile) === undefined) {
     if (settings.databaseSchema !== undefined)
@@ -350,12 +353,12 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   if (option === undefined || isComplete) return new UsageError(error.message);
   // The library names the bytes that are left of a packet, which no user has given.
   if (own === "maxPacketBytes") {
-    const rule = "more room beside the label and the encryption";
+    const rule = "a size that leaves room for data after the label and the encryption overhead";
     return invalidOption(option, sources, rule, givenValue(option, sources));
   }
   if (own === "requireHandshake") {
     const rule =
-      "a secret or keys beside it, and neither --verify-incoming false nor --verify-outgoing false";
+      "a secret or keys as well, and neither --verify-incoming false nor --verify-outgoing false";
     return invalidOption(option, sources, rule, error.received);
   }
   const rule = error.expected ?? error.message;

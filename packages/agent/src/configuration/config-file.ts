@@ -15,7 +15,7 @@ import type { ConfigFile } from "./option-sources.ts";
 import type { OptionSpec } from "./options.ts";
 import { isSerfField } from "./serf-fields.ts";
 
-const SERF_CURE = "give it with --serf-config in place of --config";
+const SERF_CURE = "pass it with --serf-config instead of --config";
 
 /** The reader for a file that is not JSON by its name. Most agents never load one. */
 export async function readerOf(path: string): Promise<TextReader | undefined> {
@@ -79,10 +79,10 @@ function read(path: string) {
     if (content !== undefined) return content;
   } catch (error) {
     if (!isFolder(path)) throw error;
-    const cure = `If it has the files of Serf's agent, ${SERF_CURE}`;
-    throw new UsageError(`--config: expected a file, got the folder ${path}. ${cure}`);
+    const cure = `If it contains the files of Serf's agent, ${SERF_CURE}`;
+    throw new UsageError(`--config: expected a file, got the directory ${path}. ${cure}`);
   }
-  throw new UsageError(`--config: there is no ${path}`);
+  throw new UsageError(`--config: ${path} does not exist`);
 }
 
 function isFolder(path: string): boolean {
@@ -125,19 +125,19 @@ function misplacedOptions(
       .replace(/^encryptkey$/u, "encrypt");
     const option = options.find((one) => one.key.toLowerCase() === plain);
     if (option === undefined || option.key === header) return [];
-    const text = `${at(key)}: ${key} is below [${header}], so it is a ${header} and no option; move it above that line`;
+    const text = `${at(key)}: ${key} is below [${header}], so it is a ${header} and not an option; move it above that line`;
     if (option.secret === true || typeof table[key] !== "string") throw new UsageError(text);
-    return `${text}, or write ${header}.${key} = … in place of the header if you mean a ${header}`;
+    return `${text}, or write ${header}.${key} = … instead of the header if you mean a ${header}`;
   });
 }
 
 function unknownKey(key: string, options: readonly OptionSpec[], isSerfs: boolean): string {
-  if (key === "config") return "a configuration file cannot name another one (config)";
-  const unknown = `no option is called ${JSON.stringify(key)}`;
+  if (key === "config") return "a configuration file cannot include another file (config)";
+  const unknown = `unknown option ${JSON.stringify(key)}`;
   const names = options.map((option) => option.key);
   const meant = nearestName(key.replaceAll(/[-_]/gu, ""), names);
   if (meant !== undefined) return `${unknown}; did you mean ${meant}?`;
-  return isSerfs ? `${unknown}.` : `${unknown}; hearsay agent --help has them all`;
+  return isSerfs ? `${unknown}.` : `${unknown}; hearsay agent --help lists all options`;
 }
 
 /** As a flag would have it. @throws UsageError */
@@ -146,7 +146,7 @@ function textOf(option: OptionSpec, value: unknown, place: string): string | rea
     const isRecord = typeof value === "object" && value !== null && !Array.isArray(value);
     const items = isRecord && option.isRecord === true ? Object.values(value) : value;
     if (!Array.isArray(items) || !items.every((item) => typeof item === "string")) {
-      const rule = option.isRecord === true ? "an object of texts" : "an array of texts";
+      const rule = option.isRecord === true ? "an object of strings" : "an array of strings";
       throw new UsageError(`${place}: ${option.key}: expected ${rule}`);
     }
     return isRecord ? Object.keys(value).map((name, i) => `${name}=${items[i]}`) : items;

@@ -44,21 +44,21 @@ it.each([
   ["a.yaml", "name: a\nname: b", "a.yaml:2:1: expected each name once"],
   ["a.yaml", "tag:\n\ta: b", "a.yaml:2:1: expected spaces as indentation"],
   ["a.yaml", "name: a\n---\nname: b", "a.yaml:2:1: expected one document"],
-  ["a.yaml", "name: a\nnmae: b", 'a.yaml:2:1: no option is called "nmae"; did you mean name?'],
+  ["a.yaml", "name: a\nnmae: b", 'a.yaml:2:1: unknown option "nmae"; did you mean name?'],
   ["a.yaml", "\n\npreset: moon", "a.yaml:3:1: preset: expected one of lan, wan, local"],
-  ["a.yaml", "encrypt:\n", "a.yaml:1:1: encrypt: expected an array of texts"],
+  ["a.yaml", "encrypt:\n", "a.yaml:1:1: encrypt: expected an array of strings"],
   ["a.yaml", "rpcAuth:\n", "a.yaml:1:1: rpcAuth: expected one value, got null"],
-  ["a.yaml", "join: &a [*a]", "a.yaml:1:1: join: expected an array of texts"],
+  ["a.yaml", "join: &a [*a]", "a.yaml:1:1: join: expected an array of strings"],
   ["a.yaml", "# nothing\n", "a.yaml is a file with only comments"],
   ["a.yaml", "- a\n", "a.yaml: expected options with their values"],
   ["a.toml", 'name = "a"\nbind = here', "a.toml:2:8: expected TOML: invalid value"],
-  ["a.toml", "\n  name = 1.10", "a.toml:2:3: name: expected text in quotes"],
-  ["a.toml", "\n[tag]\nsince = 2020-01-01", "a.toml:2:2: tag: expected text in quotes"],
-  ["a.toml", '\n[tags]\na = "b"', 'a.toml:2:2: no option is called "tags"; did you mean tag?'],
+  ["a.toml", "\n  name = 1.10", "a.toml:2:3: name: expected a string in quotes"],
+  ["a.toml", "\n[tag]\nsince = 2020-01-01", "a.toml:2:2: tag: expected a string in quotes"],
+  ["a.toml", '\n[tags]\na = "b"', 'a.toml:2:2: unknown option "tags"; did you mean tag?'],
   [
     "a.toml",
     '[tag]\njoin = ["a"]',
-    "a.toml:2:1: join is below [tag], so it is a tag and no option",
+    "a.toml:2:1: join is below [tag], so it is a tag and not an option",
   ],
   ["a.conf", "# ours\nname: a", "the name of the file must end with .yaml, .yml or .toml"],
 ])("%s with %j is refused with its place", async (name, text, message) => {
@@ -84,7 +84,7 @@ it("warns of an option that TOML makes a tag, and refuses a secret there", async
     await checkAgent({ config }, terminal);
     return terminal.stdout.text;
   };
-  const warning = "a.toml:3:1: cluster is below [tag], so it is a tag and no option";
+  const warning = "a.toml:3:1: cluster is below [tag], so it is a tag and not an option";
   expect(await checked('[tag]\nrole = "web"\ncluster = "blue"')).toContain(warning);
   expect(await checked('[tag]\nrole = "web"')).not.toContain("Warnings");
   expect(await checked('tag.cluster = "blue"')).not.toContain("Warnings");
@@ -98,16 +98,16 @@ it("warns of an option that TOML makes a tag, and refuses a secret there", async
 
 it("refuses what would fill the stack or the memory", async () => {
   const levels = Array.from({ length: 30 }, (_, i) => `a${i + 1}: &a${i + 1} [*a${i}, *a${i}]`);
-  expect(await refusal("a.yaml", `a0: &a0 x\n${levels.join("\n")}`)).toContain("few aliases");
+  expect(await refusal("a.yaml", `a0: &a0 x\n${levels.join("\n")}`)).toContain("too many aliases");
   expect(await refusal("a.yaml", `join: ${"[".repeat(5000)}`)).toMatch(/^a\.yaml.*expected/u);
   expect(await refusal("a.toml", `join = ${"[".repeat(5000)}`)).toMatch(/^a\.toml.*expected/u);
 });
 
 it("says which flag a file of the other agent needs", async () => {
-  const cure = "give it with --serf-config in place of --config";
+  const cure = "pass it with --serf-config instead of --config";
   expect(await refusal("a.json", '{"bind":"a:1","Node_Name":"a"}')).toContain(cure);
   expect(await refusal("a.json", '{"log_level":"warn"}')).toMatch(/logLevel\?.*--serf-config/u);
   expect(await refusal("a.json", '{"name":"a","log_level":"warn"}')).not.toContain("Serf");
   expect(() => agentConfig({ config: folder }, {})).toThrow(cure);
-  expect(await refusal("a.json", '{"name":"a"}', "serfConfig")).toContain("give it with --config");
+  expect(await refusal("a.json", '{"name":"a"}', "serfConfig")).toContain("pass it with --config");
 });

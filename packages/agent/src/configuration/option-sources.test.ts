@@ -57,18 +57,18 @@ describe("a configuration file", () => {
   it.each([
     [{ preset: "moon" }, 'preset: expected one of lan, wan, local, got "moon"'],
     [{ join: ["a:1", "b:0"] }, "join: expected host[:port] with a port other than 0"],
-    [{ join: "a:1" }, "join: expected an array of texts"],
-    [{ join: { a: "1" } }, "join: expected an array of texts"],
-    [{ tag: { a: 1 } }, "tag: expected an object of texts"],
+    [{ join: "a:1" }, "join: expected an array of strings"],
+    [{ join: { a: "1" } }, "join: expected an array of strings"],
+    [{ tag: { a: 1 } }, "tag: expected an object of strings"],
     [{ name: ["a"] }, "name: expected one value, got a list"],
     [{ name: null }, "name: expected one value, got null"],
     [{ compress: "perhaps" }, 'compress: expected true or false, got "perhaps"'],
     [{ httpRate: 1.5 }, 'httpRate: expected a whole number in 1..1000000, got "1.5"'],
     [{ http: "0.0.0.0:80" }, "http: expected a loopback address"],
-    [{ "log-level": "warn" }, 'no option is called "log-level"; did you mean logLevel?'],
-    [{ nmae: "a" }, 'no option is called "nmae"; did you mean name?'],
-    [{ nonsense: "a" }, 'no option is called "nonsense"; hearsay agent --help has them all'],
-    [{ config: "other" }, "a configuration file cannot name another one (config)"],
+    [{ "log-level": "warn" }, 'unknown option "log-level"; did you mean logLevel?'],
+    [{ nmae: "a" }, 'unknown option "nmae"; did you mean name?'],
+    [{ nonsense: "a" }, 'unknown option "nonsense"; hearsay agent --help lists all options'],
+    [{ config: "other" }, "a configuration file cannot include another file (config)"],
     [[], "expected a JSON object with options as its keys"],
   ])("%j is refused with file, key and rule", (json, message) => {
     const refusal = () => settings(json);
@@ -114,7 +114,7 @@ describe("a configuration file", () => {
 
   it.each([
     ['{\n  "name": "n",\n  "bind" 7\n}', "3:10: expected a colon after the name"],
-    ['{\n  "name": "n"\n  "bind": "a:1"\n}', "3:3: expected a comma after the value before"],
+    ['{\n  "name": "n"\n  "bind": "a:1"\n}', "3:3: expected a comma after the previous value"],
     ['{\n  "name": \n', "3:1: expected a value"],
     ['{ "name": "n", "bind": "a:1", "name": "m" }', "1:31: expected each name once"],
     ['{ "tag": { "a": "1", "a": "2" } }', "1:22: expected each name once"],
@@ -129,7 +129,7 @@ describe("a configuration file", () => {
   });
 
   it("is refused when it would fill the stack", () => {
-    expect(() => settings("[".repeat(60_000))).toThrow(`${path}: expected JSON with few brackets`);
+    expect(() => settings("[".repeat(60_000))).toThrow(`${path}: the JSON is nested too deeply`);
   });
 
   it("is named where the library refuses what it says", () => {
@@ -140,7 +140,7 @@ describe("a configuration file", () => {
   });
 
   it("that is not there is an error", () => {
-    expect(() => agentConfig({ config: path }, {})).toThrow(`--config: there is no ${path}`);
+    expect(() => agentConfig({ config: path }, {})).toThrow(`--config: ${path} does not exist`);
   });
 
   it.skipIf(process.platform === "win32")("knows whether others may read it", () => {

@@ -79,7 +79,7 @@ function refuseMisplacedSecret(
     if (name === undefined) continue;
     const isTag = option.isRecord === true;
     const problem = isTag
-      ? `${name} would be published as a tag, and would not count as an option`
+      ? `${name} would be published as a tag, instead of being used as an option`
       : `the value contains the option ${name}, which has no effect there`;
     const remedy = `Check the indentation, the quotes, and that each flag has a value${isTag ? "; if you mean a tag, rename it" : ""}`;
     throw new UsageError(`${nameAsGiven(option, sources)}: ${problem}. ${remedy}`);

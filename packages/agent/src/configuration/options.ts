@@ -33,14 +33,14 @@ export const TOKEN_OPTIONS = [
     flags: "--http-token <token>",
     variable: "HEARSAY_HTTP_TOKEN",
     description:
-      "a token of the agent: its admin, application or read-only token, or else the key of its --rpc-auth; other users of this machine can see flags, so prefer the variable or a file",
+      "an API token of the agent (admin, application or read-only), or else the key of its --rpc-auth; other users of this machine can see flags, so prefer the variable or a file",
     secret: true,
   },
   {
     key: "httpTokenFile",
     flags: "--http-token-file <file>",
     variable: "HEARSAY_HTTP_TOKEN_FILE",
-    description: "a file with the token of the HTTP API",
+    description: "read the API token from this file",
   },
 ] as const satisfies readonly OptionSpec[];
 
@@ -70,7 +70,7 @@ export const TAGS_OPTIONS = [
     key: "set",
     flags: "--set <key=value...>",
     description:
-      "tags to set; repeatable. The command ends when the news has been passed on to others",
+      "tags to set; repeatable; the command returns once the change has been gossiped to other members",
     list: true,
   },
   {
@@ -108,12 +108,12 @@ export const DECODE_OPTIONS = [
     key: "label",
     flags: "--label <text>",
     variable: "HEARSAY_LABEL",
-    description: "label of the cluster; another one is an error (default: any)",
+    description: "expected cluster label; a different label is an error (default: any)",
   },
   {
     key: "stream",
     flags: "--stream",
-    description: "the bytes are what one side sent on a TCP connection",
+    description: "decode the bytes as one direction of a TCP connection",
   },
 ] as const satisfies readonly OptionSpec[];
 

@@ -100,9 +100,9 @@ it("does as Serf where a port, a key or a file is missing", () => {
   });
   expect(readSerfConfig([path]).notices).toEqual([
     `rejoin_after_leave of ${path} needs snapshot_path`,
-    `rpc_addr of ${path} lets everybody in who reaches it: set rpc_auth, or a loopback address`,
+    `rpc_addr of ${path} accepts anyone who can reach it: set rpc_auth, or a loopback address`,
   ]);
-  expect(() => settings({ rpcAddr: "0.0.0.0:7373" })).toThrow(/--rpc-auth beside it/u);
+  expect(() => settings({ rpcAddr: "0.0.0.0:7373" })).toThrow(/or a key from --rpc-auth/u);
 });
 
 it("takes Serf's flags with two dashes where ours have other names", () => {
@@ -145,7 +145,7 @@ it.each([
   [{ tags: { a: 1 } }, /tags: a: .*string/u],
   [{ reconnect_timeout: "soon" }, /reconnect_timeout: expected a duration such as 30s/u],
   [{ profile: "moon" }, /profile: expected one of lan, wan, local/u],
-  [{ interface: "none0" }, /interface: "none0" has no address/u],
+  [{ interface: "none0" }, /interface: "none0" has no usable address/u],
 ])("%j is refused under the name that Serf has for it", (json, message) => {
   const path = write("serf.json", json);
   expect(() => settings({ serfConfig: path })).toThrow(message);
@@ -172,15 +172,15 @@ it("takes the nearest limit that the node has, and says so", () => {
     membership: { reconnectIntervalMs: 10 },
   });
   expect(notices).toEqual([
-    `query_response_size_limit of ${path} counts as 9216 bytes, the most that is supported`,
-    `reconnect_interval of ${path} counts as 10 ms, the least that is supported`,
+    `query_response_size_limit of ${path} is changed to 9216 bytes, the supported maximum`,
+    `reconnect_interval of ${path} is changed to 10 ms, the supported minimum`,
   ]);
 });
 
 it("does not let a small limit of answers shorten queries", () => {
   const { node, differences } = readSerfConfig([], { query_response_size_limit: 100 });
   expect(node.serf).toEqual({});
-  expect(differences).toEqual([expect.stringContaining("one limit, 1024 bytes")]);
+  expect(differences).toEqual([expect.stringContaining("one limit of 1024 bytes")]);
 });
 
 it("names a key that was left empty, unless another file has it", () => {

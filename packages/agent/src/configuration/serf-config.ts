@@ -51,8 +51,8 @@ const KEY_FIELDS = ["encrypt_key", "keyring_file", "rpc_auth"] as const;
 /** Serf's options that are not supported, with the alternatives. */
 const NOTICES: { readonly [K in keyof SerfFields]?: string } = {
   disable_coordinates: "coordinates stay on, for serf rtt",
-  enable_syslog: "the log goes to standard error, which systemd keeps",
-  retry_interval: "seeds are tried after 1, 2, 4 and more seconds",
+  enable_syslog: "the log goes to standard error, where systemd collects it",
+  retry_interval: "seeds are retried with exponential backoff, starting at 1 s",
   retry_max_attempts: "seeds are tried until one answers",
   statsite_addr: "Prometheus reads /metrics of the HTTP API",
   statsd_addr: "Prometheus reads /metrics of the HTTP API",
@@ -70,7 +70,7 @@ export function readSerfConfig(
 ): SerfConfig {
   const contents = paths.flatMap(filesOf).map((file) => {
     const content = readSmallFile(OPTION, file);
-    if (content === undefined) throw new UsageError(`${OPTION}: there is no ${file}`);
+    if (content === undefined) throw new UsageError(`${OPTION}: ${file} does not exist`);
     const fields = parsePasted(file, content.text, (text) =>
       parseSerfFields(file, parseJsonText(file, text)),
     );
@@ -92,16 +92,14 @@ export function readSerfConfig(
   }
   if (isOpen(fields)) {
     const cure = "set rpc_auth, or a loopback address";
-    notices.push(`rpc_addr of ${place("rpc_addr")} lets everybody in who reaches it: ${cure}`);
+    notices.push(`rpc_addr of ${place("rpc_addr")} accepts anyone who can reach it: ${cure}`);
   }
   for (const { file, fields: given } of [...contents, { file: FLAGS, fields: ofFlags }]) {
     const empty = KEY_FIELDS.filter((key) => given[key] === "" && !fields[key]);
     notices.push(...empty.map((key) => `${key} of ${file} is empty and has no effect`));
   }
   const emptyFolders = paths.filter((one) => filesOf(one).length === 0);
-  notices.push(
-    ...emptyFolders.map((folder) => `the folder ${folder} has no file whose name ends with .json`),
-  );
+  notices.push(...emptyFolders.map((folder) => `the directory ${folder} contains no .json file`));
   const limits = limitsOf(fields, place);
   const options = translate(fields, place);
   return {
@@ -209,7 +207,7 @@ function bindOf({ bind, interface: device }: SerfFields, place: string): string 
   const [, host = ANY_HOST, port = `${GOSSIP_PORT}`] = /^(.*):(\d+)$/su.exec(given ?? "") ?? [];
   const own = host === ANY_HOST ? addresses.find(isUsable) : host.replaceAll(/[[\]]/gu, "");
   if (own !== undefined && addresses.includes(own)) return withPort(own, Number(port));
-  const wanted = host === ANY_HOST ? "address of its own" : host;
+  const wanted = host === ANY_HOST ? "usable address" : host;
   throw new UsageError(`${place}: interface: ${JSON.stringify(device)} has no ${wanted}`);
 }
 

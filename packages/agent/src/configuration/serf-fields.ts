@@ -105,7 +105,9 @@ export function parseSerfFields(file: string, json: unknown): SerfFields {
   if (result.success) return result.data;
   const { path = [], message = "", code } = result.error.issues[0] ?? {};
   const isOurs = Object.keys(json).every((key) => AGENT_OPTIONS.some((one) => one.key === key));
-  const cure = isOurs ? ". This looks like a file of hearsay's own: give it with --config" : "";
+  const cure = isOurs
+    ? ". This looks like a hearsay configuration file: pass it with --config"
+    : "";
   const rule =
     code === "unrecognized_keys" ? `${message}; Serf has no such option${cure}` : message;
   throw new UsageError(`${file}: ${[...path, rule].join(": ")}`);

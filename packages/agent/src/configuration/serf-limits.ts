@@ -49,13 +49,15 @@ export function limitsOf(given: SerfFields, place: (field: string) => string): S
     const value = given[field];
     if (!value || (value >= least && value <= most)) continue;
     fields[field] = value < least ? least : most;
-    const bound = `${value < least ? "least" : "most"} that is supported`;
-    notices.push(`${field} of ${place(field)} counts as ${fields[field]} ${unit}, the ${bound}`);
+    const bound = value < least ? "supported minimum" : "supported maximum";
+    notices.push(
+      `${field} of ${place(field)} is changed to ${fields[field]} ${unit}, the ${bound}`,
+    );
   }
   const { query_size_limit: asked = DEFAULT_QUERY_BYTES } = fields;
   const { query_response_size_limit: answered = DEFAULT_QUERY_BYTES } = fields;
   const queryBytes = Math.max(asked, answered);
-  const shared = `Queries and their answers have one limit, ${queryBytes} bytes; Serf has one for each.`;
+  const shared = `Queries and their responses share one limit of ${queryBytes} bytes; Serf has a separate limit for each.`;
   return {
     node: nodeOf(fields, queryBytes),
     notices,

@@ -148,7 +148,7 @@ describe("settings of an agent", () => {
   it("let others than this machine in with a token alone", () => {
     const token = "0123456789abcdef";
     const http = "0.0.0.0:7980";
-    expect(() => agentSettings({ http }, {})).toThrow("or a token beside it");
+    expect(() => agentSettings({ http }, {})).toThrow("or a token from");
     expect(agentSettings({ http, httpToken: token }, {}).http.host).toBe("0.0.0.0");
     expect(agentSettings({ http, httpTokenFile: "t" }, {}).httpTokenFile).toBe("t");
   });
@@ -178,24 +178,24 @@ describe("settings of an agent", () => {
       { HEARSAY_JOIN: "a:1,b:99999" },
       "HEARSAY_JOIN: expected host[:port] with a port other than 0",
     ],
-    [{ httpToken: "short" }, {}, "--http-token: expected 16 to 256 letters, digits and signs"],
+    [{ httpToken: "short" }, {}, "--http-token: expected 16 to 256 printable ASCII characters"],
     [{ httpHost: ["a", "b c"] }, {}, "--http-host: expected a host name, such as agent.example"],
     [{ httpRate: "0" }, {}, '--http-rate: expected a whole number in 1..1000000, got "0"'],
-    [{ label: "x".repeat(256) }, {}, "--label: expected text of 1 to 255 bytes"],
+    [{ label: "x".repeat(256) }, {}, "--label: expected a string of 1 to 255 bytes"],
     [
       { applicationVersions: "2,1,2" },
       {},
-      '--application-versions: expected least,most,current, each 0 to 255, such as 2,5,4, got "2,1,2"',
+      '--application-versions: expected min,max,current, each 0 to 255, such as 2,5,4, got "2,1,2"',
     ],
     [
       { applicationVersions: "0,0,0", eventHandler: ["notify.sh"] },
       {},
-      '--application-versions: expected Serf\'s, such as 2,5,4, beside --event-handler, got "0,0,0"',
+      '--application-versions: expected Serf\'s versions, such as 2,5,4, when --event-handler is set, got "0,0,0"',
     ],
     [
       { verifyIncoming: "false" },
       {},
-      '--verify-incoming: expected keys beside it, by --encrypt, --encrypt-file or --keyring, got "false"',
+      '--verify-incoming: expected keys as well, from --encrypt, --encrypt-file or --keyring, got "false"',
     ],
     [
       { encrypt: [KEY] },

@@ -47,7 +47,7 @@ function warningOf(name: string, value: string | undefined): string | undefined 
   if (prefix !== PREFIX && !isMistyped) return undefined;
   const meant = meantBy(rest);
   if (meant !== undefined) return unread(name, `did you mean ${PREFIX}_${meant}?`);
-  return OF_KEYS.test(rest) ? unread(name, "hearsay agent --help has all variables") : undefined;
+  return OF_KEYS.test(rest) ? unread(name, "hearsay agent --help lists all variables") : undefined;
 }
 
 function isSameOnWindows(name: string, rest: string): boolean {

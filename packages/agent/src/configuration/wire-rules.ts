@@ -8,11 +8,11 @@ import { isKey, KEY_RULE } from "../secrets/key-text.ts";
 import { several, textThat } from "./rules.ts";
 import type { Given } from "./rules.ts";
 
-export const LABEL = textThat(`text of 1 to ${MAX_LABEL_BYTES} bytes`, (text) => {
+export const LABEL = textThat(`a string of 1 to ${MAX_LABEL_BYTES} bytes`, (text) => {
   return text !== "" && Buffer.byteLength(text) <= MAX_LABEL_BYTES;
 });
 
-export const CLUSTER = textThat(`text of 1 to ${MAX_CLUSTER_BYTES} bytes`, (text) => {
+export const CLUSTER = textThat(`a string of 1 to ${MAX_CLUSTER_BYTES} bytes`, (text) => {
   return text !== "" && Buffer.byteLength(text) <= MAX_CLUSTER_BYTES;
 });
 

@@ -112,7 +112,7 @@ describe("input", () => {
     expect(answers).toEqual([
       failure("ERR_HEX", 'expected hex digits, got "z" as digit 1'),
       PING_DECODED,
-      failure("ERR_HEX", "expected two hex digits a byte, got 3 digits"),
+      failure("ERR_HEX", "expected two hex digits per byte, got 3 digits"),
       failure("ERR_DECODE", "unknownType: no message has the type 255"),
       failure("ERR_DECODE", expect.stringMatching(/^badChecksum: /u)),
     ]);

@@ -37,7 +37,7 @@ export function parseHexLine(line: string, maxBytes: number): Uint8Array | undef
     throw new HexError(`expected hex digits, got ${shown} as digit ${stranger + 1}`);
   }
   if (digits.length % 2 === 1) {
-    throw new HexError(`expected two hex digits a byte, got ${digits.length} digits`);
+    throw new HexError(`expected two hex digits per byte, got ${digits.length} digits`);
   }
   if (digits.length / 2 > maxBytes) throw tooLong(maxBytes);
   return new Uint8Array(Buffer.from(digits, "hex"));

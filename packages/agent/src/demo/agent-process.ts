@@ -93,7 +93,7 @@ export class AgentProcess {
 
   #watchReady(): Promise<ReadyLine> {
     const deadline = deadlineIn(READY_TIMEOUT_MS, () => {
-      throw new Error(`not up within ${READY_TIMEOUT_MS / 1000} s`);
+      throw new Error(`did not start within ${READY_TIMEOUT_MS / 1000} s`);
     });
     return waitFor<ReadyLine>(
       ({ resolve, reject }) => {
@@ -101,7 +101,7 @@ export class AgentProcess {
         if (input === null) throw new Error("BUG: no pipe to the agent");
         createInterface({ input }).once("line", (text) => resolve(JSON.parse(text) as ReadyLine));
         void this.ended.then(({ stderrTail }) => {
-          reject(new Error(stderrTail || "ended before it was up"));
+          reject(new Error(stderrTail || "exited during startup"));
         });
       },
       { deadline },

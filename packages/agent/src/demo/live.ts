@@ -96,7 +96,7 @@ class LiveDemo {
     try {
       void this.#form(nodes);
       await quit;
-      this.#say("Ending the agents …");
+      this.#say("Stopping the agents …");
       this.#paint();
     } finally {
       clearInterval(tick);
@@ -113,7 +113,7 @@ class LiveDemo {
       process.off("exit", onExit);
       for (const signal of signals) process.off(signal, this.#quit);
     }
-    stdout.write(`The demo's agents are gone.\n\n${NEXT_STEPS}`);
+    stdout.write(`The demo's agents have stopped.\n\n${NEXT_STEPS}`);
     return EXIT.ok;
   }
 
@@ -166,10 +166,11 @@ class LiveDemo {
   #start(): string {
     const node = this.#model.nodes[this.#selected];
     if (node !== undefined && this.#cluster.restart(node)) {
-      return `${node.name} starts again, under its old name and address.`;
+      return `${node.name} restarts with its old name and address.`;
     }
     const another = this.#cluster.startAnother();
-    if (another === undefined) return "There are enough: kill one and start it again.";
+    if (another === undefined)
+      return "The demo cannot add more nodes: kill one and restart it instead.";
     this.#select(this.#model.nodes.length - 1);
     return `${another.name} starts and joins the others.`;
   }
@@ -192,7 +193,7 @@ class LiveDemo {
     this.#say(() => {
       return this.#cluster.map.isAcknowledged(node.name, value)
         ? `${node.name} has set ${node.name}=${value}, and another node has it: you can kill any node.`
-        : `${node.name} sets ${node.name}=${value} in the map that all share …`;
+        : `${node.name} sets ${node.name}=${value} in the shared map …`;
     });
   }
 
@@ -203,10 +204,10 @@ class LiveDemo {
     const done = this.#cluster[what](node);
     if (!done) return `${node.name} ${refusal(what, node)}`;
     const told = {
-      kill: `kill -9 ${pid}: ${node.name} is gone without a word.`,
-      pause: `kill -STOP ${pid}: ${node.name} stands still and does not know it.`,
-      resume: `kill -CONT ${pid}: ${node.name} goes on as if nothing had happened.`,
-      leave: `kill -TERM ${pid}: ${node.name} says goodbye first.`,
+      kill: `kill -9 ${pid}: ${node.name} crashes without warning.`,
+      pause: `kill -STOP ${pid}: ${node.name} is paused.`,
+      resume: `kill -CONT ${pid}: ${node.name} resumes.`,
+      leave: `kill -TERM ${pid}: ${node.name} leaves gracefully.`,
     };
     return told[what];
   }
@@ -235,7 +236,7 @@ class LiveDemo {
         message: failed === undefined ? message : `${failed.name}: ${failed.stderrTail}`,
         elapsedMs: performance.now() - this.#startedAt,
         help: this.#help,
-        shared: [`this cluster as a page: ${this.#page?.url}`, ...this.#cluster.shared],
+        shared: [`dashboard: ${this.#page?.url}`, ...this.#cluster.shared],
       },
       {
         columns: stdout.columns,
@@ -252,6 +253,6 @@ class LiveDemo {
 function refusal(what: "kill" | "pause" | "resume" | "leave", { process }: DemoNode): string {
   if (process === "paused" && what === "leave") return "is paused: resume it first.";
   if (process === "running" && what === "resume") return "is not paused.";
-  if (process === "paused") return "is paused already.";
+  if (process === "paused") return "is already paused.";
   return `is ${process}: press s to start it again.`;
 }

@@ -23,18 +23,18 @@ describe("the demo without a terminal", () => {
       /n1 is up at 127\.0\.0\.1:\d+ \(pid \d+\)/u,
       /all 4 agree: 4 alive/u,
       /n4 says hello on the topic demo: 4 of 4 heard it, the last after \d+ ms/u,
-      /n1 sets a key of the map demo/u,
+      /n1 sets a key of the shared map demo/u,
       /map demo: n1=1, the same at all 4/u,
       /state pid: n1=\d+ n2=\d+ n3=\d+ n4=\d+, the same at all 4/u,
       /n4 sets a key, and dies as soon as that is acknowledged/u,
-      /kill -9 \d+: n4 is gone/u,
+      /kill -9 \d+: n4 crashes/u,
       // Nothing is lost of what was acknowledged.
       /map demo: n1=1 n4=2, the same at all 3/u,
       /n\d: n4 is suspect \(/u,
       /n\d: n4 is dead \(/u,
       /all 3 agree: 3 alive, 1 dead/u,
       /state pid: n1=\d+ n2=\d+ n3=\d+, the same at all 3/u,
-      /n2 says goodbye/u,
+      /n2 leaves gracefully/u,
       /n\d: n2 has left \(/u,
       /both agree: 2 alive, 1 dead, 1 left/u,
       /npx hearsay agent --name a/u,
@@ -59,7 +59,7 @@ describe("the demo without a terminal", () => {
     demo.child.kill("SIGTERM");
     const { status } = await demo.ended;
     expect(status).toBe(1);
-    expect(demo.stderr).toBe("hearsay: SIGTERM before the story was at its end\n");
+    expect(demo.stderr).toBe("hearsay: SIGTERM before the demo finished\n");
     await allGone(toldPids(demo.stdout));
   });
 
@@ -69,7 +69,7 @@ describe("the demo without a terminal", () => {
     async () => {
       const demo = new Command(["demo", "--nodes", "2"]);
       const watcher = await watchDemo(demo);
-      await demo.shows(/That was the story/u);
+      await demo.shows(/The demo has finished/u);
       expect(demo.stdout).toMatch(/n3 starts/u);
       demo.child.kill("SIGINT");
       expect((await demo.ended).status, demo.stderr).toBe(0);
@@ -96,7 +96,7 @@ describe("the demo without a terminal", () => {
       await demo.shows(/both agree/u);
       process.kill(toldPids(demo.stdout)[0] as number, "SIGKILL");
       expect((await demo.ended).status).toBe(1);
-      expect(demo.stderr).toMatch(/^hearsay: n\d .*ended by itself/u);
+      expect(demo.stderr).toMatch(/^hearsay: n\d .*exited unexpectedly/u);
       await allGone(toldPids(demo.stdout));
     },
   );

@@ -62,7 +62,7 @@ class Story {
   async play(nodes: number): Promise<number> {
     const interrupted = new Promise<never>((_resolve, reject) => {
       this.#onSignal = (signal) => {
-        reject(new CommandError(`${signal} before the story was at its end`));
+        reject(new CommandError(`${signal} before the demo finished`));
       };
     });
     const onSignal = (signal: NodeJS.Signals): void => this.#onSignal(signal);
@@ -79,25 +79,25 @@ class Story {
       for (const signal of signals) process.off(signal, onSignal);
     }
     this.#stdout.write(
-      `\nDone in ${this.#seconds()} s; the demo's agents are gone.\n\n${NEXT_STEPS}`,
+      `\nDone in ${this.#seconds()} s; the demo's agents have stopped.\n\n${NEXT_STEPS}`,
     );
     return EXIT.ok;
   }
 
   async #play(nodes: number, page: DemoPage): Promise<void> {
-    this.#write(`hearsay demo: ${nodes} agents on this machine, each a process of its own`);
+    this.#write(`hearsay demo: ${nodes} agents on this machine, each in its own process`);
     this.#write(`See them in a browser: ${page.url}`);
     await this.#form(nodes);
     await this.#greet(this.#model.nodes.at(-1) as DemoNode);
     await this.#share(this.#model.nodes[0] as DemoNode);
-    this.#write(`\nEach has told the ${DEMO_KEY} of its process in its own state.`);
+    this.#write(`\nEach agent has published the ${DEMO_KEY} of its process in its state.`);
     await this.#readByAll();
     await this.#kill(this.#model.nodes.at(-1) as DemoNode);
     if (this.#model.running.length < 2) await this.#replace();
     await this.#leave(this.#model.running[1] as DemoNode);
     if (page.watchers === 0) return;
     this.#write(
-      "\nThat was the story. The page is still open: close it, or press Ctrl-C, to end the demo.",
+      "\nThe demo has finished. The dashboard is still open: close it, or press Ctrl-C, to exit.",
     );
     await new Promise<void>((resolve) => {
       this.#onSignal = () => resolve();
@@ -106,7 +106,7 @@ class Story {
   }
 
   async #form(nodes: number): Promise<void> {
-    this.#write("\nThe cluster forms: one starts, the others join it.");
+    this.#write("\nThe cluster forms: one agent starts, and the others join it.");
     const told = new Set<DemoNode>();
     this.#check = () => {
       for (const node of this.#model.running) {
@@ -121,8 +121,10 @@ class Story {
   }
 
   async #greet(node: DemoNode): Promise<void> {
-    this.#write(`\n${node.name} publishes on the topic ${DEMO_TOPIC}, which all have open.`);
-    if (!this.#cluster.greet(node)) throw new CommandError(`${node.name} was gone already`);
+    this.#write(
+      `\n${node.name} publishes on the topic ${DEMO_TOPIC}, to which all agents subscribe.`,
+    );
+    if (!this.#cluster.greet(node)) throw new CommandError(`${node.name} had already exited`);
     const { running } = this.#model;
     const { heard, text } = this.#cluster.greetings.latest as Greeting;
     const missing = (): string[] => {
@@ -134,7 +136,7 @@ class Story {
   }
 
   async #share(node: DemoNode): Promise<void> {
-    this.#write(`\n${node.name} sets a key of the map ${DEMO_MAP}, which all share.`);
+    this.#write(`\n${node.name} sets a key of the shared map ${DEMO_MAP}.`);
     await this.#acknowledged(node);
     await this.#sharedByAll();
   }
@@ -142,8 +144,8 @@ class Story {
   /** What another node has, too, is acknowledged. */
   async #acknowledged(node: DemoNode): Promise<void> {
     const value = this.#cluster.write(node);
-    if (value === undefined) throw new CommandError(`${node.name} was gone already`);
-    const what = `nobody else has got ${node.name}=${value}`;
+    if (value === undefined) throw new CommandError(`${node.name} had already exited`);
+    const what = `no other node received ${node.name}=${value}`;
     const isThere = (): boolean => this.#cluster.map.isAcknowledged(node.name, value);
     await this.#until(isThere, STEP_TIMEOUT_MS, what);
   }
@@ -164,18 +166,24 @@ class Story {
   async #readByAll(): Promise<void> {
     const summary = (): string => stateText(this.#cluster.state, this.#cluster.processes);
     const isSame = (): boolean => this.#cluster.state.behind(this.#cluster.processes).length === 0;
-    await this.#until(isSame, STEP_TIMEOUT_MS, () => `not all read the same state (${summary()})`);
+    await this.#until(
+      isSame,
+      STEP_TIMEOUT_MS,
+      () => `not all agents read the same state (${summary()})`,
+    );
     this.#line(summary());
   }
 
   async #kill(node: DemoNode): Promise<void> {
     this.#write(`\n${node.name} sets a key, and dies as soon as that is acknowledged.`);
     await this.#acknowledged(node);
-    this.#write(`kill -9 ${node.pid}: ${node.name} is gone without a word. The others find out.`);
+    this.#write(
+      `kill -9 ${node.pid}: ${node.name} crashes without warning. The others detect the failure.`,
+    );
     const { pid } = node;
     this.#focusOn(node);
     if (!this.#cluster.kill(node))
-      throw new CommandError(`${node.name} (pid ${pid}) was gone already`);
+      throw new CommandError(`${node.name} (pid ${pid}) had already exited`);
     await this.#sharedByAll();
     await this.#allSee(node, "dead");
     await this.#agreement(STEP_TIMEOUT_MS);
@@ -184,16 +192,16 @@ class Story {
 
   async #replace(): Promise<void> {
     const node = this.#cluster.startAnother();
-    this.#write(`\n${node?.name} starts, so that there is somebody to say goodbye to.`);
+    this.#write(`\n${node?.name} starts, so that another member can see the graceful leave.`);
     await this.#agreement(FORM_TIMEOUT_MS);
   }
 
   async #leave(node: DemoNode): Promise<void> {
-    this.#write(`\nkill -TERM ${node.pid}: ${node.name} says goodbye before it ends.`);
+    this.#write(`\nkill -TERM ${node.pid}: ${node.name} leaves gracefully before it exits.`);
     this.#focusOn(node);
-    if (!this.#cluster.leave(node)) throw new CommandError(`${node.name} was gone already`);
+    if (!this.#cluster.leave(node)) throw new CommandError(`${node.name} had already exited`);
     await this.#allSee(node, "left");
-    await this.#until(() => node.process === "left", STEP_TIMEOUT_MS, `${node.name} did not end`);
+    await this.#until(() => node.process === "left", STEP_TIMEOUT_MS, `${node.name} did not exit`);
     await this.#agreement(STEP_TIMEOUT_MS);
   }
 
@@ -243,7 +251,7 @@ class Story {
           before();
           const failed = this.#model.nodes.find((node) => node.process === "failed");
           if (failed !== undefined) {
-            reject(new CommandError(`${failed.name} ended by itself: ${failed.stderrTail}`));
+            reject(new CommandError(`${failed.name} exited unexpectedly: ${failed.stderrTail}`));
           } else if (condition()) resolve();
         };
         this.#check();

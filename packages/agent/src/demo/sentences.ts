@@ -41,7 +41,7 @@ export function memoryText({ sum, count, mean, min, max }: AggregateJson, from: 
     sum === undefined || count === undefined
       ? ""
       : `${mega(sum)} MB in ${count.toFixed(0)} processes, `;
-  return `memory of all, as ${from} knows it: ${whole}${mega(mean)} MB each (${mega(min)} to ${mega(max)})`;
+  return `total memory, as ${from} estimates it: ${whole}${mega(mean)} MB each (${mega(min)} to ${mega(max)})`;
 }
 
 /** How to go on by hand, in a terminal of one's own, when the demo's cluster is gone. */
@@ -61,12 +61,12 @@ export function invitation(address: string, http: string): readonly string[] {
     "  npx hearsay agent --name me --bind 127.0.0.1:7950 --http 127.0.0.1:7990 \\",
     `    --preset local --join ${address}`,
     "",
-    "List the members as the newcomer sees them, and as one of these does:",
+    "List the members as the new agent sees them, and as an agent of the demo does:",
     "",
     "  npx hearsay members --http 127.0.0.1:7990",
     `  npx hearsay members --http ${http}`,
     "",
-    "Ctrl-C there makes it leave; kill -9 leaves it to be found dead.",
+    "Ctrl-C makes the new agent leave; after kill -9, the others detect its failure.",
   ];
 }
 

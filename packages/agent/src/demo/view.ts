@@ -143,7 +143,7 @@ function helpLines({ model }: ViewState, room: number): Line[] {
   const seed = model.running[0];
   const lines =
     seed === undefined
-      ? ["No node runs: press s to start one."]
+      ? ["No node is running: press s to start one."]
       : invitation(seed.address ?? "", seed.http ?? "");
   const shown = lines.length > room ? lines.filter((line) => line !== "") : lines;
   const padded = Array.from({ length: Math.max(room, 1) }, (_, i) => shown[i] ?? "");

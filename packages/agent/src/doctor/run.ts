@@ -30,7 +30,7 @@ export async function runDoctor(
   const { token } = readToken(settings);
   const clients = settings.http.map((at) => new AgentClient(at, token));
   const { failures, ...observations } = await observe(clients);
-  for (const { message } of failures) stderr.write(`hearsay: not asked: ${message}\n`);
+  for (const { message } of failures) stderr.write(`hearsay: skipped an agent: ${message}\n`);
   const findings = diagnose(observations, options);
   const isJson = flags["json"] === true;
   stdout.write(isJson ? json(observations, findings) : reportText(observations, findings));
@@ -71,7 +71,7 @@ function reportText({ reports, silent }: Observations, findings: readonly Findin
   });
   const notes = findings.filter(({ isNote }) => isNote).length;
   const sum =
-    notes === findings.length ? "Nothing new is wrong" : count(findings.length - notes, "finding");
+    notes === findings.length ? "No new problem found" : count(findings.length - notes, "finding");
   return `${shown.join("\n\n")}\n\n${sum}${notes === 0 ? "" : `, ${count(notes, "note")}`}: ${asked}.\n`;
 }
 
@@ -85,8 +85,8 @@ function unseen(reports: readonly NodeReport[]): string {
   for (const { name } of reports) others.delete(name);
   if (others.size === 0) return "";
   return (
-    `${count(others.size, "member")} not asked. A cut or blocked link between two others, a slow process, a wrong clock or cluster name ` +
-    "may only show there: add their agents with `--http`.\n"
+    `${count(others.size, "member")} not asked. A blocked link between two other members, a slow process, or a wrong clock or cluster name ` +
+    "may be visible only there: add their agents with `--http`.\n"
   );
 }
 

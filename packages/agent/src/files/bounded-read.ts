@@ -24,7 +24,7 @@ export function readUpTo(option: string, file: string, maxBytes: number, open?: 
       left -= count;
     }
     throw new UsageError(
-      `${option}: expected a file of at most ${maxBytes} bytes, ${file} has more`,
+      `${option}: expected a file of at most ${maxBytes} bytes, ${file} is larger`,
     );
   } finally {
     if (open === undefined) closeSync(descriptor);

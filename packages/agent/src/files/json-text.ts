@@ -10,19 +10,19 @@ import { UsageError } from "@hearsay/terminal";
 import { placeOf, withoutContent } from "./structured-text.ts";
 
 const CAUSES: Readonly<Record<string, string>> = {
-  InvalidSymbol: "expected text in double quotes, a number, true or false",
+  InvalidSymbol: "expected a string in double quotes, a number, true or false",
   PropertyNameExpected: 'expected a name in double quotes, such as "bind"',
   ValueExpected:
-    "expected a value: text in double quotes, a number, true, false, a list or an object",
+    "expected a value: a string in double quotes, a number, true, false, an array or an object",
   ColonExpected: "expected a colon after the name",
-  CommaExpected: "expected a comma after the value before",
+  CommaExpected: "expected a comma after the previous value",
   CloseBraceExpected: 'expected a closing "}"',
   CloseBracketExpected: 'expected a closing "]"',
   EndOfFileExpected: "expected the end of the file after the last value",
   UnexpectedEndOfComment: "expected the end of a comment, */",
   UnexpectedEndOfString: 'expected a closing " in the same line',
-  InvalidCharacter: "expected no control characters in a text",
-  InvalidEscapeCharacter: String.raw`expected \\ for a backslash in a text`,
+  InvalidCharacter: "expected no control characters in a string",
+  InvalidEscapeCharacter: String.raw`expected \\ for a backslash in a string`,
   InvalidUnicode: String.raw`expected four hexadecimal digits after \u`,
 };
 
@@ -36,7 +36,7 @@ export function parseJsonText(file: string, text: string): unknown {
   } catch (error) {
     // The stack is full.
     if (!(error instanceof RangeError)) throw error;
-    throw new UsageError(`${file}: expected JSON with few brackets inside each other`);
+    throw new UsageError(`${file}: the JSON is nested too deeply`);
   }
 }
 
@@ -52,8 +52,7 @@ function parse(file: string, text: string): unknown {
   if (error !== undefined) refuse(error.offset, causeOf(text, error));
   if (tree === undefined) throw new Error("BUG: JSON without errors and without a value");
   const repeated = repeatedName(tree);
-  if (repeated !== undefined)
-    refuse(repeated.offset, "expected each name once, got this one again");
+  if (repeated !== undefined) refuse(repeated.offset, "expected each name once, got a duplicate");
   return valueOf(tree, text);
 }
 

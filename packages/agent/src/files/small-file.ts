@@ -79,7 +79,7 @@ export function exposure(
 ): string[] {
   return isExposed
     ? [
-        `other users can read ${file}, which has ${what} in it: chmod 600, and chown it to the agent's user`,
+        `other users can read ${file}, which contains ${what}: chmod 600, and chown it to the agent's user`,
       ]
     : [];
 }

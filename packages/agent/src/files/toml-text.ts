@@ -19,7 +19,7 @@ export function readToml(file: string, text: string): StructuredText {
   const places = placesOf(text);
   const entries = Object.entries(parsed(file, text)).map(([name, value]) => {
     const refuse = (): never => {
-      const rule = "text in quotes, a whole number, true or false";
+      const rule = "a string in quotes, a whole number, true or false";
       const at = places.has(name) ? `${file}:${places.get(name)}` : file;
       throw new UsageError(`${at}: ${name}: expected ${rule}, got a fraction or a date`);
     };

@@ -10,21 +10,21 @@ import type { Document, ErrorCode } from "yaml";
 import { placeOf, withoutContent } from "./structured-text.ts";
 import type { StructuredText } from "./structured-text.ts";
 
-const QUOTE = "put text that has signs in quotes";
+const QUOTE = "put strings with special characters in quotes";
 
 /** The parser's own messages may quote the text. */
 const CAUSES: { readonly [Code in ErrorCode]?: string } = {
   BAD_DQ_ESCAPE: String.raw`expected \\ for a backslash in double quotes`,
-  BAD_INDENT: "expected the indentation of the lines before, or a closing bracket",
+  BAD_INDENT: "expected the indentation of the previous lines, or a closing bracket",
   BAD_SCALAR_START: `expected a value; ${QUOTE}`,
   BLOCK_AS_IMPLICIT_KEY: `expected one name and one value in a line; check the indentation, and ${QUOTE}`,
-  DUPLICATE_KEY: "expected each name once, got this one again",
+  DUPLICATE_KEY: "expected each name once, got a duplicate",
   MISSING_CHAR:
     "expected a closing quote or bracket, a comma, or a colon and a space after the name",
   MULTILINE_IMPLICIT_KEY: "expected a colon and a space after the name",
   MULTIPLE_DOCS: "expected one document, got a second one",
   NON_STRING_KEY: "expected a name before the colon",
-  RESOURCE_EXHAUSTION: "expected few lists and objects inside each other",
+  RESOURCE_EXHAUSTION: "expected fewer levels of nested lists and objects",
   TAB_AS_INDENT: "expected spaces as indentation, got a tab",
   TAG_RESOLVE_FAILED: `expected a value that does not start with "!"; ${QUOTE}`,
 };
@@ -36,7 +36,7 @@ export function readYaml(file: string, text: string): StructuredText {
   } catch (error) {
     // The stack is full, or aliases multiply each other.
     if (!(error instanceof RangeError || error instanceof ReferenceError)) throw error;
-    throw new UsageError(`${file}: expected YAML with few aliases and few levels`);
+    throw new UsageError(`${file}: the YAML has too many aliases or is nested too deeply`);
   }
 }
 

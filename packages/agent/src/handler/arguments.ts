@@ -14,7 +14,7 @@ export function checkArgument(
 ): void {
   if (isRight) return;
   const isNamed = typeof received === "string" || received === null;
-  const got = isNamed ? JSON.stringify(received) : `another ${typeof received}`;
+  const got = isNamed ? JSON.stringify(received) : `a different ${typeof received}`;
   const message = `${option}: expected ${expected}, got ${got}`;
   throw new HearsayError("ERR_OPTION", message, { option, expected, received });
 }

@@ -36,7 +36,7 @@ export interface Handler {
  */
 export function createHandler(node: HearsayNode, options: HandlerOptions = {}): Handler {
   checkNode(node);
-  const known = "an object with `base` and `showValues` at most";
+  const known = "an object with only `base` and `showValues`";
   checkArgument(typeof options === "object" && options !== null, "options", known, options);
   const { base = "", showValues = false, ...others } = options;
   const [other] = Object.keys(others);

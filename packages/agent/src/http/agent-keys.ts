@@ -86,7 +86,10 @@ export class AgentKeys {
     if (text !== undefined) return text;
     if (this.#hasSecret) throw new HearsayError("ERR_KEY", KEYS_OF_SECRET, { option: "secret" });
     if (this.#node.list().length === 0) {
-      throw new HearsayError("ERR_KEY", "no keyring to modify: the agent runs without --encrypt");
+      throw new HearsayError(
+        "ERR_KEY",
+        "there is no keyring to modify, because the agent runs without --encrypt",
+      );
     }
     throw new ApiError("ERR_NOT_FOUND", `no key with the fingerprint ${fingerprint} is installed`);
   }

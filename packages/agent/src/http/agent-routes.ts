@@ -56,7 +56,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
       path: "/metrics",
       operation: "getMetrics",
       role: "read",
-      summary: "metrics for Prometheus",
+      summary: "metrics in the Prometheus text format",
       type: METRICS_TYPE,
       errors: ["ERR_STATE"],
       handle: () => {
@@ -78,7 +78,7 @@ export function agentRoutes(node: AgentNode, options: AgentRouteOptions): readon
       operation: "followEvents",
       role: "read",
       summary:
-        "events with reasons: first the present members, or with Last-Event-ID the missed events",
+        "stream membership events with their reasons, starting with the current members, or with the events after Last-Event-ID",
       events: eventSchema,
       errors: ["ERR_TOO_MANY_STREAMS"],
       handle: ({ request }) => {
@@ -105,7 +105,7 @@ function healthRoutes(
       path: "/health",
       operation: "getHealth",
       role: "anyone",
-      summary: "whether the node runs",
+      summary: "liveness check: whether the node is running",
       answer: healthSchema,
       errors: ["ERR_STATE"],
       handle: () => {
@@ -118,7 +118,8 @@ function healthRoutes(
       path: "/ready",
       operation: "getReady",
       role: "anyone",
-      summary: "whether the node runs, does not leave, and has seen enough members",
+      summary:
+        "readiness check: whether the node has joined, has loaded its maps, has seen --ready-members members, and is not leaving",
       answer: readySchema,
       errors: ["ERR_STATE", "ERR_NOT_READY"],
       handle: () => {
@@ -129,7 +130,7 @@ function healthRoutes(
         const members = node.members().filter((member) => member.state === "alive").length;
         wasReady ||= members >= readyMembers;
         if (wasReady) return { ready: true as const, name, members };
-        const message = `${members} members are alive, this one included; expected ${readyMembers}`;
+        const message = `${members} members are alive, including this agent; expected ${readyMembers}`;
         throw new ApiError("ERR_NOT_READY", message);
       },
     }),

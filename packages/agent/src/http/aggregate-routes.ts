@@ -94,7 +94,7 @@ export function aggregateRoutes(node: AggregateNode, slots: StreamSlots): readon
       path: "/v1/aggregates/{aggregate}",
       operation: "computeAggregate",
       role: "read",
-      summary: "ask all nodes for their values, and answer with the next result",
+      summary: "collect the values of all nodes, and return the next result",
       answer: aggregateSchema,
       errors: ["ERR_NOT_FOUND", "ERR_TIMEOUT"],
       handle: async ({ params: { aggregate } }) => jsonOf(await nextOf(find(node, aggregate))),
@@ -104,7 +104,7 @@ export function aggregateRoutes(node: AggregateNode, slots: StreamSlots): readon
       path: "/v1/aggregates/{aggregate}/results",
       operation: "followAggregate",
       role: "read",
-      summary: "new results of an aggregate",
+      summary: "stream new results of an aggregate",
       events: aggregateEventSchema,
       errors: ["ERR_NOT_FOUND", "ERR_TOO_MANY_STREAMS"],
       handle: ({ params }) => {
@@ -123,7 +123,10 @@ export function aggregateRoutes(node: AggregateNode, slots: StreamSlots): readon
 function find(node: AggregateNode, name: string): Aggregate {
   const aggregate = node.aggregates().find((one) => one.name === name);
   if (aggregate !== undefined) return aggregate;
-  throw new ApiError("ERR_NOT_FOUND", `no aggregate ${JSON.stringify(name)} is defined here`);
+  throw new ApiError(
+    "ERR_NOT_FOUND",
+    `no aggregate ${JSON.stringify(name)} is defined on this agent`,
+  );
 }
 
 function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggregates"][number] {
@@ -135,7 +138,7 @@ function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggreg
 function latestOf(aggregate: Aggregate): AggregateResult {
   const result = aggregate.result();
   if (result !== undefined && result.ageMs <= RESULT_TIMEOUT_MS) return result;
-  const [message, cure] = [noResult(aggregate), "send the same request as POST to ask all nodes"];
+  const [message, cure] = [noResult(aggregate), "use POST to collect the values of all nodes"];
   throw new HearsayError("ERR_TIMEOUT", `${message}; ${cure}`);
 }
 

@@ -182,7 +182,7 @@ function logged(answer: Answer, logger: ApiOptions["logger"]): Answer {
   const { body } = answer;
   if (typeof body === "string") return answer;
   const failed = (error: unknown): never => {
-    logger?.error({ err: error }, "an answer was cut off");
+    logger?.error({ err: error }, "a response was aborted");
     throw error;
   };
   const pieces: AsyncIterator<string, void> = {

@@ -63,7 +63,9 @@ export class ClientHandlers {
     clients.add(client);
     feed.onEnd(() => {
       clients.delete(client);
-      const gone = new Error("the client that had the request has disconnected from its agent");
+      const gone = new Error(
+        "the client that was handling the request disconnected from its agent",
+      );
       for (const id of client.open) this.#open.get(id)?.reject(gone);
       if (clients.size > 0) return;
       this.#byName.delete(name);
@@ -76,7 +78,8 @@ export class ClientHandlers {
     const request = this.#open.get(id);
     this.#open.delete(id);
     if (request !== undefined) return request;
-    const message = "no request with this id waits here: it was answered, cancelled or too late";
+    const message =
+      "no request with this id is pending on this agent: it was already answered, was cancelled, or timed out";
     throw new ApiError("ERR_NOT_FOUND", message);
   }
 
@@ -93,7 +96,8 @@ export class ClientHandlers {
     const [client] = [...clients]
       .filter(({ feed, open }) => !feed.isFull && open.size < MAX_OPEN_REQUESTS)
       .toSorted((a, b) => a.open.size - b.open.size);
-    if (client === undefined) throw new Error("the clients of its agent have too many requests");
+    if (client === undefined)
+      throw new Error("the clients of the receiving agent have too many pending requests");
     // Among clients that are equally busy, another one is next.
     clients.delete(client);
     clients.add(client);

@@ -28,7 +28,10 @@ export class ClientJobs {
     const queue = known ?? { ring, clients: new Set() };
     if (queue.ring !== ring) {
       const [job, other] = [name, queue.ring].map((text) => JSON.stringify(text));
-      throw new ApiError("ERR_IN_USE", `job ${job} is in ring ${other} here; name the same ring`);
+      throw new ApiError(
+        "ERR_IN_USE",
+        `job ${job} is already in ring ${other} on this agent; use the same ring`,
+      );
     }
     queue.clients.add(client);
     client.feed.onEnd(() => queue.clients.delete(client));

@@ -41,7 +41,7 @@ it.each(["the connection breaks", "the grant ends"])("keeps its promise when %s"
     grant.abort(new HearsayError("ERR_LEASE_LOST", "it moves"));
     expect((await feed.next()).value).toContain('"type":"lost","code":"ERR_LEASE_LOST"');
   } else await feed.return();
-  expect(() => leases.renew(id)).toThrow("this lease is over");
+  expect(() => leases.renew(id)).toThrow("this lease has expired");
   await vi.advanceTimersByTimeAsync(3599);
   expect(freed).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(1);

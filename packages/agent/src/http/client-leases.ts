@@ -28,7 +28,9 @@ export const leaseEventSchema = z.lazy(() =>
     z.object({ type: z.literal("waiting"), name: z.string() }),
     z.object({
       type: z.literal("granted"),
-      token: z.number().describe("the fencing token: greater than that of each earlier holder"),
+      token: z
+        .number()
+        .describe("the fencing token, which is greater than the token of every earlier holder"),
       lease: z.string().describe("the id for /v1/leases/{lease}"),
     }),
     z.object({ type: z.literal("lost"), code: z.string(), message: z.string() }),
@@ -66,7 +68,10 @@ export class ClientLeases {
   renew(id: string): number {
     const validMs = this.#byId.get(id)?.renew() ?? 0;
     if (validMs > 0) return validMs;
-    throw new ApiError("ERR_LEASE_OVER", "this lease is over or unknown here; stop its work");
+    throw new ApiError(
+      "ERR_LEASE_OVER",
+      "this lease has expired or is unknown to this agent; stop the work that it protects",
+    );
   }
 
   /** @returns whether the agent still had it */

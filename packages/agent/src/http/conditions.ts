@@ -23,8 +23,11 @@ export function checkConditions(request: ApiRequest, takesTags: boolean): void {
     const text = request.header(name.toLowerCase());
     if (text === undefined) continue;
     if (!takesTags || !OF_TAGS.some((one) => one === name)) {
-      const advice = "only If-Match and If-None-Match work, on the keys of maps";
-      throw new ApiError("ERR_CONDITION", `${name}: this route cannot check it; ${advice}`);
+      const advice = "only If-Match and If-None-Match are supported, and only on the keys of maps";
+      throw new ApiError(
+        "ERR_CONDITION",
+        `${name}: this route does not support this header; ${advice}`,
+      );
     }
     const isList = text.includes('"') && /^[ \t,]*$/u.test(text.replaceAll(TAG, ""));
     if (text === "*" || isList) continue;
@@ -57,8 +60,11 @@ export function unlessNotModified(request: ApiRequest, answer: Answer, tag: stri
 function requireMatch(request: ApiRequest, tag: string | undefined): void {
   const text = request.header("if-match");
   if (text === undefined || names(text, tag)) return;
-  const found = tag === undefined ? "no value" : `another value, with the ETag ${tag}`;
-  throw new ApiError("ERR_PRECONDITION", `If-Match: the key has ${found}; read it again`);
+  const found = tag === undefined ? "no value" : `a different value, with the ETag ${tag}`;
+  throw new ApiError(
+    "ERR_PRECONDITION",
+    `If-Match: the key has ${found}; read the key again and retry`,
+  );
 }
 
 /** Unlike If-Match, it also takes a tag that a proxy has marked as weak. */

@@ -63,7 +63,10 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
       handle: ({ params: { map: name }, query }) => {
         const held = node.heldMaps().find((one) => one.name === name);
         if (held === undefined) {
-          throw new ApiError("ERR_NOT_FOUND", `no map ${JSON.stringify(name)} is open here`);
+          throw new ApiError(
+            "ERR_NOT_FOUND",
+            `no map ${JSON.stringify(name)} is open on this node`,
+          );
         }
         const { kind } = held.view();
         if (kind === "counter") {
@@ -108,6 +111,6 @@ function shortJson(value: unknown): string {
   } catch {
     // A program's own encoding may give values that JSON does not have.
   }
-  text ??= "(no JSON)";
+  text ??= "(not JSON)";
   return text.length > MAX_BROWSED_VALUE ? `${text.slice(0, MAX_BROWSED_VALUE)} …` : text;
 }

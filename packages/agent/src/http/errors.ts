@@ -148,7 +148,7 @@ export function errorAnswer(error: unknown): { status: Status; body: ErrorJson }
     const body = { error: { code, message, ...(mayHaveRun !== undefined && { mayHaveRun }) } };
     return { status: statusOf(code), body };
   }
-  const message = "the agent has made a mistake; its log says which";
+  const message = "internal error; see the agent's log";
   return { status: 500, body: errorJson("ERR_INTERNAL", message) };
 }
 

@@ -127,5 +127,5 @@ export function openFeed<Event extends { readonly type: string }>(
 }
 
 export function tooSlow(): ApiError {
-  return new ApiError("ERR_TOO_SLOW", "the events came faster than they were read; connect again");
+  return new ApiError("ERR_TOO_SLOW", "the client read events too slowly; reconnect");
 }

@@ -82,7 +82,7 @@ export class Guard {
     const needed = match?.route.role ?? "read";
     if (needed === "anyone") return "anyone";
     if (!this.#rate.take(performance.now())) {
-      const message = `more than ${this.#rate.perSecond} requests a second; try again in a second`;
+      const message = `more than ${this.#rate.perSecond} requests per second; retry in one second`;
       throw new ApiError("ERR_TOO_MANY_REQUESTS", message);
     }
     if (this.#isGuarded) return "admin";
@@ -122,7 +122,7 @@ function roleOf(request: ApiRequest, tokens: readonly Token[]): TokenRole {
   // Digests have equal lengths, and their comparison does not leak where two tokens differ.
   const known = tokens.find((one) => timingSafeEqual(given, one.digest));
   if (known !== undefined) return known.role;
-  throw new ApiError("ERR_TOKEN", "Authorization: expected Bearer and the token of this agent");
+  throw new ApiError("ERR_TOKEN", "Authorization: expected Bearer and a token of this agent");
 }
 
 /** The host of a request whose target is a whole URL. */
@@ -137,7 +137,7 @@ function hostOf(request: ApiRequest): string {
 function checkSite(request: ApiRequest, own: string): void {
   const site = request.header("sec-fetch-site") ?? "none";
   if (site !== "none" && site !== "same-origin") {
-    const message = `Sec-Fetch-Site: expected no page of another site, got ${JSON.stringify(site)}`;
+    const message = `Sec-Fetch-Site: cross-site requests are refused, got ${JSON.stringify(site)}`;
     throw new ApiError("ERR_ORIGIN", message);
   }
   const origin = request.header("origin");

@@ -16,7 +16,7 @@ const policy = z
     "majority, oldest, none, all, or a number as in quorum:3",
   )
   .optional()
-  .describe("which side of a cut network acts: majority, oldest, none, all or quorum:3");
+  .describe("which side of a partition keeps working: majority, oldest, none, all or quorum:3");
 
 const tags = z
   .string()
@@ -27,7 +27,7 @@ const tags = z
 export const RING_QUERY = {
   policy,
   tags,
-  weightTag: z.string().optional().describe("the tag with the weight of a member"),
+  weightTag: z.string().optional().describe("the tag that holds a member's weight"),
 };
 
 export type RingQuery = { readonly [K in keyof typeof RING_QUERY]?: string | undefined };
@@ -114,9 +114,13 @@ export class HeldRings {
   close(name: string): void {
     const ring = this.#node.openRings.find(name);
     const shown = JSON.stringify(name);
-    if (ring === undefined) throw new ApiError("ERR_NOT_FOUND", `no ring ${shown} is open here`);
+    if (ring === undefined)
+      throw new ApiError("ERR_NOT_FOUND", `no ring ${shown} is open on this agent`);
     if (this.#clients.has(name)) {
-      throw new ApiError("ERR_IN_USE", `a client holds ring ${shown}; end that client first`);
+      throw new ApiError(
+        "ERR_IN_USE",
+        `a client is holding ring ${shown} open; disconnect that client first`,
+      );
     }
     ring.close();
   }

@@ -202,7 +202,7 @@ it("answers requests with the output of a program, and fails them with its statu
   await until(() => expect(terminal.stderr.text).toContain("answering requests for shop"));
   const asking = ["request", "shop", ...PATIENTLY, "--key", "ann"];
   expect(await run(a, ...asking, "tea")).toBe('{"text":"tea for ann"}\n');
-  expect(await run(a, ...asking, "coal")).toContain("sh has ended with status 1");
+  expect(await run(a, ...asking, "coal")).toContain("sh exited with status 1");
 });
 
 it("answers when the program has ended, although its child keeps the output open", async () => {

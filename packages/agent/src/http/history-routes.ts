@@ -39,7 +39,7 @@ export function historyRoutes(history: DayHistory): readonly Route[] {
       path: "/v1/history",
       operation: "getHistory",
       role: "read",
-      summary: "how many members there were in the last 24 hours, and the latest events",
+      summary: "the number of members over the last 24 hours, and the latest events",
       answer: historySchema,
       handle: () => {
         const now = performance.now();

@@ -50,7 +50,7 @@ const HOLDING_QUERY = {
   policy: RING_QUERY.policy,
   tags: RING_QUERY.tags,
   ring: z.string().optional().describe("the ring whose members vote"),
-  ttlMs: msParameter("the grant ends when it is not renewed for so long; never if left out"),
+  ttlMs: msParameter("the grant expires if it is not renewed within this time (default: never)"),
 };
 
 /** How long `once` waits by default. As long as a request, which outlasts an election. */
@@ -82,7 +82,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       path: "/v1/jobs/{name}",
       operation: "holdJob",
       role: "app",
-      summary: "take part in a job while connected; one client in the cluster is granted it",
+      summary: "compete for a job while connected; the job is granted to one client in the cluster",
       query: HOLDING_QUERY,
       events: leaseEventSchema,
       errors: [...ERRORS, "ERR_IN_USE"],
@@ -101,7 +101,8 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       path: "/v1/leases/{lease}",
       operation: "renewLease",
       role: "app",
-      summary: "how long no other client gets this job or lock, counted from before the request",
+      summary:
+        "renew a lease; returns the time, counted from before the request, for which no other client can get the job or lock",
       answer: z.object({ validMs: z.number() }),
       errors: ["ERR_LEASE_OVER"],
       handle: ({ params: { lease } }) => ({ validMs: leases.renew(lease) }),
@@ -111,7 +112,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       path: "/v1/leases/{lease}",
       operation: "releaseLease",
       role: "app",
-      summary: "give a job or lock back at once, because its work has ended",
+      summary: "release a job or lock immediately, after its work has stopped",
       answer: z.object({ wasHeld: z.boolean() }),
       handle: ({ params: { lease } }) => ({ wasHeld: leases.release(lease) }),
     }),
@@ -133,7 +134,7 @@ function lockRoute(
     query: {
       ...HOLDING_QUERY,
       timeoutMs: msParameter(
-        "how long to wait; 0 takes the lock only if it is free; for ever if left out",
+        "how long to wait; 0 takes the lock only if it is free (default: no limit)",
         0,
       ),
     },
@@ -142,7 +143,10 @@ function lockRoute(
     handle: ({ params: { name }, query }) =>
       openFeed<LeaseEventJson>(slots, (feed) => {
         if (query.policy === "all") {
-          throw new ApiError("ERR_QUERY", "policy: expected one that lets one side act, got all");
+          throw new ApiError(
+            "ERR_QUERY",
+            "policy: expected a policy that lets at most one side of a partition hold the lock, got all",
+          );
         }
         const { ring, release } = rings.holdExclusive(query.ring ?? LOCKS_RING, query, true);
         const gone = new AbortController();
@@ -174,15 +178,14 @@ function onceRoute(rings: HeldRings): Route {
     path: "/v1/rings/{ring}/once/{key}",
     operation: "claimOnce",
     role: "app",
-    summary: "claim a key; one of all requests with this key, at any agent, is the first",
+    summary:
+      "claim a key; of all requests with this key at any agent, only one is told that it is the first",
     query: {
       policy: RING_QUERY.policy,
       tags: RING_QUERY.tags,
-      ttlMs: msParameter(
-        "how long the members remember the key, 1000 at least; 300000 if left out",
-      ),
+      ttlMs: msParameter("how long the members remember the key, at least 1000 (default: 300000)"),
       timeoutMs: msParameter(
-        `how long to wait for a ring that has halted; ${ONCE_TIMEOUT_MS} if left out`,
+        `how long to wait while the ring is unavailable (default: ${ONCE_TIMEOUT_MS})`,
       ),
     },
     answer: z.lazy(() => z.object({ ring: z.string(), key: z.string(), isFirst: z.boolean() })),
@@ -195,7 +198,7 @@ function onceRoute(rings: HeldRings): Route {
         .once(key, { signal, ...(ttlMs && { ttlMs }) })
         .catch((error: unknown) => {
           if (error !== signal.reason) throw error;
-          const message = `ring ${ring} has not decided within ${timeoutMs} ms; hearsay ring says whether it has halted`;
+          const message = `ring ${ring} did not decide within ${timeoutMs} ms; run hearsay ring to see whether it has halted`;
           throw new HearsayError("ERR_TIMEOUT", message);
         });
       return { ring, key, isFirst };

@@ -18,8 +18,11 @@ export function jsonValue(body: Uint8Array): unknown {
   const value = parseBody(text, 'a JSON value, such as true or "on"');
   const number = inexactNumber(text);
   if (number === undefined) return value;
-  const advice = `send it as text, "${number}"`;
-  throw new ApiError("ERR_BODY", `body: ${number} has more digits than numbers keep; ${advice}`);
+  const advice = `send it as a string, "${number}"`;
+  throw new ApiError(
+    "ERR_BODY",
+    `body: ${number} has more digits than a JSON number keeps; ${advice}`,
+  );
 }
 
 /** @throws ApiError `ERR_BODY`: Node would replace invalid bytes in silence */
@@ -31,8 +34,8 @@ export function bodyText(body: Uint8Array): string {
 /** @throws ApiError `ERR_BODY` */
 export function parseBody(text: string, expected: string): unknown {
   if (isTooDeep(text)) {
-    const rule = `at most ${MAX_JSON_DEPTH} levels of lists and objects`;
-    throw new ApiError("ERR_BODY", `body: expected ${rule}; send deeper data as text`);
+    const rule = `at most ${MAX_JSON_DEPTH} levels of arrays and objects`;
+    throw new ApiError("ERR_BODY", `body: expected ${rule}; send deeper data as a string`);
   }
   try {
     return JSON.parse(text);

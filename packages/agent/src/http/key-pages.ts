@@ -28,21 +28,24 @@ const STEP_KEYS = 128;
 const limitRule = `a whole number in 1..${MAX_PAGE_KEYS}`;
 
 export const pageQuery = {
-  prefix: z.string().optional().describe("only keys that begin with this text"),
-  after: z.string().optional().describe("only later keys: the `next` of the page before"),
+  prefix: z.string().optional().describe("only keys with this prefix"),
+  after: z
+    .string()
+    .optional()
+    .describe("only keys after this one; pass `next` from the previous page"),
   limit: z.coerce
     .number(limitRule)
     .int(limitRule)
     .min(1, limitRule)
     .max(MAX_PAGE_KEYS, limitRule)
     .optional()
-    .describe("at most so many keys; all if left out"),
+    .describe("at most this many keys (default: all)"),
 };
 
 export const nextSchema = z
   .string()
   .optional()
-  .describe("`after` of the next page, if there is one");
+  .describe("the value of `after` for the next page; absent on the last page");
 
 export interface PageQuery {
   readonly prefix?: string | undefined;

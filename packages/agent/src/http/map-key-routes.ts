@@ -43,13 +43,13 @@ import { isTurnOver, laterTurn, nextTurn } from "../turns.ts";
 
 /**
  * Bytes of one value of a map, in JSON. A write of this size takes half of a turn
- * (docs/http-api.md).
+ * (docs/internals/agent.md).
  */
 const MAX_VALUE_BYTES = 65_536;
 
 /**
  * Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes.
- * This size takes most of the 20 ms that a turn may have (docs/http-api.md).
+ * This size takes most of the 20 ms that a turn may have (docs/internals/agent.md).
  */
 const MAX_COMPARED_BYTES = 8 * 1024;
 
@@ -63,7 +63,10 @@ const OWNER_ERRORS = [
 const UPDATE_ERRORS = [...WRITE_ERRORS, ...OWNER_ERRORS, "ERR_NOT_UPDATED"] as const;
 
 const latestQuery = {
-  latest: z.enum(["true", "false"], "true or false").optional().describe("ask the map's owner"),
+  latest: z
+    .enum(["true", "false"], "true or false")
+    .optional()
+    .describe("read from the map's owner"),
 };
 
 const CONDITIONS = "If-Match or If-None-Match";
@@ -120,7 +123,7 @@ function writingRoutes(node: MapNode): readonly Route[] {
       operation: "setKey",
       role: "app",
       summary:
-        "set a key to the JSON body; with copies, wait until this many other nodes, or all holders, have it; with ttlMs, for this time; with If-Match, only if it has that value",
+        "set a key to the JSON body; copies waits for that many other replicas, or all; ttlMs makes the key expire; If-Match writes only if the value is unchanged",
       bytes: "the value, in JSON",
       maxBytes: MAX_VALUE_BYTES,
       answer: writtenSchema,
@@ -168,7 +171,8 @@ function addingRoute(node: MapNode): Route {
     path: "/v1/maps/{map}/keys/{key}/add",
     operation: "addToKey",
     role: "app",
-    summary: "add a whole number to that of a key, or to 0; each request gets a result of its own",
+    summary:
+      "atomically add an integer to the value of a key, which starts at 0, and return the result",
     body: amountSchema,
     answer: addedSchema,
     errors: UPDATE_ERRORS,
@@ -215,7 +219,7 @@ async function swap(
   request: ApiRequest,
 ): Promise<void> {
   if (copies !== 0) {
-    const why = "a conditional write waits for the map's owner, not for copies";
+    const why = "a conditional write waits for the map's owner, not for replicas";
     throw new ApiError("ERR_QUERY", `copies: expected none, got ${copies}: ${why}`);
   }
   checkComparable(key, value);
@@ -236,8 +240,8 @@ async function swap(
 /** A policy guards only requests to the map's owner. @throws ApiError `ERR_QUERY` */
 function checkPolicy(policy: string | undefined, asksOwner: boolean, needed: string): void {
   if (policy === undefined || asksOwner) return;
-  const why = "without it, the request does not ask the map's owner";
-  throw new ApiError("ERR_QUERY", `policy: expected ${needed} beside it: ${why}`);
+  const why = "otherwise the request does not go to the map's owner, so the policy has no effect";
+  throw new ApiError("ERR_QUERY", `policy: expected ${needed} as well: ${why}`);
 }
 
 /** @throws ApiError `ERR_VALUE_TOO_LARGE` */
@@ -245,7 +249,7 @@ function checkComparable(key: string, value: unknown): void {
   const bytes = Buffer.byteLength(JSON.stringify(value) ?? "");
   if (bytes <= MAX_COMPARED_BYTES) return;
   const rule = `at most ${MAX_COMPARED_BYTES} bytes for conditions, latest and take`;
-  const advice = "put large data under a key of its own, and swap a value that names this key";
+  const advice = "store large data under a separate key, and swap a value that refers to that key";
   const message = `value of ${JSON.stringify(key)}: expected ${rule}, got ${bytes}; ${advice}`;
   throw new ApiError("ERR_VALUE_TOO_LARGE", message);
 }
@@ -265,6 +269,6 @@ function notJson(map: string, key: string): ApiError {
   const what = `the value of ${JSON.stringify(key)} in map ${JSON.stringify(map)}`;
   return new ApiError(
     "ERR_NOT_JSON",
-    `${what} is no JSON: a program with another encoding has set it`,
+    `${what} is not JSON: a program with a different encoding wrote it`,
   );
 }

@@ -134,7 +134,7 @@ function readingRoutes(node: MemberNode): readonly Route[] {
       operation: "listMembers",
       role: "read",
       summary:
-        "all members by name, this node included, and those that died or left in the last 24 hours",
+        "all members sorted by name, including this node and members that died or left in the last 24 hours",
       answer: membersSchema,
       handle: () => ({ members: membersJson(node, true) }),
     }),
@@ -233,7 +233,7 @@ function commandRoutes(
       errors: ["ERR_MEMBER_ALIVE", "ERR_UNKNOWN_MEMBER"],
       handle: async ({ params: { name } }) => {
         if (node.member(name)?.state === "alive") {
-          const advice = "it would refute; stop it, and wait until it is suspected";
+          const advice = "it would rejoin immediately; stop it, and wait until it is suspect";
           throw new ApiError("ERR_MEMBER_ALIVE", `${JSON.stringify(name)} is alive: ${advice}`);
         }
         const isForgotten = node.member(name) === undefined;
@@ -249,7 +249,7 @@ function commandRoutes(
       path: "/v1/leave",
       operation: "leave",
       role: "admin",
-      summary: "leave the cluster and end the agent",
+      summary: "leave the cluster and shut down the agent",
       answer: leftSchema,
       handle: async () => {
         const told = await closeAndLeave(node);
@@ -261,8 +261,11 @@ function commandRoutes(
 }
 
 const NEVER_JOINED =
-  ". A node with another key, label or cluster name cannot join: run `hearsay doctor` here and there";
+  ". A node with a different key, label or cluster name cannot join: run `hearsay doctor` on both machines";
 
 function unknownMember(name: string, hint = ""): ApiError {
-  return new ApiError("ERR_NOT_FOUND", `no member ${JSON.stringify(name)} is known here${hint}`);
+  return new ApiError(
+    "ERR_NOT_FOUND",
+    `no member ${JSON.stringify(name)} is known to this agent${hint}`,
+  );
 }

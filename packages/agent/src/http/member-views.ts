@@ -35,7 +35,10 @@ export function viewRoutes(node: ViewNode): readonly Route[] {
       errors: ["ERR_NOT_FOUND", "ERR_JOIN", "ERR_QUEUE_FULL"],
       handle: async ({ params: { name } }) => {
         if (node.member(name) !== undefined) return { name, alive: await node.seenBy(name) };
-        throw new ApiError("ERR_NOT_FOUND", `no member ${JSON.stringify(name)} can be asked`);
+        throw new ApiError(
+          "ERR_NOT_FOUND",
+          `no member ${JSON.stringify(name)} is available to ask`,
+        );
       },
     }),
   ];

@@ -89,10 +89,10 @@ function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): r
     counter("hearsay_requests_made_total", "Requests that this node has made.", requests.made),
     counter(
       "hearsay_requests_failed_total",
-      "Requests of this node that have failed.",
+      "Requests from this node that failed.",
       requests.failed,
     ),
-    gauge("hearsay_requests_open", "Requests that wait for an answer.", requests.open),
+    gauge("hearsay_requests_open", "Requests that are waiting for a response.", requests.open),
     counter(
       "hearsay_requests_received_total",
       "Requests that this node has received.",
@@ -105,7 +105,7 @@ function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): r
     counter("hearsay_channel_received_total", "Values received on channels.", channels.received),
     counter(
       "hearsay_channel_lost_total",
-      "Values that a member did not confirm before it was gone.",
+      "Values that a member did not confirm before it failed or left.",
       channels.lost,
     ),
   ];
@@ -142,22 +142,27 @@ function trafficOf({ stats }: NodeFigures): readonly Family[] {
       stats.totalBytesReceived,
     ),
     counter("hearsay_messages_received_total", "Messages in packets.", stats.messagesReceived),
-    counters("hearsay_drops_total", "What exceeded a limit or was refused, by reason.", "reason", {
-      ...NO_DROPS,
-      ...stats.drops,
-    }),
+    counters(
+      "hearsay_drops_total",
+      "Items that exceeded a limit or were refused, by reason.",
+      "reason",
+      {
+        ...NO_DROPS,
+        ...stats.drops,
+      },
+    ),
     counters(
       "hearsay_envelope_drops_total",
       "Packets and streams that were refused before decoding, by reason.",
       "reason",
       { ...NO_ENVELOPE_DROPS, ...stats.envelopeDrops },
     ),
-    gauge("hearsay_queue_messages", "Messages that wait in a queue.", ofQueues("messages")),
-    gauge("hearsay_queue_bytes", "Bytes of messages that wait in a queue.", ofQueues("bytes")),
+    gauge("hearsay_queue_messages", "Queued messages.", ofQueues("messages")),
+    gauge("hearsay_queue_bytes", "Bytes of queued messages.", ofQueues("bytes")),
     {
       name: "hearsay_queue_dropped_total",
       type: "counter",
-      help: "Messages that a full queue dropped.",
+      help: "Messages dropped because a queue was full.",
       samples: ofQueues("dropped"),
     },
     gauge("hearsay_streams", "Open streams, links included.", stats.streams),
@@ -170,15 +175,17 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
   const byState = { alive, suspect, dead: dead + stats.gone.dead, left: left + stats.gone.left };
   const members = Object.entries(byState).map(([state, value]) => ({ labels: { state }, value }));
   return [
-    gauge("hearsay_node_info", "The node, by its name.", [{ labels: { name }, value: 1 }]),
+    gauge("hearsay_node_info", "Always 1; the label is the name of the node.", [
+      { labels: { name }, value: 1 },
+    ]),
     gauge(
       "hearsay_members",
-      "Members by state, itself and those included that are gone for less than a day.",
+      "Members by state, including this node and members that died or left in the last 24 hours.",
       members,
     ),
     gauge(
       "hearsay_local_health",
-      "How slow this node considers itself, from 0 (in time) to 8.",
+      "Lifeguard's local health score, from 0 (healthy) to 8.",
       localHealth,
     ),
     counters("hearsay_events_total", "Events, by type.", "type", {
@@ -193,20 +200,24 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
     ),
     counter(
       "hearsay_snapshot_failures_total",
-      "Snapshots of maps that could not be read or written, each try.",
+      "Failed attempts to read or write a map snapshot.",
       stats.snapshots.failures,
     ),
     gauge(
       "hearsay_snapshots_failing",
-      "Maps whose snapshot cannot be read or written at present.",
+      "Maps whose snapshot currently cannot be read or written.",
       stats.snapshots.failing,
     ),
     counter(
       "hearsay_late_wake_ups_total",
-      "Timers that came more than 2 ms late.",
+      "Timers that fired more than 2 ms late.",
       stats.lateWakeUps,
     ),
-    gauge("hearsay_worst_lateness_seconds", "The greatest lateness.", stats.worstLatenessMs / 1000),
+    gauge(
+      "hearsay_worst_lateness_seconds",
+      "The longest delay of a timer.",
+      stats.worstLatenessMs / 1000,
+    ),
   ];
 }
 
@@ -219,14 +230,14 @@ function haltsOf({ halts = [] }: NodeFigures): readonly Family[] {
   return [
     gauge(
       "hearsay_halts",
-      "Halted rings and jobs without a runner, as members said at the scrape before.",
+      "Halted rings and jobs without a runner, as members reported them at the previous scrape.",
       ["ring", "job"].map((kind) => {
         return { labels: { kind }, value: longest.filter((halt) => halt.kind === kind).length };
       }),
     ),
     gauge(
       "hearsay_halt_seconds",
-      "How long each has lasted, by `kind`, `name` and `reason`.",
+      "Duration of each halt, by `kind`, `name` and `reason`.",
       longest.map(({ kind, name, why, forMs }) => {
         return { labels: { kind, name, reason: why }, value: forMs / 1000 };
       }),
@@ -252,7 +263,7 @@ function processOf({ requests, eventStreams }: AgentFigures): readonly Family[] 
     counter("process_cpu_seconds_total", "CPU time, user and system.", (user + system) / 1e6),
     gauge("process_resident_memory_bytes", "Resident memory.", rss),
     gauge("process_heap_bytes", "JavaScript heap in use.", heapUsed),
-    gauge("process_start_time_seconds", "Unix time of the start.", STARTED_AT),
+    gauge("process_start_time_seconds", "Start time, in Unix time.", STARTED_AT),
   ];
 }
 

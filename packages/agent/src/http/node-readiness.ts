@@ -9,7 +9,7 @@ export function readinessOf(node: HearsayNode): () => string | undefined {
   let [wasReady, isClosing] = [false, false];
   node.onClose("readiness", () => (isClosing = true));
   return () => {
-    if (isClosing || node.members().length === 0) return "does not run";
+    if (isClosing || node.members().length === 0) return "is not running";
     if (wasReady) return undefined;
     if ((node.readyBy ?? "alone") === "alone") return "has not joined its cluster";
     const { loading } = node.stats().maps;

@@ -52,8 +52,7 @@ const SCHEMES: Readonly<Record<TokenRole, string>> = {
 };
 
 const DESCRIPTION =
-  "A member of a gossip cluster: members and their states, tags, keys, topics, and events. " +
-  "Codes of errors are stable, messages are not. Answers may get new fields.";
+  "The HTTP API of a hearsay agent: members, tags, keys, events, topics, maps, jobs and locks. Error codes are stable, but messages may change. Responses may gain new fields.";
 
 /** Takes many turns of the event loop. */
 export async function openApiDocument(routes: readonly Route[]): Promise<Json> {

@@ -77,14 +77,14 @@ function checked(
 ): string[] {
   if (unknown.length > MAX_UNKNOWN_PARAMETERS) {
     const message = `expected at most ${MAX_UNKNOWN_PARAMETERS} unknown parameters, got ${unknown.length}`;
-    throw new ApiError(code, `${message}; /openapi.json lists the known ones`);
+    throw new ApiError(code, `${message}; /openapi.json lists the supported parameters`);
   }
   return unknown.map((whole) => {
     const name = whole.slice(0, NAME_CHARS);
     const [here, there] = [meantBy(name, known), meantBy(name, elsewhere.names)];
     if (here === undefined && there === undefined) return path + name;
     const meant = here ?? `${there} ${elsewhere.place}`;
-    throw new ApiError(code, `${path}${name}: there is no such parameter; did you mean ${meant}?`);
+    throw new ApiError(code, `${path}${name}: unknown parameter; did you mean ${meant}?`);
   });
 }
 

@@ -36,7 +36,10 @@ const PAGE_CHARS = 128 * 1024;
 const READY_MS = 10_000;
 
 /** The size is that of the library's `MAX_META_LENGTH`. */
-const META = { bytes: "the meta of the entry: a JSON value, or nothing", maxBytes: 16 * 1024 };
+const META = {
+  bytes: "the metadata of the entry: a JSON value, or an empty body",
+  maxBytes: 16 * 1024,
+};
 
 const presentList = z.lazy(() =>
   z.array(z.object({ key: z.string(), metas: z.array(z.unknown()) })),
@@ -45,7 +48,10 @@ const presentList = z.lazy(() =>
 const roomSchema = z.lazy(() =>
   z.object({
     present: presentList,
-    next: z.string().optional().describe("`after` for the next page; absent on the last"),
+    next: z
+      .string()
+      .optional()
+      .describe("the value of `after` for the next page; absent on the last page"),
   }),
 );
 
@@ -90,7 +96,7 @@ export function presenceRoutes(
       operation: "listPresent",
       role: "read",
       summary: "the keys that are present in a room, in order",
-      query: { limit, after: z.string().optional().describe("`next` of the page before") },
+      query: { limit, after: z.string().optional().describe("`next` from the previous page") },
       answer: roomSchema,
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_STATE", "ERR_TIMEOUT"],
       handle: async ({ params, query }) => {
@@ -108,7 +114,7 @@ export function presenceRoutes(
       path: "/v1/presence/{room}/changes",
       operation: "followPresence",
       role: "read",
-      summary: "the keys that are present in a room, and then the differences",
+      summary: "stream the keys that are present in a room, and then the changes",
       events: changeSchema,
       errors: ["ERR_OPTION", "ERR_STATE", "ERR_TOO_MANY_STREAMS"],
       handle: ({ params: { room } }) =>
@@ -148,7 +154,7 @@ function trackingRoutes(node: PresenceNode, slots: StreamSlots): readonly Route[
       path: "/v1/tracked/{id}",
       operation: "updateTracked",
       role: "app",
-      summary: "replace the meta of an entry of presence",
+      summary: "replace the metadata of a presence entry",
       ...META,
       answer: z.object({ id: z.string() }),
       errors: ["ERR_NOT_FOUND", "ERR_QUEUE_FULL"],

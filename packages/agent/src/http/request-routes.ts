@@ -31,13 +31,13 @@ export type RequestNode = Pick<
 >;
 
 const ASKING_QUERY = {
-  key: z.string().optional().describe("asks the member that owns this key"),
-  member: z.string().optional().describe("asks the member with this name"),
-  timeoutMs: msParameter("how long the answer may take; 10000 if left out"),
+  key: z.string().optional().describe("send the request to the member that owns this key"),
+  member: z.string().optional().describe("send the request to the member with this name"),
+  timeoutMs: msParameter("how long to wait for the response (default: 10000)"),
   retry: z
     .enum(["true", "false"], "true or false")
     .optional()
-    .describe("asks again if a member was lost; the handler may then run twice"),
+    .describe("retry if the member fails; the handler may then run twice"),
 };
 
 type AskingQuery = { readonly [K in keyof typeof ASKING_QUERY]: string | undefined };
@@ -60,7 +60,7 @@ export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly R
       path: "/v1/requests/{name}",
       operation: "request",
       role: "app",
-      summary: "ask the owner of a key, or a member, and wait for its answer",
+      summary: "send a request to the owner of a key or to a member, and wait for the response",
       ...BODY,
       query: ASKING_QUERY,
       answer: z.object(VALUE_FIELDS),
@@ -98,7 +98,7 @@ function partsRoute(node: RequestNode, slots: StreamSlots): Route {
       path: "/v1/requests/{name}/parts",
       operation: "requestParts",
       role: "app",
-      summary: "the same, for a handler that answers with a stream",
+      summary: "send a request to a handler that responds with a stream",
       query: ASKING_QUERY,
       events: partSchema,
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_TOO_MANY_STREAMS"],
@@ -149,7 +149,8 @@ function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly
       path: "/v1/handlers/{name}",
       operation: "handleRequests",
       role: "app",
-      summary: "receive the requests of a name while connected",
+      summary:
+        "handle the requests with this name while connected; among several clients of one agent, the least busy one gets each request",
       events: handlerEventSchema,
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_TOO_MANY_STREAMS"],
       handle: ({ params: { name } }) =>
@@ -180,7 +181,7 @@ function answeringRoutes(handlers: ClientHandlers, slots: StreamSlots): readonly
       path: "/v1/answers/{id}/error",
       operation: "failRequest",
       role: "app",
-      summary: "fail a request; the member that asked gets ERR_HANDLER",
+      summary: "fail a request; the caller gets ERR_HANDLER",
       body: z.strictObject({ message: z.string(), code: z.string().optional() }),
       answer: answered,
       errors: ["ERR_NOT_FOUND"],

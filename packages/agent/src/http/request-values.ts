@@ -15,11 +15,12 @@ export const MAX_REQUEST_VALUE_BYTES = 64 * 1024;
 /** Of all that is parsed from JSON, only a number beyond 1e308 would be lost on its way back. */
 const MAY_BE_INFINITE = /\d[eE]\+?\d{3}|(?<!\d)\d{200}/u;
 
-export const VALUE_BODY = "a JSON value, nothing, or bytes of the type application/octet-stream";
+export const VALUE_BODY =
+  "a JSON value, an empty body, or bytes with the type application/octet-stream";
 
 export const VALUE_FIELDS = {
-  value: z.unknown().optional().describe("a value that travels as JSON"),
-  bytes: z.string().optional().describe("a value that travels as bytes, in base64"),
+  value: z.unknown().optional().describe("a value that was sent as JSON"),
+  bytes: z.string().optional().describe("a value that was sent as bytes, in base64"),
 };
 
 export interface ValueJson {

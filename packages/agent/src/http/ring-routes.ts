@@ -28,7 +28,7 @@ export const haltSchema = z.lazy(() =>
       forMs: z.number(),
     })
     .nullable()
-    .describe("why it stands still at this agent; null while it works"),
+    .describe("why the ring has halted at this agent; null while it works"),
 );
 
 const ringSchema = z.lazy(() =>
@@ -47,7 +47,9 @@ const ownersSchema = z.lazy(() =>
   z.object({
     key: z.string(),
     owner: z.string(),
-    owners: z.array(z.string()).describe("the owner, and those next in line"),
+    owners: z
+      .array(z.string())
+      .describe("the owner, and then the members that would own the key next"),
     isMine: z.boolean().describe("whether this agent owns the key, and may act for it"),
   }),
 );
@@ -70,7 +72,7 @@ const count = z
   .string()
   .regex(/^[1-9]\d{0,2}$/u, "a number from 1 to 999")
   .optional()
-  .describe("how many owners; 1 if left out");
+  .describe("number of members to return (default: 1)");
 
 export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots): readonly Route[] {
   return [
@@ -79,7 +81,7 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
       path: "/v1/rings",
       operation: "listRings",
       role: "read",
-      summary: "the rings that are open here, also those of jobs and locks",
+      summary: "the rings that are open on this agent, including those of jobs and locks",
       answer: z.object({ rings: z.array(ringSchema) }),
       handle: () => ({ rings: node.rings().map(ringJson) }),
     }),
@@ -116,7 +118,7 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
       path: "/v1/rings/{ring}/hold",
       operation: "holdRing",
       role: "app",
-      summary: "keep a ring open while connected, and learn when keys move",
+      summary: "keep a ring open while connected, and receive an event when keys move",
       query: RING_QUERY,
       events: ringEventSchema,
       errors: ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"],
@@ -138,7 +140,8 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
       path: "/v1/rings/{ring}/owners/{key}",
       operation: "getOwners",
       role: "read",
-      summary: "the member that owns a key; among all members if the ring is not open here",
+      summary:
+        "the member that owns a key; chosen among all members if the ring is not open on this agent",
       query: { count },
       answer: ownersSchema,
       errors: ["ERR_NO_OWNER", "ERR_QUERY", "ERR_STATE"],

@@ -304,5 +304,5 @@ function checkedBody<T extends z.ZodType>(json: unknown, schema: T): z.output<T>
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const path = issue?.path.join(".") || "body";
-  throw new ApiError("ERR_BODY", `${path}: ${issue?.message ?? "not as documented"}`);
+  throw new ApiError("ERR_BODY", `${path}: ${issue?.message ?? "does not match the schema"}`);
 }

@@ -39,7 +39,7 @@ const noticeSchema = z.lazy(() =>
       ...NOTICE,
       id: z.string().describe("the id for /v1/serf/answers/{id}"),
       from: z.string(),
-      timeoutMs: z.number().describe("how long the member that asks waits for answers"),
+      timeoutMs: z.number().describe("how long the sender of the query waits for responses"),
     }),
     z.object({ type: z.literal("missed"), count: z.number() }),
   ]),
@@ -55,10 +55,10 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
       path: "/v1/serf/events",
       operation: "followSerfEvents",
       role: "read",
-      summary: "new events and queries of Serf",
+      summary: "stream new Serf events and queries",
       query: {
         type: z.enum(["event", "query"], "event or query").optional(),
-        name: z.string().optional().describe("only those with this name"),
+        name: z.string().optional().describe("only events and queries with this name"),
       },
       events: noticeSchema,
       errors: ["ERR_QUERY", "ERR_STATE", "ERR_TOO_MANY_STREAMS"],
@@ -84,7 +84,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
       path: "/v1/serf/answers/{id}",
       operation: "answerSerfQuery",
       role: "app",
-      summary: "answer a query of Serf; an agent answers each query once",
+      summary: "answer a Serf query; an agent answers each query only once",
       bytes: "payload of the answer",
       maxBytes: 16 * 1024,
       answer: z.object({ name: z.string(), bytes: z.number() }),
@@ -116,7 +116,7 @@ class OpenQueries {
   get(id: string): SerfQuestion {
     const question = this.#byId.get(id);
     if (question !== undefined) return question;
-    const message = "no query with this id is known here; take the id from /v1/serf/events";
+    const message = "this agent knows no query with this id; take the id from /v1/serf/events";
     throw new ApiError("ERR_NOT_FOUND", message);
   }
 }

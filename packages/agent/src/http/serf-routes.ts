@@ -32,8 +32,8 @@ export const MAX_QUERY_MS = 60_000;
 export const serfEventSchema = z.object({ name: z.string(), bytes: z.number() });
 
 const queryBody = z.strictObject({
-  payload: z.base64().optional().describe("base64; nothing if left out"),
-  nodes: z.array(z.string()).optional().describe("names of the members to ask; all if left out"),
+  payload: z.base64().optional().describe("base64 (default: empty)"),
+  nodes: z.array(z.string()).optional().describe("names of the members to ask (default: all)"),
   tags: z
     .record(z.string(), z.string())
     .optional()
@@ -75,7 +75,7 @@ export function serfRoutes(
       path: "/v1/serf/events/{name}",
       operation: "sendSerfEvent",
       role: "admin",
-      summary: "send an event of Serf to all members, with the body as its payload",
+      summary: "send a Serf event to all members, with the body as its payload",
       bytes: "payload of the event",
       maxBytes: MAX_EVENT_BODY_BYTES,
       query: {
@@ -93,7 +93,7 @@ export function serfRoutes(
       path: "/v1/serf/queries/{name}",
       operation: "askSerfQuery",
       role: "admin",
-      summary: "send a query of Serf, and wait for the answers",
+      summary: "send a Serf query, and wait for the responses",
       body: queryBody,
       answer: serfAnswersSchema,
       errors: ["ERR_MESSAGE_TOO_LARGE", "ERR_OPTION", "ERR_QUEUE_FULL", "ERR_STATE"],
@@ -116,7 +116,7 @@ export function serfRoutes(
       path: "/v1/serf/rtt",
       operation: "getRoundTripTimes",
       role: "read",
-      summary: "estimated round-trip times from a member, this one by default, to others",
+      summary: "estimated round-trip times from a member (default: this agent) to other members",
       query: { from: memberName, to: memberName },
       answer: distancesSchema,
       errors: ["ERR_QUERY", "ERR_STATE", "ERR_UNKNOWN_MEMBER"],

@@ -78,7 +78,7 @@ export async function serveHttp(api: Pick<Api, "handle">, at: HostPort): Promise
   });
   server.on("connect", (incoming: IncomingMessage) => {
     connectionOf(incoming).on("error", () => {});
-    connectionOf(incoming).refuse(new ApiError("ERR_REQUEST", "CONNECT: the agent is no proxy"));
+    connectionOf(incoming).refuse(new ApiError("ERR_REQUEST", "CONNECT: the agent is not a proxy"));
   });
   server.on("clientError", (error, connection) =>
     (connection as Connection).refuse(faultOf(error)),
@@ -125,7 +125,7 @@ function wrapConnections(server: Server): void {
       connection.once("close", () => --served === 0 && checkEvery(IDLE_CHECK_MS));
       return;
     }
-    const message = `${MAX_CONNECTIONS} connections are open already; close some, or use them again`;
+    const message = `${MAX_CONNECTIONS} connections are already open; close or reuse some of them`;
     connection.refuse(new ApiError("ERR_TOO_MANY_CONNECTIONS", message));
   });
 }
@@ -156,12 +156,12 @@ function faultOf({ code, message }: NodeJS.ErrnoException): ApiError {
     return new ApiError("ERR_HEAD_TOO_LARGE", `expected ${rule}; use shorter names and headers`);
   }
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") {
-    const rule = `the head of a request within ${HEAD_TIMEOUT_MS / 1000} s, and all of it within ${REQUEST_TIMEOUT_MS / 1000} s`;
+    const rule = `the headers of a request within ${HEAD_TIMEOUT_MS / 1000} s, and the whole request within ${REQUEST_TIMEOUT_MS / 1000} s`;
     return new ApiError("ERR_REQUEST_TIMEOUT", `expected ${rule}; send it again`);
   }
   return new ApiError(
     "ERR_REQUEST",
-    `expected a whole request in HTTP/1.1, without TLS (${message})`,
+    `expected a complete HTTP/1.1 request, without TLS (${message})`,
   );
 }
 
@@ -178,7 +178,9 @@ function requestOf(incoming: IncomingMessage): ApiRequest {
     body: (maxBytes) =>
       readBody(incoming.iterator({ destroyOnReturn: false }), maxBytes).catch((error: unknown) => {
         // A client that goes in the middle of its body is no mistake of the agent.
-        throw error instanceof ApiError ? error : new ApiError("ERR_BODY", "body: it is cut off");
+        throw error instanceof ApiError
+          ? error
+          : new ApiError("ERR_BODY", "body: the request was truncated");
       }),
   };
 }
@@ -217,7 +219,8 @@ async function stream(
 function listen(server: Server, at: HostPort): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", (error: NodeJS.ErrnoException) => {
-      const why = error.code === "EADDRINUSE" ? "it is in use; choose another" : error.message;
+      const why =
+        error.code === "EADDRINUSE" ? "the address is in use; choose another" : error.message;
       const message = `--http: cannot listen on ${formatHostPort(at)}: ${why}`;
       reject(new CommandError(message, { cause: error }));
     });

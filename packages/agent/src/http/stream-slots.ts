@@ -22,7 +22,7 @@ export class StreamSlots {
    */
   take(): () => void {
     if (this.#taken >= this.#limit) {
-      const message = `${this.#limit} event streams are open already`;
+      const message = `${this.#limit} event streams are already open; close one first`;
       throw new ApiError("ERR_TOO_MANY_STREAMS", message);
     }
     this.#taken++;

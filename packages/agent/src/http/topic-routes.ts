@@ -117,7 +117,7 @@ export function topicRoutes(
       path: "/v1/topics/{topic}/messages",
       operation: "followTopic",
       role: "read",
-      summary: "new messages of a topic",
+      summary: "stream new messages of a topic",
       events: topicMessageSchema,
       errors: ["ERR_OPTION", "ERR_QUEUE_FULL", "ERR_TOO_MANY_STREAMS"],
       handle: ({ params: { topic } }) => {
@@ -148,7 +148,8 @@ export function topicRoutes(
       errors: ["ERR_NOT_FOUND"],
       handle: () => {
         const view = node.overlay();
-        if (view === undefined) throw new ApiError("ERR_NOT_FOUND", "this agent carries no topics");
+        if (view === undefined)
+          throw new ApiError("ERR_NOT_FOUND", "topics are disabled on this agent");
         return { node: node.name, ...(view as Omit<OverlayJson, "node">) };
       },
     }),

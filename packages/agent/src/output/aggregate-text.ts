@@ -17,7 +17,7 @@ export function aggregateRow({
   name: string;
   result?: AggregateJson | undefined;
 }): string[] {
-  if (result === undefined) return [printable(name), "", "", "", "", "", "not asked for yet"];
+  if (result === undefined) return [printable(name), "", "", "", "", "", "not requested yet"];
   const { mean, sum, count, min, max, ageMs } = result;
   return [printable(name), ...[mean, sum, count, min, max].map(short), seconds(ageMs)];
 }
@@ -49,7 +49,10 @@ export function aggregateLine(data: string): { line: string; counts: boolean } |
   const event = parsed(data, isAggregateEvent);
   if (event === undefined || event.type === "open") return undefined;
   if (event.type === "missed") {
-    return { line: `${event.count} results came too fast to be shown`, counts: false };
+    return {
+      line: `${event.count} results were skipped because they arrived too fast`,
+      counts: false,
+    };
   }
   return { line: `${event.at}  ${aggregateText(event)}`, counts: true };
 }

@@ -11,7 +11,7 @@ type Repeated = Extract<EventJson, { type: "suspected" | "failed" | "restored" }
 const READY_TEXTS: Readonly<Record<Extract<EventJson, { type: "ready" }>["by"], string>> = {
   joined: "this agent has joined its cluster",
   first: "this agent is the first of its cluster",
-  alone: "no seed has answered: this agent goes on alone",
+  alone: "no seed has answered: this agent continues alone",
 };
 
 /** Whether the event has a line. */
@@ -38,37 +38,35 @@ function facts(event: Exclude<EventJson, Repeated>): string[] {
     case "mapReady":
       return [
         event.map,
-        event.from === null
-          ? "no other node has answered"
-          : `all of it is here, from ${event.from}`,
+        event.from === null ? "no other node has answered" : `fully loaded from ${event.from}`,
       ];
     case "ready":
       return [READY_TEXTS[event.by]];
     case "tenant":
       return [event.event];
     case "neighbourUp":
-      return [event.name, `a link of ${event.overlay} to it is up`];
+      return [event.name, `link up in ${event.overlay}`];
     case "neighbourDown":
-      return [event.name, `a link of ${event.overlay} to it is gone`];
+      return [event.name, `link down in ${event.overlay}`];
     case "skipped":
-      return [event.origin, `its publications ${event.from} to ${event.to} are given up`];
+      return [event.origin, `its messages ${event.from} to ${event.to} were lost`];
     case "judgement": {
       const silence = `${(event.silentMs / 1000).toFixed(1)} s of silence`;
       return [
         event.name,
-        `${event.state}, says ${event.detector}: ${event.reason} after ${silence}`,
+        `${event.state} according to ${event.detector}: ${event.reason} after ${silence}`,
       ];
     }
     case "missed":
       return [
-        `${event.count ?? "an unknown number of"} events are lost to us: too fast, or too long ago`,
+        `${event.count ?? "an unknown number of"} events were missed: they arrived too fast, or are too old`,
       ];
     case "probed":
       return [event.member.name, `answered our probe in ${event.rttMs.toFixed(1)} ms`];
     case "udpBlocked":
-      return [event.member.name, "it answers on streams, but no packet gets through"];
+      return [event.member.name, "it answers over TCP, but not over UDP"];
     case "udpRestored":
-      return [event.member.name, "packets get through to it again"];
+      return [event.member.name, "it answers over UDP again"];
     case "conflict":
       return [
         event.member.name,

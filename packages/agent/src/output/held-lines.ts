@@ -13,7 +13,7 @@ export function serfNoticeLine(data: string): string | undefined {
   const notice = parsed(data, isSerfNotice);
   if (notice === undefined || notice.type === "open") return undefined;
   if (notice.type === "missed") {
-    const message = `${notice.count} events and queries of Serf came too fast to be shown`;
+    const message = `${notice.count} Serf events and queries were skipped because they arrived too fast`;
     return [new Date().toISOString(), "missed".padEnd(10), message].join("  ");
   }
   const payload = Buffer.from(notice.payload, "base64").toString("utf8");

@@ -11,7 +11,10 @@ export function mapChangeLine(data: string): { line: string; counts: boolean } |
   if (change === undefined || change.type === "open") return undefined;
   switch (change.type) {
     case "missed":
-      return { line: `${change.count} changes came too fast to be shown`, counts: false };
+      return {
+        line: `${change.count} changes were skipped because they arrived too fast`,
+        counts: false,
+      };
     case "set": {
       // Concurrent values are listed side by side.
       const { key, value, values = [value] } = change;

@@ -10,7 +10,10 @@ export function messageLine(data: string): { line: string; counts: boolean } | u
   const message = parsed(data, isTopicMessage);
   if (message === undefined || message.type === "open") return undefined;
   if (message.type === "missed") {
-    return { line: `${message.count} messages came too fast to be shown`, counts: false };
+    return {
+      line: `${message.count} messages were skipped because they arrived too fast`,
+      counts: false,
+    };
   }
   const text = Buffer.from(message.payload, "base64").toString("utf8");
   return { line: `${printable(message.origin)}  ${printable(text)}`, counts: true };

@@ -35,7 +35,8 @@ export function readDatabaseUrl({
     throw new UsageError("--database-file: expected the path of a file, got a URL; use --database");
   }
   const content = readSmallFile("--database-file", databaseFile);
-  if (content === undefined) throw new UsageError(`--database-file: there is no ${databaseFile}`);
+  if (content === undefined)
+    throw new UsageError(`--database-file: ${databaseFile} does not exist`);
   const url = parsePasted(databaseFile, content.text, (text) => {
     const line = text.trim();
     if (isDatabaseUrl(line) && !line.includes("\n")) return line;

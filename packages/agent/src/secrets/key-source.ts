@@ -51,7 +51,7 @@ export function previewKeys(settings: KeySettings): KeySource {
 function chooseKeys(settings: KeySettings): { source: KeySource; isKept: boolean } {
   const { encrypt, encryptFile, keyring } = settings;
   if (encrypt.length > 0 && encryptFile !== undefined) {
-    throw new UsageError("--encrypt-file: expected no --encrypt beside it, got both");
+    throw new UsageError("--encrypt-file: expected either this option or --encrypt, got both");
   }
   if (keyring === undefined) return { source: givenKeys(settings), isKept: false };
   const kept = readKeyring(keyring);
@@ -63,7 +63,7 @@ function chooseKeys(settings: KeySettings): { source: KeySource; isKept: boolean
   }
   if (isGiven) return { source: givenKeys(settings), isKept: false };
   const advice = "give the first key with --encrypt or --encrypt-file";
-  throw new UsageError(`--keyring: there is no ${keyring}; ${advice}`);
+  throw new UsageError(`--keyring: ${keyring} does not exist; ${advice}`);
 }
 
 function givenKeys({ encrypt, encryptFile }: KeySettings): KeySource {

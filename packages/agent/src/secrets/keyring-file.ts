@@ -47,10 +47,10 @@ export function readKeyring(file: string): KeyFile | undefined {
 /** @throws UsageError */
 export function readKeyList(file: string): KeyFile {
   const content = readSmallFile("--encrypt-file", file);
-  if (content === undefined) throw new UsageError(`--encrypt-file: there is no ${file}`);
+  if (content === undefined) throw new UsageError(`--encrypt-file: ${file} does not exist`);
   const keys = parsePasted(file, content.text, (text) => keysIn(file, text));
   if (keys.length > 0) return { keys, isExposed: content.isExposed };
-  throw new UsageError(`--encrypt-file: expected one key a line, got none in ${file}`);
+  throw new UsageError(`--encrypt-file: expected one key per line, got none in ${file}`);
 }
 
 function keysIn(file: string, text: string): string[] {

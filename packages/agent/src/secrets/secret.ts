@@ -22,6 +22,6 @@ export function readSecret({ secret, secretFile }: SecretSettings): SecretSource
     return { secret: secret === "false" ? false : secret, warnings: [] };
   }
   const content = readSmallFile("--secret-file", secretFile);
-  if (content === undefined) throw new UsageError(`--secret-file: there is no ${secretFile}`);
+  if (content === undefined) throw new UsageError(`--secret-file: ${secretFile} does not exist`);
   return { secret: content.text, warnings: exposure(secretFile, "the secret", content) };
 }

@@ -7,7 +7,7 @@ import { exposure, readSmallFile } from "../files/small-file.ts";
 import { UsageError } from "@hearsay/terminal";
 
 /** The rule for tokens. Errors show it, and never the token. */
-export const TOKEN_RULE = "16 to 256 letters, digits and signs, without spaces";
+export const TOKEN_RULE = "16 to 256 printable ASCII characters, without spaces";
 
 export interface TokenSettings {
   readonly httpToken?: string | undefined;
@@ -67,9 +67,9 @@ function givenToken(
   if (file === undefined) return { token: text, warnings: [] };
   const option = `${flag}-file`;
   if (text !== undefined)
-    throw new UsageError(`${option}: expected no ${flag} beside it, got both`);
+    throw new UsageError(`${option}: expected either this option or ${flag}, got both`);
   const content = readSmallFile(option, file);
-  if (content === undefined) throw new UsageError(`${option}: there is no ${file}`);
+  if (content === undefined) throw new UsageError(`${option}: ${file} does not exist`);
   const token = parsePasted(file, content.text, (all) => {
     if (isValid(all.trim())) return all.trim();
     throw new UsageError(`${option}: expected ${rule}, in ${file}`);

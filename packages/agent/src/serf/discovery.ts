@@ -77,7 +77,7 @@ export function discover(
     } catch (error) {
       logger.warn(
         { err: error, addresses: strangers },
-        "agents found by --discover refuse to be joined",
+        "agents found by --discover refused the join",
       );
     }
   };

@@ -86,7 +86,7 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   vi.useRealTimers();
   await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
   expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
-  expect(warnings).toMatchObject([[{ name: "hang", failure: "ended after 9 s" }, {}]]);
+  expect(warnings).toMatchObject([[{ name: "hang", failure: "killed after 9 s" }, {}]]);
   const release = join(folder, "release");
   const waiting = `user:wait=until [ -e ${release} ]; do sleep 0.1; done`;
   handlers.use([waiting, "user:next=true"].map(parseEventHandler));
@@ -96,7 +96,7 @@ test("a script that hangs is ended, and what waits at the end is counted", async
   handlers.close();
   expect(warnings.at(-1)).toEqual([
     { count: 2 },
-    "event handlers were not run: the agent has ended",
+    "event handlers were not run: the agent is shutting down",
   ]);
   // The script that runs goes on, and must not outlive the test.
   writeFileSync(release, "");

@@ -80,7 +80,7 @@ export function parseEventHandler(text: string): EventHandler {
   const all = EventFilter.parse("*");
   if (all !== undefined && /[\s/]/u.test(kinds)) return { filter: all, script: text };
   const expected =
-    "a script, or kinds of events before it, such as member-join,user:deploy=notify.sh";
+    "a script, optionally preceded by event types, such as member-join,user:deploy=notify.sh";
   throw new UsageError(`--event-handler: expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
@@ -137,7 +137,7 @@ export class EventHandlers {
   close(): void {
     this.#handlers = [];
     this.#dropped += this.#waiting.splice(0).length;
-    this.#reportDropped("the agent has ended");
+    this.#reportDropped("the agent is shutting down");
   }
 
   #enqueue(trigger: Trigger): void {

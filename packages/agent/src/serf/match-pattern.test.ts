@@ -34,12 +34,12 @@ test("whole texts are matched as Serf's agent does it", () => {
 
 test.each([
   ["a".repeat(1025), "1024 bytes, got 1025"],
-  ["(?:abcdefghi){1000}", "repeats written out, got 10000"],
-  ["((abcdefghi){30}){30}", "repeats written out"],
-  ["(abcd[)]efgh)(?i)\\Q\\E{1,1000}", "repeats written out"],
+  ["(?:abcdefghi){1000}", "repetitions expanded, got 10000"],
+  ["((abcdefghi){30}){30}", "repetitions expanded"],
+  ["(abcd[)]efgh)(?i)\\Q\\E{1,1000}", "repetitions expanded"],
   ["\\pL".repeat(9), "8 Unicode classes, got 9"],
-  ["(?i)[b-\\x{1e900}]", "ranges that ignore case"],
-  ["(?si:[a-bc-\u{1e900}])", "ranges that ignore case"],
+  ["(?i)[b-\\x{1e900}]", "case-insensitive ranges"],
+  ["(?si:[a-bc-\u{1e900}])", "case-insensitive ranges"],
 ])("the expression number %# is refused before it is compiled", (pattern, words) => {
   expect(() => checkPatterns([pattern])).toThrow(words);
   expect(matchPattern(pattern, "a")).toBeUndefined();
@@ -59,7 +59,9 @@ test("limits hold for the expressions of a request together, and for the length 
   expect(() => checkPatterns(["a{600}", "b{600}"])).toThrow("got 1200");
   const large = compilePattern("(?:a*a*){150}");
   expect(large("a".repeat(40))).toBe(true);
-  expect(() => large("a".repeat(500))).toThrow("at most 60 instructions for a text of 500 letters");
+  expect(() => large("a".repeat(500))).toThrow(
+    "at most 60 instructions for a string of 500 characters",
+  );
 });
 
 test("an expression that is compiled in steps has its classes prepared first, and the same meaning", async () => {

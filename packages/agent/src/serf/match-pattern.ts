@@ -99,7 +99,7 @@ export function compilePattern(pattern: string): Matcher {
     if (size * text.length <= MAX_MATCH_WORK) return expression.matcher(text).find();
     const most = Math.floor(MAX_MATCH_WORK / text.length);
     throw tooCostly(
-      `at most ${most} instructions for a text of ${text.length} letters, got ${size}`,
+      `at most ${most} instructions for a string of ${text.length} characters, got ${size}`,
     );
   };
 }

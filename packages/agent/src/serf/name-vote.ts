@@ -21,10 +21,13 @@ export function yieldName(
     const places = await node.serf.locate(node.name);
     const votes = [...places.values()].reduce((sum, witnesses) => sum + witnesses.length, 0);
     const own = places.get(node.address)?.length ?? 0;
-    const facts = `${own} of ${votes} members see ${node.name} here`;
+    const facts = `${own} of ${votes} members see ${node.name} at this address`;
     // As Serf counts: a tie is lost.
     if (votes === 0 || own > votes / 2) {
-      logger.info({ claimed }, `another agent has the name of this one, which stays: ${facts}`);
+      logger.info(
+        { claimed },
+        `another agent uses this agent's name, but this agent keeps it: ${facts}`,
+      );
     } else onLost(`the agent at ${claimed} has the same name, and only ${facts}`);
   };
   node.on("conflict", ({ member, claimed }) => {

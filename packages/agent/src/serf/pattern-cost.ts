@@ -34,13 +34,13 @@ const WIDE_RANGE = /(?<=(\\x\{[\da-f]+\}|.))-(\\x\{[\da-f]+\}|\\?\P{ASCII})/gisu
 export function excessOf(patterns: readonly string[]): string | undefined {
   const measures = [
     [MAX_PATTERN_TEXT_BYTES, "bytes", (pattern: string) => Buffer.byteLength(pattern)],
-    [MAX_PATTERN_PARTS, "letters and operators with repeats written out", partsOf],
+    [MAX_PATTERN_PARTS, "characters and operators, with repetitions expanded", partsOf],
     [
       MAX_UNICODE_CLASSES,
       "Unicode classes",
       (pattern: string) => pattern.split(/\\p/iu).length - 1,
     ],
-    [MAX_FOLDED_LETTERS, "letters in ranges that ignore case", foldedLettersOf],
+    [MAX_FOLDED_LETTERS, "characters in case-insensitive ranges", foldedLettersOf],
   ] as const;
   for (const [limit, unit, measure] of measures) {
     const total = patterns.reduce((sum, pattern) => sum + measure(pattern), 0);

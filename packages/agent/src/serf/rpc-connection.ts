@@ -121,7 +121,7 @@ export class RpcConnection implements RpcClient {
   keep(seq: number, start: () => () => void): void {
     if (this.#closers.has(seq)) throw new RpcError("Stream with given sequence exists");
     if (RpcConnection.#streams >= MAX_RPC_STREAMS) {
-      throw new RpcError(`Clients follow ${MAX_RPC_STREAMS} streams already: stop one first`);
+      throw new RpcError(`Clients already follow ${MAX_RPC_STREAMS} streams: stop one first`);
     }
     this.send(seq, "");
     this.#closers.set(seq, start());
@@ -205,7 +205,7 @@ export class RpcConnection implements RpcClient {
     if (error instanceof Hangup) return error.message;
     if (error instanceof DecodeError) return `Invalid request: ${error.message}`;
     this.#host.logger.error({ err: error, command: this.#command }, "an RPC command has failed");
-    return `The agent has failed, and its log has the details: ${String(error)}`;
+    return `Internal error, see the agent's log: ${String(error)}`;
   }
 
   #drop(why: string): void {
@@ -217,7 +217,7 @@ export class RpcConnection implements RpcClient {
   }
 
   #log(why: string, client: string = this.#address()): void {
-    this.#host.logger.warn({ client, why }, "the connection of an RPC client was ended");
+    this.#host.logger.warn({ client, why }, "closed the connection of an RPC client");
   }
 
   #address(): string {

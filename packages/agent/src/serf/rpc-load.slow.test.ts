@@ -212,7 +212,7 @@ test("streams have a limit", async () => {
   const [answers] = await ask(requests.flat());
   expect(answers.slice(-2)).toEqual([
     { Seq: 511, Error: "" },
-    { Seq: 512, Error: "Clients follow 512 streams already: stop one first" },
+    { Seq: 512, Error: "Clients already follow 512 streams: stop one first" },
   ]);
 });
 
@@ -231,7 +231,7 @@ test("clients that do not read share one limit, and one that reads gets every ev
       await vi.waitUntil(() => received > sent * MEMBERS * 700, { interval: 1 });
     }
   });
-  const why = "Clients have left more than 64 MiB unread, and this one the most";
+  const why = "Clients have left more than 64 MiB unread, and this client has left the most";
   expect(logger.warn).toHaveBeenCalledWith(expect.objectContaining({ why }), expect.any(String));
   expect([reader?.destroyed, done]).toEqual([false, MEMBERS + 1]);
 });

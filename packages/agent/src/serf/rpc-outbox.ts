@@ -81,7 +81,9 @@ export class RpcOutbox {
     if (RpcOutbox.#allUnread <= MAX_ALL_UNREAD_BYTES) return;
     const slowest = [...RpcOutbox.#open].reduce((a, b) => (b.#unread > a.#unread ? b : a));
     const limit = `${MAX_ALL_UNREAD_BYTES >> 20} MiB`;
-    slowest.#giveUp(`Clients have left more than ${limit} unread, and this one the most`);
+    slowest.#giveUp(
+      `Clients have left more than ${limit} unread, and this client has left the most`,
+    );
   }
 
   /** Resolves when the system has taken all messages, or the connection has ended. */

@@ -39,7 +39,10 @@ export async function serveRpc(host: RpcHost, at: HostPort): Promise<RpcServer> 
     socket.on("error", () => socket.destroy());
     const connection = new RpcConnection(socket, host);
     if (connections.size >= MAX_CLIENTS && !makeRoom(connections)) {
-      return connection.refuse(`${FULL}, and all follow streams: end one first`, HANDSHAKE_SEQ);
+      return connection.refuse(
+        `${FULL}, and all follow streams: disconnect one first`,
+        HANDSHAKE_SEQ,
+      );
     }
     connections.add(connection);
     socket.on("close", () => connections.delete(connection));
@@ -63,7 +66,7 @@ function makeRoom(connections: Set<RpcConnection>): boolean {
   const [least] = [...connections].toSorted((a, b) => a.stake - b.stake);
   if (least === undefined || least.stake === 2) return false;
   connections.delete(least);
-  least.refuse(`${FULL}, and a new one has taken the place of this one`);
+  least.refuse(`${FULL}, and a new client has replaced this one`);
   return true;
 }
 

@@ -30,7 +30,7 @@ test("the time limit holds for a script that ignores SIGTERM, and whose daemon k
   const [daemon] = (await once(server, "connection")) as [Socket];
   onTestFinished(() => void daemon.destroy());
   vi.runAllTimers();
-  expect((await result).failure).toBe("ended after 3 s");
+  expect((await result).failure).toBe("killed after 3 s");
 });
 
 const CALL = { environment: process.env, input: "", limitMs: 60_000 };

@@ -138,15 +138,18 @@ function watch(
       return output.bytes;
     });
     const ofStatus = exitCode === 0 ? undefined : `status ${exitCode}`;
-    const failure = isLate ? `ended after ${limitMs / 1000} s` : (trouble ?? ofStatus);
+    const failure = isLate ? `killed after ${limitMs / 1000} s` : (trouble ?? ofStatus);
     done({ output: output.bytes, lastOutput, exitCode, ...(failure !== undefined && { failure }) });
   };
   child.on("error", ({ message }) => finish(null, message));
   child.on("exit", (status, signal) => {
     clearTimeout(lastLimit);
-    if (signal !== null) finish(null, `ended by ${signal}`);
+    if (signal !== null) finish(null, `killed by ${signal}`);
     else if (mark === undefined) finish(status);
-    else void closed.then(() => finish(null, "the shell has ended without the script's status"));
+    else
+      void closed.then(() =>
+        finish(null, "the shell exited without reporting the script's status"),
+      );
   });
   // A child that could not start for lack of files has no streams.
   for (const stream of [child.stdout, child.stderr]) {

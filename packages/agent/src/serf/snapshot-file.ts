@@ -54,8 +54,11 @@ export class SerfSnapshot {
     const text = readSnapshot(file);
     const { members, clocks, hasLeft } = contentOf(text, rejoins);
     if (hasLeft) {
-      const cure = "--rejoin does so, and --join names another";
-      logger.info({ file }, `this node has left, and joins no member of the snapshot; ${cure}`);
+      const cure = "use --rejoin to join them, or --join to name another member";
+      logger.info(
+        { file },
+        `this node left the cluster, so it does not join the members of the snapshot; ${cure}`,
+      );
     }
     this.#members = members;
     this.#clocks = clocks;
@@ -121,7 +124,7 @@ export class SerfSnapshot {
       }
     }
     if (previous.length === 0 || this.#isClosed) return;
-    const cure = "name one that runs, by --join";
+    const cure = "name a running member with --join";
     this.#logger.warn({ tried: previous.length }, `no member of the snapshot answers; ${cure}`);
   }
 

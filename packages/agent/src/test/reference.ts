@@ -22,7 +22,7 @@ export async function referencePage(): Promise<string> {
     "# Agent reference",
     "All commands, options, routes and metrics. This page is generated: `npx vitest run reference -u`. [The agent](agent.md) explains them with examples.",
     "## Commands",
-    "Commands that ask an agent also take `--http`, `--http-token` and `--http-token-file`, which select the agent. `--json` prints JSON; only `agent`, `demo` and `decode` do not have it.",
+    "Commands that talk to an agent also take `--http`, `--http-token` and `--http-token-file`, which select the agent. `--json` prints JSON; only `agent`, `demo` and `decode` do not have it.",
     ...(await commandSections()),
     "## Exit status",
     fence(EXIT_HELP),
@@ -35,7 +35,7 @@ export async function referencePage(): Promise<string> {
       }),
     ),
     "## HTTP routes",
-    "Schemas of bodies and answers are in [openapi.json](openapi.json), which the agent serves at `/openapi.json`.",
+    "Schemas of requests and responses are in [openapi.json](openapi.json), which the agent serves at `/openapi.json`.",
     ...(await routeSections()),
     "## Metrics",
     "`GET /metrics` returns these in the text format of Prometheus.",
@@ -56,7 +56,7 @@ async function commandSections(): Promise<string[]> {
     ...own.flatMap((command) => commandSection(command, "hearsay")),
     "### Simulator and experiments",
     "These commands are in the optional package `@hearsay/lab`. `hearsay COMMAND --help` lists their options.",
-    table(["Command", "Does"], lab),
+    table(["Command", "Description"], lab),
   ];
 }
 
@@ -103,7 +103,7 @@ async function routeSections(): Promise<string[]> {
   const codes = new Set(JSON.stringify(await openApiDocument(routes)).match(/ERR_[A-Z_]+/gu));
   return [
     table(
-      ["Route", "Role", "Does", "Errors"],
+      ["Route", "Role", "Description", "Errors"],
       routes.map(({ method, path, role, summary, errors = [] }) => {
         return [code(`${method} ${path}`), role, summary, errors.map(code).join(" ")];
       }),
