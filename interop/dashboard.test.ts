@@ -151,7 +151,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await open(`http://${a.http}/`);
     await page.getByLabel("Token").fill("another-token-of-the-test");
     await page.getByRole("button", { name: "Open" }).click();
-    await page.getByText("does not take this token").waitFor();
+    await page.getByText("rejected this token").waitFor();
     await page.getByLabel("Token").fill(token);
     await page.getByRole("button", { name: "Open" }).click();
     await says(/^This is the only member/);

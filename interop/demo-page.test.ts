@@ -23,9 +23,9 @@ describe.skipIf(lacksChromium)("the page of the demo", () => {
       await press("Add a node");
       await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(4));
       await watcher.close();
-      await press("Cut the network in two");
+      await press("Partition the network");
       await until(async () => expect(await page.getByTitle(/: dead/).count()).toBe(3));
-      await press("Heal the network");
+      await press("Heal the partition");
       await until(async () => expect(await page.getByTitle(/: alive/).count()).toBe(4));
       await page.getByTitle(/^n6: alive/).click();
       await press("Pause");

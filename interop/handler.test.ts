@@ -142,7 +142,7 @@ describe("the handler", () => {
     await peer.map("flags").set("a", "hunter2");
     const history = async (ask: Ask) => (await ask("/v1/history")).text();
     await expect.poll(() => history(showing)).toContain("hunter2");
-    await expect.poll(() => history(hiding)).toContain("breaks its schema");
+    await expect.poll(() => history(hiding)).toContain("does not match its schema");
     expect(await history(hiding)).not.toContain("hunter2");
   });
 

@@ -179,7 +179,7 @@ const DAY: readonly Step[] = [
     metrics: "1 alive, 1 left, 2 dead, undecryptable",
     doctor: "node-alone a",
     serfMembers: "a alive, b failed, c failed, d failed",
-    undo: ([a]) => expect(a.diagnosis).not.toContain("cut off"),
+    undo: ([a]) => expect(a.diagnosis).not.toMatch(/cut off|only partitioned/u),
   },
 ];
 

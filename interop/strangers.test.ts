@@ -101,7 +101,9 @@ describe.skipIf(lacksSerf)("strangers beside serf agents", () => {
 
     await expectUnharmed(hosts, wrong, wrongAgent);
     expect(told).toEqual([
-      expect.stringMatching(/^refused what 127\.0\.0\.1 sends: none of its keys opens it/u),
+      expect.stringMatching(
+        /^refused what 127\.0\.0\.1 sends: none of the receiver's keys decrypts it/u,
+      ),
     ]);
   });
 

@@ -1,6 +1,6 @@
 # Alerts on the metrics of hearsay agents. Add this file to `rule_files` in prometheus.yml.
-# Agents count as one cluster if their targets have the same labels job, namespace and cluster, as far as they have them.
-# hearsay-alerts.test.yaml plays what should fire, and what should not: promtool test rules hearsay-alerts.test.yaml
+# Agents count as one cluster if their targets have the same labels job, namespace and cluster, where present.
+# hearsay-alerts.test.yaml tests which alerts fire: promtool test rules hearsay-alerts.test.yaml
 groups:
   - name: hearsay
     rules:
@@ -12,7 +12,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} member(s) died without leaving in the last hour"
-          description: "See who and why: hearsay doctor. The alert ends when they are back, after hearsay force-leave NAME, or after an hour."
+          description: "Run hearsay doctor to see which members died and why. The alert resolves when they return, after hearsay force-leave NAME, or after an hour."
       - alert: HearsayClusterSplit
         expr: max by (job, namespace, cluster) (hearsay_members{state="alive"}) != min by (job, namespace, cluster) (hearsay_members{state="alive"})
         for: 2m
@@ -20,15 +20,15 @@ groups:
           severity: critical
         annotations:
           summary: "Agents disagree about who is alive"
-          description: "The network between them may be cut. Compare hearsay members on two machines, then run hearsay doctor."
+          description: "The network between them may be partitioned. Compare hearsay members on two machines, then run hearsay doctor."
       - alert: HearsayClusterNotFormed
         expr: count by (job, namespace, cluster) (hearsay_members{state="alive"} == 1) > 1
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} agents are each a cluster of their own"
-          description: "Check their --discovery or --join, their secret, and the firewall. Their logs say who does not answer."
+          summary: "{{ $value }} agents have not joined any other member"
+          description: "Check their --discovery or --join, their secret, and the firewall. Their logs name the addresses that do not answer."
       - alert: HearsayAgentAlone
         expr: hearsay_members{state="alive"} == 1 and ignoring (state) hearsay_members{state="dead"} > 0
         for: 30s
@@ -44,14 +44,14 @@ groups:
           severity: critical
         annotations:
           summary: "The {{ $labels.kind }} {{ $labels.name }} has halted at some members: {{ $labels.reason }}"
-          description: "hearsay doctor names the cause and the cure. Bring missing members back. Only if they have ended for good: hearsay force-leave NAME."
+          description: "Run hearsay doctor for the cause and the remedy. Restart the missing members. Only if they have exited and will not return, run hearsay force-leave NAME."
       - alert: HearsayWrongKey
         expr: sum by (job, instance) (increase(hearsay_envelope_drops_total{reason=~"undecryptable|encrypted|notEncrypted"}[5m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} refuses packets because of their key"
-          description: "Somebody uses another key, or none. The agent's log has the address; compare hearsay keys on both machines."
+          summary: "{{ $labels.instance }} refuses packets that have the wrong encryption key"
+          description: "A sender uses a different key, or no key. The agent's log has the address; compare hearsay keys on both machines."
       - alert: HearsaySnapshotsFail
         expr: hearsay_snapshots_failing > 0
         for: 1m
@@ -66,7 +66,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} answers late"
+          summary: "{{ $labels.instance }} responds slowly to probes"
           description: "The machine is overloaded, or its network loses packets."
       - alert: HearsayMessagesDropped
         expr: sum by (job, instance) (increase(hearsay_queue_dropped_total[5m])) > 0
@@ -74,4 +74,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} dropped messages from a full queue"
-          description: "More is sent than the members can take: publish less, or in larger pieces."
+          description: "Messages are sent faster than the members can receive them. Publish less, or combine small messages into larger ones."

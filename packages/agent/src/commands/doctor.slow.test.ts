@@ -94,7 +94,7 @@ describe("hearsay doctor", () => {
     const { status, stdout } = await doctor();
     expect(status).toBe(3);
     expect(stdout).toMatch(/^udp-blocked: a and b reach each other over TCP, but no UDP packet/u);
-    expect(stdout).toMatch(/\n {2}Open UDP beside TCP, both ways.*--tcp-only/u);
+    expect(stdout).toMatch(/\n {2}Open UDP as well as TCP, in both directions.*--tcp-only/u);
     expect(stdout).toMatch(/\n1 finding: 1 agent asked, 1 member tried\.\n$/u);
     const { stdout: json } = await doctor("--json");
     expect(JSON.parse(json)).toMatchObject({
@@ -126,14 +126,14 @@ describe("hearsay doctor", () => {
     expect((await doctor()).stdout).toContain("have the name \\u{1b}[2J:");
   });
 
-  it("tells an agent that takes the question and does not answer from one that is not there", async () => {
+  it("tells an agent that accepts the connection and does not answer from one that is not there", async () => {
     const deaf = createServer(() => {});
     await new Promise<void>((resolve) => deaf.listen(0, "127.0.0.1", resolve));
     const at = `127.0.0.1:${(deaf.address() as AddressInfo).port}`;
     const { status, stdout } = await doctor("--http", server.address, "--http", at);
     deaf.close();
     expect(status).toBe(3);
-    expect(stdout).toMatch(`agent-silent: The agent at ${at} takes the question`);
+    expect(stdout).toMatch(`agent-silent: The agent at ${at} accepts the connection`);
     const none = await doctor("--http", at);
     expect(none).toMatchObject({ status: 1, stdout: "" });
     expect(none.stderr).toMatch(/^hearsay: no agent answers at /u);

@@ -21,7 +21,7 @@ import { pageRoutes } from "../page/page-routes.ts";
 const READING =
   /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /** Schemas quote the values that they refuse. */
-const UNQUOTED = "a value breaks its schema; the program's own trouble says where";
+const UNQUOTED = "a value does not match its schema; the program's trouble event has the details";
 /** Entries of a map that the handler shows. Enough to look at. */
 const MAX_SHOWN_ENTRIES = 1000;
 
@@ -48,7 +48,7 @@ export function readOnlyApi(
       if (READING.test(asked)) return await api.handle(request);
       if (map !== undefined && showValues) return await values(request);
       const why = map === undefined ? "it is read-only" : "values are hidden without `showValues`";
-      throw new ApiError("ERR_NOT_FOUND", `no route ${asked} in a program's handler: ${why}`);
+      throw new ApiError("ERR_NOT_FOUND", `no route ${asked} in createHandler: ${why}`);
     } catch (error) {
       const { status, body } = errorAnswer(error);
       return jsonAnswer(body, status);
@@ -88,7 +88,8 @@ function valuesRoute(node: HearsayNode): Route {
     answer: z.unknown(),
     handle: ({ params: { map: name } }) => {
       const view = node.maps().find((one) => one.name === name);
-      if (view === undefined) throw new ApiError("ERR_NOT_FOUND", `no map ${name} is open here`);
+      if (view === undefined)
+        throw new ApiError("ERR_NOT_FOUND", `no map ${name} is open on this node`);
       const { kind, keys } = view;
       if (kind === "counter") return { name, kind, value: node.counter(name).value };
       const entries = firstOf(kind === "set" ? node.set(name) : entriesOf(node.map(name)));

@@ -34,7 +34,7 @@ export async function ask(path: string, init: RequestInit = {}): Promise<Respons
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
   const at = path.startsWith("v1/") ? agentPath + path : path;
   const response = await fetch(at, { ...init, headers, cache: "no-store" });
-  if (response.status === 401) throw new TokenNeeded("the server asks for a token");
+  if (response.status === 401) throw new TokenNeeded("the server requires a token");
   if (response.ok) return response;
   throw new Error(await complaint(response));
 }
@@ -49,6 +49,6 @@ async function complaint(response: Response): Promise<string> {
     return (JSON.parse(text) as { error: { message: string } }).error.message;
   } catch {
     // The answer is not JSON: it comes from a proxy, which mostly sends a page.
-    return `the answer has status ${response.status}`;
+    return `the response has status ${response.status}`;
   }
 }

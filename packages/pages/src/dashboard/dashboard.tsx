@@ -49,7 +49,7 @@ export function Dashboard() {
   return (
     <main class={isLive ? "" : "is-stale"}>
       <header>
-        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The node does not answer"}</h1>
+        <h1 class={isLive ? tone : "suspect"}>{isLive ? main : "The node is not responding"}</h1>
         {isLive && detail !== "" && (
           <p class="detail">
             <Unbroken text={detail} />
@@ -62,7 +62,7 @@ export function Dashboard() {
         <p class={`feed ${state}`} hidden={other !== undefined && isLive}>
           {isLive
             ? `Live, as seen by ${observer}`
-            : `Trying again for ${duration(now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, now)}.`}
+            : `Retrying for ${duration(now - seenAt)}. Below is what ${observer} saw at ${clockTime(seenAt, now)}.`}
         </p>
         {demo && (
           <DemoBar
@@ -104,7 +104,7 @@ function ViewLine({ view: { name, alive, seenAt, failure }, observer, onBack }: 
     alive === undefined ? `Asking ${name} …` : `As seen by ${name} at ${clockTime(seenAt, seenAt)}`;
   return (
     <p class={failure === undefined ? "feed" : "feed stale"}>
-      {failure === undefined ? label : `${name} does not answer: ${failure}`}
+      {failure === undefined ? label : `${name} is not responding: ${failure}`}
       {" · "}
       <button type="button" class="link" onClick={onBack}>
         back to {observer}
@@ -117,8 +117,8 @@ function Waiting({ state }: { state: FeedState }) {
   return (
     <main>
       <header>
-        <h1>{state === "stale" ? "The node does not answer" : "Connecting to the node …"}</h1>
-        {state === "stale" && <p class="feed stale">Trying again …</p>}
+        <h1>{state === "stale" ? "The node is not responding" : "Connecting to the node …"}</h1>
+        {state === "stale" && <p class="feed stale">Retrying …</p>}
       </header>
     </main>
   );

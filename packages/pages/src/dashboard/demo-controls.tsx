@@ -48,7 +48,7 @@ export function DemoBar({ demo: { state, act }, observer, onObserver }: DemoBarP
         Add a node
       </button>
       <button type="button" onClick={() => act(state.isCut ? "heal" : "cut")}>
-        {state.isCut ? "Heal the network" : "Cut the network in two"}
+        {state.isCut ? "Heal the partition" : "Partition the network"}
       </button>
       <label>
         Seen by{" "}
@@ -69,7 +69,7 @@ const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, label
   running: [
     ["kill", "Kill"],
     ["pause", "Pause"],
-    ["leave", "Let it leave"],
+    ["leave", "Leave gracefully"],
   ],
   paused: [
     ["resume", "Resume"],

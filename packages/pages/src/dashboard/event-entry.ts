@@ -21,11 +21,11 @@ type ShownType =
 const LABELS: Readonly<Record<ShownType, readonly [label: string, tone: Tone]>> = {
   join: ["joined", "well"],
   suspect: ["is under suspicion", "suspect"],
-  alive: ["is alive after all", "well"],
+  alive: ["is alive again", "well"],
   update: ["changed", "calm"],
   leave: ["left", "calm"],
   fail: ["is dead", "dead"],
-  conflict: ["has a name that another node claims", "suspect"],
+  conflict: ["has a name that another node also uses", "suspect"],
   udpBlocked: ["answers over TCP, but not over UDP", "suspect"],
   udpRestored: ["answers over UDP again", "well"],
 };
@@ -71,6 +71,6 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
 
 function labelOf(type: string, reason: string | undefined): readonly [label: string, tone: Tone] {
   // The agent corrects news about itself. This is no problem: others may only have had old news.
-  if (reason === "refuting") return ["corrected news about itself", "calm"];
+  if (reason === "refuting") return ["refuted gossip about itself", "calm"];
   return LABELS[type as ShownType] ?? [type, "calm"];
 }

@@ -20,7 +20,7 @@ export function JobsAndRings() {
       <Section
         title="Jobs"
         answer={jobs}
-        none={jobs.value?.jobs.length === 0 && "This node takes part in no job."}
+        none={jobs.value?.jobs.length === 0 && "This node has no jobs."}
       >
         <PagedTable
           what="jobs"
@@ -37,7 +37,7 @@ export function JobsAndRings() {
       <Section
         title="Rings"
         answer={rings}
-        none={rings.value?.rings.length === 0 && "This node has no ring open."}
+        none={rings.value?.rings.length === 0 && "This node has no open rings."}
       >
         <PagedTable
           what="rings"
@@ -53,7 +53,7 @@ export function JobsAndRings() {
                 {halt ? (
                   <Halted what="Halted" halt={halt} />
                 ) : (
-                  `works${coordinator ? `, coordinated by ${coordinator}` : ""}`
+                  `works${coordinator ? `, led by ${coordinator}` : ""}`
                 )}
               </td>
             </tr>

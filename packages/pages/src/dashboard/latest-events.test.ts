@@ -19,7 +19,7 @@ it("gives twenty deaths one line, and an earlier one its own", () => {
   const entries = latestEntries([...zone, event("fail", "old", 100)], true);
   expect(entries.map(({ text }) => text)).toEqual([
     "20 members died",
-    "20 members came under suspicion",
+    "20 members became suspect",
     "old is dead",
   ]);
   expect(entries[0]?.detail).toBe("n0, n1, n2, n3, n4 and 15 more");

@@ -14,8 +14,8 @@ const TOGETHER_MS = 30_000;
 
 const OF_MANY: Readonly<Partial<Record<EventJson["type"], string>>> = {
   join: "joined",
-  suspect: "came under suspicion",
-  alive: "are alive after all",
+  suspect: "became suspect",
+  alive: "are alive again",
   leave: "left",
   fail: "died",
   udpBlocked: "answer over TCP, but not over UDP",

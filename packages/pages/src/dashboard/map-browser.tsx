@@ -62,7 +62,7 @@ function Entries({ map, onBack }: MapBrowserProps) {
   const { entries: rows = [], next } = answer.value ?? {};
   const what = kind === "set" ? "element" : "key";
   const isListed = kind !== "counter";
-  const none = prefix === "" ? "It is empty." : `No ${what} begins like this.`;
+  const none = prefix === "" ? "It is empty." : `No ${what} has this prefix.`;
   return (
     <>
       <div class="tools">
@@ -72,8 +72,8 @@ function Entries({ map, onBack }: MapBrowserProps) {
         {isListed && (
           <input
             type="search"
-            aria-label={`Beginning of the ${what}s`}
-            placeholder={`Beginning of the ${what}s`}
+            aria-label={`Filter ${what}s by prefix`}
+            placeholder={`Filter ${what}s by prefix`}
             value={typed}
             onInput={(event) => type(event.currentTarget.value)}
           />
@@ -93,7 +93,7 @@ function Entries({ map, onBack }: MapBrowserProps) {
               <th scope="row">{key}</th>
               {kind !== "set" && (
                 <td class="wide">
-                  {texts.length > 1 && `${texts.length} values, written at the same time:`}
+                  {texts.length > 1 && `${texts.length} concurrent values:`}
                   {texts.map(valueOf)}
                 </td>
               )}

@@ -55,7 +55,7 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
       <button
         type="button"
         class="close"
-        aria-label={`Close the story of ${name}`}
+        aria-label={`Close the details of ${name}`}
         onClick={onClose}
       >
         ×
@@ -80,9 +80,8 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
 
 function facts({ state, since, address, tags }: MemberJson, now: number): string {
   const time = duration(Math.max(0, now - Date.parse(since)));
-  const of = state === "suspect" ? "under suspicion" : state;
   const pairs = Object.entries(tags).map(([key, value]) => `${key}=${value}`);
-  return [`${of} for ${time}`, address, ...pairs].join(" · ");
+  return [`${state} for ${time}`, address, ...pairs].join(" · ");
 }
 
 function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {
@@ -94,9 +93,11 @@ function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {
   const confirmed =
     confirmationsNeeded === 0
       ? ""
-      : ` ${confirmedBy.length} of ${confirmationsNeeded} confirmations have come${confirmedBy.length > 0 ? ` (${confirmedBy.join(", ")})` : ""}.`;
+      : ` ${confirmedBy.length} of ${confirmationsNeeded} confirmations have arrived${confirmedBy.length > 0 ? ` (${confirmedBy.join(", ")})` : ""}.`;
   const rest =
-    left > 0 ? `It has ${Math.ceil(left / 1000)} s left to refute.` : "Its time is over.";
+    left > 0
+      ? `It has ${Math.ceil(left / 1000)} s left to refute.`
+      : "The suspicion has timed out.";
   return (
     <p class="cure">
       Suspected by {accuser}.{confirmed} {rest}

@@ -17,7 +17,7 @@ export function SerfActivity({ now }: { now: number }) {
       <Section
         title="Events and queries"
         answer={answer}
-        none={events.length === 0 && "None has come since the agent started."}
+        none={events.length === 0 && "No events or queries since the agent started."}
       >
         <PagedTable
           what="events"

@@ -24,7 +24,7 @@ export function SharedData() {
       <Section
         title="Maps, sets and counters"
         answer={maps}
-        none={maps.value?.maps.length === 0 && "This node holds none."}
+        none={maps.value?.maps.length === 0 && "This node has no maps, sets or counters."}
       >
         <PagedTable
           what="maps"
@@ -47,7 +47,7 @@ export function SharedData() {
       <Section
         title="Topics"
         answer={topics}
-        none={topics.value?.topics.length === 0 && "This node has none open."}
+        none={topics.value?.topics.length === 0 && "This node has no open topics."}
       >
         <PagedTable
           what="topics"

@@ -30,8 +30,8 @@ export function TokenForm({ onToken }: { onToken(): void }) {
           onInput={(event) => setToken(event.currentTarget.value)}
         />
         <button type="submit">Open</button>
-        {hasToken() && <p role="alert">The server does not take this token.</p>}
-        <p class="soft">The page keeps it until you close the tab.</p>
+        {hasToken() && <p role="alert">The server rejected this token.</p>}
+        <p class="soft">The page keeps the token until you close the tab.</p>
       </form>
     </main>
   );

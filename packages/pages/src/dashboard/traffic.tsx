@@ -50,7 +50,7 @@ export function Traffic() {
   const drops = Object.entries({ ...stats?.drops, ...stats?.envelopeDrops });
   return (
     <>
-      <Section title="Traffic of this node, in KB a second" answer={answer}>
+      <Section title="Traffic of this node, in KB per second" answer={answer}>
         {stats && <RatePlot samples={samples} />}
         <PagedTable
           what="traffic"

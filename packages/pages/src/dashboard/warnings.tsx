@@ -93,11 +93,11 @@ function cureOf(finding: Finding) {
 function resultLabel(result: Result | undefined): string {
   if (result === undefined) return "";
   if (result === "asking") return "Checking the connection to each member …";
-  if (result.failure !== undefined) return `The check has failed: ${result.failure}.`;
+  if (result.failure !== undefined) return `The check failed: ${result.failure}.`;
   const at = clockTime(result.at, result.at);
   return result.findings.length === 0
-    ? `Nothing was wrong that could be seen from here at ${at}.`
-    : `As it was at ${at}.`;
+    ? `This node found no problem at ${at}.`
+    : `Last checked at ${at}.`;
 }
 
 /** Shows the text between backticks as code: advice contains commands. */

@@ -34,7 +34,7 @@ it.each([
   // The clock of the agent may be a little behind.
   [
     told(["a", "alive", 0], ["b", "suspect", -50]),
-    "1 of 2 members is suspect | b came under suspicion 0 s ago.",
+    "1 of 2 members is suspect | b became suspect 0 s ago.",
   ],
   [
     told(...many(980, "alive", "1a"), ...many(20, "dead", "1b")),

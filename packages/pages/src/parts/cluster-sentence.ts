@@ -36,7 +36,7 @@ export function clusterSentence(members: readonly SentenceMember[], now: number)
   const isOne = some.length === 1;
   const main = `${figure(some.length)} of ${figure(present.length)} members ${isOne ? "is" : "are"} ${tone}`;
   const ago = `${duration(Math.max(0, now - latest.since))} ago`;
-  const verb = tone === "dead" ? "died" : "came under suspicion";
+  const verb = tone === "dead" ? "died" : "became suspect";
   const tag = sharedTag(some, present);
   const sentences = isOne
     ? [`${latest.name} ${verb} ${ago}.`]
@@ -58,7 +58,9 @@ export function viewSentence(members: readonly Tagged[]): ClusterSentence {
   if (missing.length === 0) return { tone: "well", main: `It sees all ${all} alive`, detail: "" };
   const main = `It sees ${figure(members.length - missing.length)} of ${all} alive`;
   const tag = sharedTag(missing, members);
-  const detail = tag ? `The others all have ${tag.join("=")}.` : `It misses ${namesOf(missing)}.`;
+  const detail = tag
+    ? `The others all have ${tag.join("=")}.`
+    : `It does not see ${namesOf(missing)}.`;
   return { tone: "dead", main, detail };
 }
 

@@ -50,7 +50,9 @@ describe("a diagnosis in virtual time", () => {
     const [finding, ...more] = diagnoseCluster(cluster, ["a"]);
     expect(more).toEqual([]);
     expect(finding).toMatchObject({ code: "udp-one-way", about: ["b", "a"] });
-    expect(finding?.sentence).toMatch(/^UDP packets of b reach a, but those of a do not reach b/);
+    expect(finding?.sentence).toMatch(
+      /^UDP packets from b reach a, but packets from a do not reach b/,
+    );
     expect(diagnoseCluster(cluster, ["a", "b"])).toMatchObject([
       { code: "udp-one-way", about: ["b", "a"] },
     ]);
@@ -90,7 +92,7 @@ describe("a diagnosis in virtual time", () => {
     cluster.world.links.cut(way(["a"], ["b"]));
     const findings = diagnoseCluster(cluster, ["a"]);
     expect(findings).toMatchObject([{ code: "one-way", about: ["a", "b"] }]);
-    expect(findings[0]?.sentence).toBe("Packets of b reach a, but nothing from a reaches b.");
+    expect(findings[0]?.sentence).toBe("Packets from b reach a, but nothing from a reaches b.");
   });
 
   test("nobody there, a process that is stopped, and the one that was", () => {
@@ -137,7 +139,7 @@ describe("a diagnosis in virtual time", () => {
     const findings = diagnoseCluster(cluster, ["a"]);
     expect(findings).toMatchObject([{ code: "label-differs", about: ["a", "10.0.0.4"] }]);
     expect(findings[0]?.sentence).toMatch(
-      /^a refused what 10\.0\.0\.4 sent, .*: it has another label/u,
+      /^a refused traffic from 10\.0\.0\.4, .*: it has a different label/u,
     );
   });
 });

@@ -84,7 +84,9 @@ test("explain names the wrong key of a dead member, and not of one that was kill
   await cluster.kill("e");
   await cluster.sleep("2m");
   const words = (name: string): string => cluster.node("a").explainInWords(name).join("\n");
-  expect(words("f")).toMatch(/refused what its host 10\.1\.1\.6 sent: none of its keys opens it/u);
+  expect(words("f")).toMatch(
+    /refused traffic from the member's host 10\.1\.1\.6: none of the receiver's keys decrypts it/u,
+  );
   expect(words("e")).not.toMatch(/key/u);
 });
 

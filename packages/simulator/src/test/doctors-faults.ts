@@ -12,15 +12,15 @@ import type { VirtualCluster } from "../programs/virtual-cluster.ts";
 
 /** The words by which a finding names a cause, alone or among others. */
 const CAUSES = {
-  ended: /process has ended|processes have ended/iu,
-  cut: /network is cut/iu,
-  udp: /Open UDP|Let UDP/u,
+  ended: /process has exited|processes have exited/iu,
+  cut: /network is partitioned/iu,
+  udp: /Open UDP|Allow incoming UDP/u,
   tcp: /Open TCP/u,
-  mtu: /only takes smaller packets/u,
+  mtu: /smaller MTU/u,
   stopped: /is stopped|has stopped it/u,
   slow: /too slow/u,
-  key: /keys list|another key/u,
-  label: /same label|labels differ|another key, label/u,
+  key: /keys list|different key/u,
+  label: /same label|labels differ|different key, label/u,
   cluster: /cluster name/u,
   clock: /The clock of/u,
 } as const;
@@ -78,7 +78,7 @@ const killed = (...hit: string[]): Fault => ({
   cause: "ended",
   hit,
   says: { all: /Connections are refused/u },
-  never: /cut/u,
+  never: /partition/u,
   act: (cluster) => Promise.all(hit.map((name) => cluster.kill(name))),
 });
 const mtu = (bytes: number, advice: string, options: Partial<NodeOptions> = {}): Fault => ({
@@ -137,7 +137,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     cause: "udp",
     hit: ["a", "b"],
     blind: but("a", "b"),
-    says: { a: /those of a do not reach b/u, b: /no UDP packet of a has reached b/u },
+    says: { a: /packets from a do not reach b/u, b: /no UDP packet from a has reached b/u },
     act: ({ links }) => links.block("udp", way(["a"], ["b"])),
   },
   "TCP blocked": { cause: "tcp", hit: NAMES, act: ({ links }) => links.block("tcp", around("f")) },
@@ -161,17 +161,17 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   "a wrong key": { ...restarted("key", keys("k"), keys("x")), never: /not encrypted|no key/u },
   "no key": {
     ...restarted("key", keys("k"), { encryption: undefined }),
-    never: /none of its keys/u,
+    never: /none of the receiver's keys/u,
   },
   "another label": restarted("label", { label: "blue" }, { label: "green" }),
   // It answers the pings of the others as before.
   "another cluster name": {
     ...restarted("cluster", { cluster: "blue" }, { cluster: "green" }),
     isRestless: true,
-    never: /network is cut between/u,
+    never: /network is partitioned between/u,
     says: {
       f: /the clusters are "blue" and "green"/u,
-      all: /f has restarted with another cluster name/u,
+      all: /f has restarted with a different cluster name/u,
     },
   },
   "silent seeds": {
@@ -189,7 +189,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     cause: "clock",
     hit: ["f"],
     blind: but("f"),
-    says: { f: /ahead of the other nodes/u },
+    says: { f: /ahead of the other replicas/u },
     act: async (cluster) => {
       for (const node of cluster.nodes) await node.map("flags").set(node.name, 1);
       await cluster.sleep("10s");
@@ -201,7 +201,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     ...killed("e", "f"),
     hit: ["d", "e", "f"],
     also: "ring-halted",
-    never: /network is cut/u,
+    never: /network is partitioned/u,
     says: { all: /The ring orders has been halted at d/u },
     act: async (cluster) => {
       for (const name of "def") cluster.node(name).ring("orders", { policy: "majority" });

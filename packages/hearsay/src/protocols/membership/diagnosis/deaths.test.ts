@@ -84,6 +84,6 @@ test("a packet that an earlier agent took for a plain one does not hide the wron
   });
   const refusals = [refusal("undecryptable", 130), refusal("notEncrypted", 1)];
   expect(found({ ...report(3, () => false), refusals }).map(({ sentence }) => sentence)).toEqual([
-    "n0 refused what 10.9.9.9 sent, last 130 ms ago: none of its keys opens it.",
+    "n0 refused traffic from 10.9.9.9, most recently 130 ms ago: none of the receiver's keys decrypts it.",
   ]);
 });

@@ -31,17 +31,20 @@ interface Lost extends ReportedMember {
 const EVIDENCE: Readonly<Record<TriedPort | "none", readonly [string, string]>> = {
   refused: [
     "are refused",
-    "The process has ended, unless a firewall or router rejects the connections: start it again.",
+    "The process has exited, unless a firewall or router rejects the connections: start it again.",
   ],
   silent: [
     "get no answer",
-    "The network is cut, a machine is off, or an address is wrong (`--advertise`). Check a node there: if it runs, look at routes and firewalls.",
+    "The network is partitioned, a machine is off, or an address is wrong (`--advertise`). Check the node there: if it is running, check routes and firewalls.",
   ],
   open: [
     "are accepted",
-    "A process has the port: it is stopped or too slow, has another key, label, secret or cluster name, or is another program. Check the node there.",
+    "A process is listening on the port, but it is stopped or too slow, has a different key, label, secret or cluster name, or is a different program. Check the node there.",
   ],
-  none: ["", "The process has ended or hangs, the network is cut, or keys or labels differ."],
+  none: [
+    "",
+    "The process has exited or hangs, the network is partitioned, or keys or labels differ.",
+  ],
 };
 
 /**
@@ -173,7 +176,7 @@ function membersLost(
     about: isTried && group.some(({ port }) => port === "silent") ? [observer, ...about] : about,
     sentence: `${what}, as ${observer} sees it.${seen}${sideOf(observer, group, rest)}`,
     cure:
-      `${causes} \`hearsay explain ${shellWord(name)}\` says how it was lost. Only for members that are gone for good: ` +
+      `${causes} \`hearsay explain ${shellWord(name)}\` shows how it was lost. Only if the members will not return, run ` +
       `\`hearsay force-leave ${listed}\`.`,
   };
 }
@@ -189,10 +192,8 @@ function clusterSplit(
   return {
     code: lost.every(isLiving) ? "unreachable" : "cluster-split",
     about: [observer, ...about],
-    sentence: `${observer} has lost ${namesOf(about)}, which other nodes see alive.${common}${sideOf(observer, lost, rest)}`,
-    cure:
-      `The network is cut between ${observer} and them, or was for long: look at routes and firewalls. If it is whole again, ` +
-      `join them by hand: \`hearsay join\` with the address of one of them.`,
+    sentence: `${observer} has lost ${namesOf(about)}, which other nodes see as alive.${common}${sideOf(observer, lost, rest)}`,
+    cure: `The network is partitioned between ${observer} and these members, or was for a long time: check routes and firewalls. If the partition has healed, run \`hearsay join\` with the address of one of them.`,
   };
 }
 
@@ -201,8 +202,8 @@ function nodeAlone(name: string, lost: readonly Lost[]): Finding {
   return {
     code: "node-alone",
     about: [name],
-    sentence: `${name} has lost all others: ${namesOf(names(lost).toSorted())} ${lost.length > 1 ? "do" : "does"} not answer.${seen}`,
-    cure: `${causes} The node finds the others by itself when they can be reached again.`,
+    sentence: `${name} has lost all other members: ${namesOf(names(lost).toSorted())} ${lost.length > 1 ? "do" : "does"} not answer.${seen}`,
+    cure: `${causes} The node reconnects automatically when the other members are reachable again.`,
   };
 }
 

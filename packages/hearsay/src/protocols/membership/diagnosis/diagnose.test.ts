@@ -247,7 +247,9 @@ describe("the dead", () => {
     const alone = report("a", { members: [member("a", "alive"), ...lost, member("h", "left")] });
     const [only, ...more] = diagnose({ reports: [alone], silent: [] });
     expect(more).toEqual([]);
-    expect(only?.sentence).toBe("a has lost all others: b, c, d, e, f and 1 more do not answer.");
+    expect(only?.sentence).toBe(
+      "a has lost all other members: b, c, d, e, f and 1 more do not answer.",
+    );
   });
 });
 
@@ -289,7 +291,7 @@ describe("halts", () => {
   test("are not cured by removing a member that an agent sees alive", () => {
     const reports = [report("a", { halts: [halt("a", { missing: ["c", "x"] })] })];
     const [only] = diagnose({ reports, silent: [] });
-    expect(only?.cure).toMatch(/^A node still sees c alive/u);
+    expect(only?.cure).toMatch(/^A node still sees c as alive/u);
     expect(only?.cure).not.toContain("force-leave");
   });
 });

@@ -27,7 +27,7 @@ const HARMFUL_PAUSE_MS = 500;
 
 /** Options of `diagnose`. */
 export interface DiagnoseOptions {
-  /** A death that is longer ago is a note, unless half of the cluster is dead. @default 3600000 */
+  /** Deaths older than this are reported as notes, unless half of the cluster is dead. @default 3600000 */
   readonly noteAfterMs?: number;
 }
 
@@ -35,7 +35,7 @@ export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTa
   Required<DiagnoseOptions>
 >({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
 
-/** The findings, notes last; none if everything observed is well. */
+/** Derives findings from the reports of nodes, with notes last. The result is empty if no problem was observed. */
 export function diagnose(
   observations: Observations,
   options: DiagnoseOptions = {},
@@ -109,10 +109,8 @@ function agentSilent(at: string): Finding {
   return {
     code: "agent-silent",
     about: [at],
-    sentence: `The agent at ${at} takes the question and does not answer it.`,
-    cure:
-      "Its process is stopped, swapped out or busy. Look at it with `ps` (state T is stopped: `kill -CONT`), " +
-      "at the load of its machine, and at its log.",
+    sentence: `The agent at ${at} accepts the connection, but does not respond.`,
+    cure: "Its process is stopped, swapped out or busy. Check it with `ps` (state T means stopped: run `kill -CONT`), and check the machine's load and the agent's log.",
   };
 }
 
@@ -137,7 +135,7 @@ function pauses({ name, pauses: all }: NodeReport): Finding[] {
       sentence: `The process of ${name} was paused ${times} in the last ten minutes, for ${seconds(worst)} at worst.`,
       cure:
         "Something blocks its event loop (a long computation, a synchronous call, garbage collection), or the machine " +
-        "is too slow or has stopped it: look for swapping and for a CPU quota. Give the work to a worker thread, or the process more CPU.",
+        "is too slow or has stopped it: look for swapping and for a CPU quota. Move the work to a worker thread, or give the process more CPU.",
     },
   ];
 }
@@ -149,16 +147,16 @@ function conflicts({ conflicts: all }: NodeReport): Finding[] {
       code: "duplicate-name" as const,
       about: [name],
       sentence: `Two nodes have the name ${name}: one at ${address}, one at ${claimed}.`,
-      cure: "Give one of them another name (`--name`) and start it again. The first one keeps the name until then.",
+      cure: "Give one of them a different name (`--name`) and restart it. Until then, the first node keeps the name.",
     }));
 }
 
 function otherCluster(members: readonly ReportedMember[]): Finding[] {
   const about = [...new Set(members.map(({ name }) => name))].toSorted();
   if (about.length === 0) return [];
-  const sentence = `${namesOf(about)} ${about.length > 1 ? "have" : "has"} restarted with another cluster name.`;
+  const sentence = `${namesOf(about)} ${about.length > 1 ? "have" : "has"} restarted with a different cluster name.`;
   const cure =
-    "Correct `--cluster` there. If the change is wanted, use `hearsay force-leave` after the member's death.";
+    "Correct `--cluster` there. If the change is intended, run `hearsay force-leave` once the member is declared dead.";
   return [{ code: "cluster-differs", about, sentence, cure }];
 }
 
@@ -171,10 +169,8 @@ function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
     return {
       code: "duplicate-address",
       about,
-      sentence: `${namesOf(about)} all say that they are at ${address}.`,
-      cure:
-        "Only one of them can be reached there. Tell each what address the others reach it at (`--advertise`): behind NAT " +
-        "and in containers it is not the one that it is bound to.",
+      sentence: `${namesOf(about)} all advertise the address ${address}.`,
+      cure: "Only one of them can be reached there. Set `--advertise` on each to the address at which the other members reach it: behind NAT and in containers, that differs from the bound address.",
     };
   });
 }
@@ -202,9 +198,7 @@ function failedJoins(
       ...(isNote && { isNote }),
       about: [name],
       sentence: `${name} ${isNote ? "may be in a separate cluster" : "is alone"}: it could not join ${namesOf(reasons)}.`,
-      cure:
-        "No node runs there, the network is cut, or the seed has another key, label or cluster name. Check `--join`, and check " +
-        "the node at the seed's address. The node tries again by itself.",
+      cure: "No node is running there, the network is partitioned, or the seed has a different key, label or cluster name. Check `--join` and the node at the seed's address. The node retries automatically.",
     },
   ];
 }
@@ -216,8 +210,8 @@ function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {
     {
       code: "clock-off",
       about: [name],
-      sentence: `The clock of ${name} is ${way} the other nodes that have its maps.`,
-      cure: "Compare the clocks, and set the wrong one (NTP): they order the writes to maps.",
+      sentence: `The clock of ${name} is ${way} the other replicas of its maps.`,
+      cure: "Compare the clocks, and correct the wrong one (NTP), because clocks order the writes to maps.",
     },
   ];
 }
@@ -231,9 +225,7 @@ function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
       code: "snapshots-fail",
       about: [name],
       sentence: `${name} cannot ${first.act} the snapshots of ${maps}: ${first.reason}.`,
-      cure:
-        "Make room on the disk, give the process the right to read and write the directory of `--snapshots`, and give each " +
-        "process a directory of its own. The node tries again by itself. Until then, these maps are lost if all nodes end.",
+      cure: "Free some disk space, let the process read and write the `--snapshots` directory, and give each process its own directory. The node retries automatically. Until then, these maps are lost if all nodes exit.",
     },
   ];
 }

@@ -41,8 +41,8 @@ export interface Finding {
   readonly about: readonly string[];
   /** The problem in one sentence. */
   readonly sentence: string;
-  /** What to do about it. */
+  /** The suggested remedy. */
   readonly cure: string;
-  /** It is old, or too small to do harm: no reason for an alarm. */
+  /** Set if the problem is old or harmless, so that it needs no alert. */
   readonly isNote?: true;
 }

@@ -34,7 +34,7 @@ function findingOf(halts: Alike, living: ReadonlySet<string>): Finding {
   const about = [...new Set(halts.map((halt) => halt.member))].toSorted();
   const names = [...new Set(halts.map(({ name }) => name))].toSorted();
   const subject = `The ${kind}${names.length > 1 ? "s" : ""} ${namesOf(names)} ${names.length > 1 ? "have" : "has"}`;
-  const state = kind === "ring" ? "been halted at" : "had no runner that is known to";
+  const state = kind === "ring" ? "been halted at" : "had no known runner at";
   const reason = words.replaceAll("this node", () => member);
   return {
     code: kind === "ring" ? "ring-halted" : "job-halted",
@@ -48,13 +48,10 @@ function cureOf({ member, missing, cure }: ReportedHalt, living: ReadonlySet<str
   if (missing.length === 0) return `${cure}.`;
   const alive = missing.filter((name) => living.has(name));
   if (alive.length > 0) {
-    return (
-      `A node still sees ${namesOf(alive)} alive. Look at the network between ${member} and them, and whether their ` +
-      "processes hang. Do not remove a member that runs: two sides could then act."
-    );
+    return `A node still sees ${namesOf(alive)} as alive. Check the network between ${member} and these members, and whether their processes hang. Do not remove a running member, because two sides could then act.`;
   }
   return (
-    `Bring ${namesOf(missing)} back. Members that are only cut off may be acting on their side: mend the network. Only if ` +
-    `their processes have ended for good, run \`hearsay force-leave ${missing.map(shellWord).join(" ")}\`.`
+    `Bring ${namesOf(missing)} back. Members that are only partitioned may be acting on their side, so repair the network. Only if ` +
+    `their processes have exited and will not return, run \`hearsay force-leave ${missing.map(shellWord).join(" ")}\`.`
   );
 }

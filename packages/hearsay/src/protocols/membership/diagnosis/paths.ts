@@ -46,35 +46,32 @@ interface Sides {
 type Description = [sentence: string, cure: string];
 
 const udpOneWay = (passes: string, lost: string): Description => [
-  `UDP packets of ${passes} reach ${lost}, but those of ${lost} do not reach ${passes}. TCP gets through.`,
-  `Let UDP come in to ${passes}, from everywhere in the cluster and not only as answers: a stateful firewall or NAT in front of ` +
-    "it lets out what it does not let in.",
+  `UDP packets from ${passes} reach ${lost}, but packets from ${lost} do not reach ${passes}. TCP works.`,
+  `Allow incoming UDP to ${passes} from the whole cluster, not only responses: a stateful firewall or NAT allows its outgoing packets, but blocks incoming ones.`,
 ];
 
 const DESCRIPTIONS = {
   "udp-blocked": ({ us, them, at }: Sides): Description => [
-    `${us} and ${them} reach each other over TCP, but no UDP packet of ${them} has reached ${us}.`,
-    `Open UDP beside TCP, both ways, for the ports of both sides (${at}): in firewalls, in the security groups ` +
-      "of a cloud, and in the port mapping of containers (`-p 7946:7946/udp`). Where it cannot be opened, start the " +
-      "nodes with `--tcp-only`.",
+    `${us} and ${them} reach each other over TCP, but no UDP packet from ${them} has reached ${us}.`,
+    `Open UDP as well as TCP, in both directions, for the ports of both sides (${at}): in firewalls, in cloud security groups, ` +
+      "and in the port mapping of containers (`-p 7946:7946/udp`). If UDP cannot be opened, start the nodes with `--tcp-only`.",
   ],
   "udp-one-way": ({ us, them }: Sides): Description => udpOneWay(them, us),
   "udp-out": ({ us, them }: Sides): Description => udpOneWay(us, them),
   "tcp-blocked": ({ us, them, at }: Sides): Description => [
-    `${us} and ${them} reach each other by UDP, but a ping over TCP to ${at} fails.`,
-    "Open TCP beside UDP for the same port. Without it, nodes cannot join there, and news that gossip has missed is not repaired.",
+    `${us} and ${them} reach each other over UDP, but a ping over TCP to ${at} fails.`,
+    "Open TCP as well as UDP on the same port. Without TCP, nodes cannot join there, and lost gossip is not repaired.",
   ],
   "one-way": ({ us, them }: Sides): Description => [
-    `Packets of ${them} reach ${us}, but nothing from ${us} reaches ${them}.`,
-    `The network is cut in one direction (a rule for the address of ${us}, or a missing route), or the address of ${them} is ` +
-      "wrong (`--advertise`).",
+    `Packets from ${them} reach ${us}, but nothing from ${us} reaches ${them}.`,
+    `The network is partitioned in one direction (a firewall rule for the address of ${us}, or a missing route), or the address of ${them} is wrong (\`--advertise\`).`,
   ],
   "packets-cut": ({ us, them, paths }: Sides): Description => {
     const bytes = Math.min(...paths.map(({ fittingBytes = -1 }) => fittingBytes));
     const size = bytes > 0 ? `${bytes}\`, a size that got through` : `${SAFE_PACKET_BYTES}\``;
     return [
-      `Small UDP packets of ${us} reach ${them}, but large ones do not.`,
-      "The path only takes smaller packets, as tunnels and VPNs do. Correct the MTU of the interface, or start every node with " +
+      `Small UDP packets from ${us} reach ${them}, but large ones do not.`,
+      "The path has a smaller MTU, as is common with tunnels and VPNs. Correct the MTU of the interface, or start every node with " +
         (bytes === 0 ? "`--tcp-only`." : `\`--max-packet-bytes ${size}.`),
     ];
   },
@@ -84,21 +81,19 @@ const DESCRIPTIONS = {
     };
     return [
       `Of ${sum("sent")} UDP packets that ${us} sent to ${them}, ${sum("answered")} were answered in time.`,
-      "A link is full or limits packets, or a process is too slow. Ask again, and on both sides: a few packets are no proof.",
+      "A link is saturated or rate-limited, or a process is too slow. Repeat the check on both sides, because a few packets are not proof.",
     ];
   },
   "process-stuck": ({ them, at }: Sides): Description => [
     `Connections to ${them} at ${at} open, but get no answer in time.`,
-    "The process is stopped (`ps` shows T: `kill -CONT`), swapped out or too slow: ask it with " +
-      "`hearsay doctor` on its own machine.",
+    "The process is stopped (`ps` shows T: run `kill -CONT`), swapped out or too slow. Run `hearsay doctor` on its machine.",
   ],
   "duplicate-address": ({ them, at }: Sides): Description => [
     `The node at ${at} does not answer as ${them}.`,
-    `Another node is there, or labels differ. Give ${them} the address at which the others reach it (\`--advertise\`): behind NAT ` +
-      "and in containers it is not the one that it is bound to.",
+    `A different node has that address, or labels differ. Set \`--advertise\` on ${them} to the address at which the other members reach it: behind NAT and in containers, that differs from the bound address.`,
   ],
   "key-differs": ({ us, them }: Sides): Description => [
-    `${us} and ${them} do not understand each other: their secrets, keys, labels or encryption differ.`,
+    `${us} and ${them} cannot read each other's messages: their secrets, keys, labels or encryption differ.`,
     "Give both the same secret (`HEARSAY_SECRET`) or keys, and the same `--label`. `hearsay keys list` shows the fingerprints to compare.",
   ],
 };
@@ -168,8 +163,8 @@ export function brokenLinks(report: NodeReport, found: readonly Finding[]): Find
     {
       code: "link-broken",
       about: [name, ...them],
-      sentence: `The link between ${name} and ${namesOf(them)} is broken. They live, and talk through ${namesOf(relays)}.`,
-      cure: "The network is cut between them: look at firewalls, security groups and routes. Until then, their messages take longer.",
+      sentence: `The link between ${name} and ${namesOf(them)} is broken. They are alive, and their traffic is relayed through ${namesOf(relays)}.`,
+      cure: "The network is partitioned between them: check firewalls, security groups and routes. Until it is repaired, their messages take longer.",
     },
   ];
 }

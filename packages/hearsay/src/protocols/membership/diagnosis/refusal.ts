@@ -21,7 +21,7 @@ export interface RefusalDescription {
 }
 
 const LABEL_CURE =
-  "If the two belong together, give them the same label (`--label`). If not, nothing is wrong.";
+  "If the two nodes belong to one cluster, give them the same label (`--label`). Otherwise, nothing is wrong.";
 const KEY_CURE =
   'Compare `hearsay keys list` on both. With a secret, give both the same `HEARSAY_SECRET` ("new,old" while it changes) and restart. ' +
   "With keys instead, install the missing key on every node (`hearsay keys install`); or turn encryption on where it is off.";
@@ -30,14 +30,14 @@ const HANDSHAKE_CURE =
   "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  wrongLabel: "it has another label",
+  wrongLabel: "it has a different label",
   missingLabel: "it has no label",
   unexpectedLabel: "it has a label, but the receiver has none",
   encrypted: "it is encrypted, but the receiver has no key",
   notEncrypted: "it is not encrypted",
-  undecryptable: "none of its keys opens it",
+  undecryptable: "none of the receiver's keys decrypts it",
   noHandshake: "it has no handshake, but the receiver requires one",
-  badPadding: "none of its keys opens it",
+  badPadding: "none of the receiver's keys decrypts it",
 };
 
 /** `undefined` for damaged or invalid packets. */
@@ -70,7 +70,7 @@ export function refusalSentence(refusals: readonly ReportedRefusal[], address: s
   const { agoMs, from, why, cure } = last;
   const doubt = own ? "" : " Any process there may be the sender.";
   return [
-    `${time(agoMs)} ago this node refused what its host ${from} sent: ${why}.${doubt} ${cure}`,
+    `${time(agoMs)} ago this node refused traffic from the member's host ${from}: ${why}.${doubt} ${cure}`,
   ];
 }
 
@@ -93,7 +93,7 @@ export function refusalFindings(reports: readonly NodeReport[], refused: Set<str
       refused.add(name);
       return found.some((one) => one.name === name && !one.isGuess) ? name : `the host of ${name}`;
     });
-    const sentence = `${namesOf(names)} refused what ${namesOf(shown)} sent, last ${time(agoMs)} ago: ${why}.`;
+    const sentence = `${namesOf(names)} refused traffic from ${namesOf(shown)}, most recently ${time(agoMs)} ago: ${why}.`;
     return { code, about: [...names, ...senders], sentence, cure };
   });
 }

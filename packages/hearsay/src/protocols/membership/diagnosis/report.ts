@@ -8,7 +8,7 @@ import type { Address } from "../../../core/kernel/index.ts";
 
 /** The input of `diagnose`. */
 export interface Observations {
-  /** One for each node that could be asked, at most one of a node. */
+  /** One report for each node that responded. */
   readonly reports: readonly NodeReport[];
   /** Agents that were asked and did not answer in time. */
   readonly silent: readonly string[];
@@ -18,29 +18,29 @@ export interface Observations {
 export interface NodeReport {
   readonly name: string;
   readonly address: Address;
-  /** Uses TCP only, as its operator wants it. */
+  /** Whether the node is configured to use only TCP. */
   readonly tcpOnly: boolean;
-  /** All known members, with this node and those that died or left in the last 24 hours. */
+  /** All known members, including this node and members that died or left in the last 24 hours. */
   readonly members: readonly ReportedMember[];
-  /** The results of its trials with alive, suspect and dead members, or with some of them. */
+  /** The results of testing the paths to alive, suspect and dead members, or to a sample of them. */
   readonly paths: readonly TriedPath[];
-  /** Recent conflicts of two nodes with one name. */
+  /** Recent name conflicts. */
   readonly conflicts: readonly ReportedConflict[];
   /** The senders of recently refused packets and streams, with reasons. */
   readonly refusals: readonly ReportedRefusal[];
-  /** Times at which its own process stood still. */
+  /** Recent pauses of the node's process. */
   readonly pauses: readonly ReportedPause[];
-  /** Maps whose snapshots the node cannot read or write at present. Absent in 0.1. */
+  /** Maps whose snapshots the node currently cannot read or write. Absent in 0.1. */
   readonly snapshots?: readonly ReportedSnapshot[];
-  /** Living members that it talks to only through a third one. Absent before 0.3. */
+  /** Live members that the node reaches only through a relay. Absent before 0.3. */
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
-  /** Its own halts, and those of the members that it has asked. Absent before 0.3. */
+  /** The node's own halts, and the halts of the members that it asked. Absent before 0.3. */
   readonly halts?: readonly ReportedHalt[];
-  /** Seeds that it has not been able to join, with the reasons. Absent before 0.3. */
+  /** Seeds that the node could not join, with the reasons. Absent before 0.3. */
   readonly seeds?: readonly ReportedSeed[];
-  /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
+  /** How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It is 0 while the difference is harmless. */
   readonly clockOffMs?: number;
-  /** How long its trials took. Absent before 0.3. */
+  /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
 }
 
@@ -51,13 +51,13 @@ export interface ReportedSeed {
   readonly detail?: string | undefined;
 }
 
-/** A ring that has halted at a member, or a job of which it knows no runner. Another side of a cut may still act. */
+/** A ring that has halted at a member, or a job without a known runner. The other side of a partition may still act. */
 export interface ReportedHalt {
-  /** The member that has reported it as a `trouble`. */
+  /** The member that reported the halt in a `trouble` event. */
   readonly member: string;
   /** The jobs of a halted ring are not listed again. */
   readonly kind: "ring" | "job";
-  /** Of the ring or the job. */
+  /** The name of the ring or job. */
   readonly name: string;
   /** One word, such as `minority` or `olderMember`. */
   readonly why: string;
@@ -65,9 +65,9 @@ export interface ReportedHalt {
   readonly words: string;
   /** What an operator can do. */
   readonly cure: string;
-  /** Members whose return, or removal by `forceLeave`, would end it. */
+  /** Members whose return, or removal by `forceLeave`, would end the halt. */
   readonly missing: readonly string[];
-  /** How long it has lasted. */
+  /** How long the halt has lasted. */
   readonly forMs: number;
 }
 
@@ -87,16 +87,16 @@ export interface ReportedMember {
   readonly agoMs?: number | undefined;
   /** Absent before 0.3. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
-  /** Of a member that has been dead too long for a trial of its path. */
+  /** The result of connecting to the member's port, if the member has been dead too long for a full path test. */
   readonly port?: TriedPort | undefined;
-  /** It has refused a request because it has another cluster name now. */
+  /** Whether the member refused a request because it now has a different cluster name. */
   readonly isInOtherCluster?: boolean | undefined;
 }
 
-/** What became of a TCP connection, on which nothing was sent. */
+/** The result of opening a TCP connection without sending data. */
 export type TriedPort = "open" | "refused" | "silent";
 
-/** How many of some pings were answered. None are sent where there is no UDP on purpose. */
+/** How many pings were sent and answered. None are sent if UDP is turned off. */
 export interface TriedPings {
   readonly sent: number;
   readonly answered: number;
@@ -116,7 +116,7 @@ export type TriedStream =
   /** Nothing at all came back. */
   | "silent";
 
-/** Everything that a node has tried with one member. */
+/** The results of testing the path to one member. */
 export interface TriedPath {
   readonly name: string;
   readonly address: Address;
@@ -124,12 +124,12 @@ export interface TriedPath {
   readonly packets: TriedPings;
   /** Pings in packets as large as the node ever sends. */
   readonly largePackets: TriedPings;
-  /** The quickest answer to a small one. */
+  /** The shortest round-trip time of a small ping. */
   readonly rttMs: number | undefined;
   readonly stream: TriedStream;
-  /** Whether any datagram of the member has come meanwhile. */
+  /** Whether any datagram arrived from the member during the test. */
   readonly heard: boolean;
-  /** If large pings were lost: a size of packets that got through, or 0 if none did. Absent before 0.3. */
+  /** If large pings were lost: a packet size that got through, or 0 if none did. Absent before 0.3. */
   readonly fittingBytes?: number | undefined;
 }
 
@@ -137,7 +137,7 @@ export interface ReportedConflict {
   readonly name: string;
   /** The member's address in this node's list. */
   readonly address: Address;
-  /** Where the other one claims to be. */
+  /** The address of the other node that claims the name. */
   readonly claimed: Address;
   readonly agoMs: number;
 }
@@ -147,10 +147,10 @@ export interface ReportedRefusal {
   readonly reason: string;
   /** An IP address. */
   readonly from: string;
-  /** The latest ports of that host. */
+  /** The most recent source ports of that host. */
   readonly ports?: readonly number[] | undefined;
   readonly count: number;
-  /** Time since the latest one. */
+  /** Time since the latest refusal. */
   readonly agoMs: number;
 }
 
