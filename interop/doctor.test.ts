@@ -126,7 +126,7 @@ test.skipIf(lacksNamespaces)(
     expect(await foundUnder(sick, `${FROM_A} ip protocol udp counter drop`)).toEqual({
       codes: ["udp-one-way a b"],
       sentences: expect.stringContaining(
-        "UDP packets of b reach a, but those of a do not reach b. TCP gets through.",
+        "UDP packets from b reach a, but packets from a do not reach b. TCP works.",
       ),
     });
     expect(await found("ip protocol tcp counter drop")).toEqual(["tcp-blocked a b"]);
