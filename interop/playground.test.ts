@@ -121,7 +121,7 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.getByRole("button", { name: "Rumor", exact: true }).click();
     await page.locator('[data-node="n7"]').click();
     await page.getByRole("slider").fill("0");
-    await page.getByText("It has not received the latest news.").waitFor();
+    await page.getByText("It has not received the latest update.").waitFor();
     await page.close();
   });
 

@@ -13,7 +13,7 @@ import { addPapers } from "./commands/papers.ts";
 import { addReplay } from "./commands/replay.ts";
 import { addSim } from "./commands/sim.ts";
 
-/** Where a command reads and writes; a process has all of these. */
+/** The streams from which a command reads and to which it writes. `process` has all of them. */
 export interface Streams {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly stdin: AsyncIterable<string | Uint8Array> & { readonly isTTY?: boolean };
@@ -27,14 +27,17 @@ export interface Output {
   readonly columns?: number | undefined;
 }
 
-/** A command and its options as data: what a shell needs to complete a command line. */
+/** A command and its options as data, for shell completion. */
 export interface CommandTree {
   readonly name: string;
   readonly description: string;
   readonly options: readonly {
     readonly flags: readonly string[];
     readonly description: string;
-    /** A list of values, or `file`, `directory` or `text`; `undefined` for an option without a value. */
+    /**
+     * The option's value: a list of choices, `file`, `directory` or `text`. `undefined` if the
+     * option takes no value.
+     */
     readonly value: readonly string[] | "file" | "directory" | "text" | undefined;
   }[];
   /** Whether an operand is a file. */
@@ -43,9 +46,9 @@ export interface CommandTree {
 }
 
 /**
- * Runs one command to its end.
- * @param args the command, `sim`, `papers`, `experiment` or `replay`, and its own arguments
- * @returns the exit status; a user's mistake never rejects
+ * Runs one command to completion.
+ * @param args the command (`sim`, `papers`, `experiment` or `replay`), followed by its arguments
+ * @returns the exit status; invalid arguments never cause a rejection
  */
 export function runCommand(args: readonly string[], streams: Streams): Promise<number> {
   return runProgram(args, streams, (program, end) => declare(program, streams, end));

@@ -63,7 +63,11 @@ describe("recordings of real agents", () => {
 
     for (const file of [a.file, b.file, `${b.file}.old`, c.file]) {
       const { status, stdout, stderr } = await run("replay", file);
-      expect({ file, status, stderr: stderr.replace(/^.*all before counts\n/u, "") }).toEqual({
+      expect({
+        file,
+        status,
+        stderr: stderr.replace(/^.*the earlier lines are valid\n/u, ""),
+      }).toEqual({
         file,
         status: 0,
         stderr: "",

@@ -9,10 +9,11 @@ import { spelled } from "./spelled.ts";
 import { wholeNumber } from "./whole-number.ts";
 
 const PAPERS_HELP = `
-Papers: swim, lifeguard, hyparview, plumtree, sampling, demers, aggregation, state, laws. Each value is shown beside the
-paper's, with the expected value and the tolerance: the paper's rounding, or four standard errors of the measurement. A star
-marks a value that is expected to differ from the paper's; the reason is below it.
-Exit status 1 means that a value is not as expected.
+Papers: swim, lifeguard, hyparview, plumtree, sampling, demers, aggregation, state, laws.
+
+Each measured value is shown next to the paper's value, with the expected value and the tolerance. The tolerance is the
+paper's rounding, or four standard errors of the measurement. A star marks a value that is expected to differ from the
+paper, and the reason is printed below it. Exit status 1 means that a value is outside its tolerance.
 
 Examples:
   hearsay papers swim S1 S4 --quick
@@ -24,16 +25,16 @@ export function addPapers(program: Command, terminal: Terminal, end: End): void 
     .description(LAB_COMMANDS.papers.description)
     .argument("[paper]", "swim, lifeguard, hyparview, plumtree, sampling… (default: all)")
     .argument("[cases...]", "cases of the paper, such as S1 (default: all)")
-    .option("--quick", "fewer runs: seconds instead of minutes")
+    .option("--quick", "use fewer runs, which takes seconds instead of minutes")
     .option("--seed <number>", "seed of the first run", wholeNumber("--seed", 0), 1)
     .option(
       "--workers <number>",
-      "threads (default: one for each core)",
+      "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
     )
     .option("--markdown", "print a Markdown table")
     .option("--json", "print JSON")
-    .option("--html <file>", "also write a page: what each paper teaches, with pictures")
+    .option("--html <file>", "also write an HTML page that explains each paper, with plots")
     .addHelpText("after", PAPERS_HELP)
     .action(async (paper: string | undefined, cases: string[], flags, command: Command) => {
       const { runPapersCommand } = await import("../papers/papers-command.ts");

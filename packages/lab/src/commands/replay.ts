@@ -7,10 +7,10 @@ import { LAB_COMMANDS } from "@hearsay/terminal/lab-commands";
 import type { Command, End } from "@hearsay/terminal/program";
 
 const REPLAY_HELP = `
-FILE is a recording by "hearsay agent --record", or a trace of a simulated world, which is printed.
-CONDITION is the number of an input, or a change of a member: join, suspect, alive, update, leave, fail or conflict. For one
-member write b=fail, or b=* for any change. At a stop, "?" lists the keys.
-Exit status 1 means that a packet or an event differs from the recorded one.
+FILE is a recording made by "hearsay agent --record". It can also be a trace from the simulator, which is only printed.
+CONDITION is the number of an input, or a membership event: join, suspect, alive, update, leave, fail or conflict. To stop
+for one member only, write b=fail, or b=* for any event of that member. At a breakpoint, "?" lists the commands.
+Exit status 1 means that a packet or an event differs from the recording.
 
 Examples:
   hearsay replay a.recording
@@ -24,7 +24,7 @@ export function addReplay(program: Command, terminal: Terminal, end: End): void 
     .option("--step", "stop at every input")
     .option("--break <condition>", "stop when this happens; repeatable", collect)
     .option("--verbose", "show every input and output, not only events")
-    .option("--node <name>", "run only this node of a trace")
+    .option("--node <name>", "replay only this node of a trace")
     .option("--json", "print a line of JSON for each input")
     .addHelpText("after", REPLAY_HELP)
     .action(async (file: string, flags) => {

@@ -10,7 +10,8 @@ import { scenarioUsageText } from "../sim/scenario-usage.ts";
 import { wholeNumber } from "./whole-number.ts";
 
 const MEASURE_HELP = `
-Lists have commas; "none" leaves a part out. Each cell of the tables is run once for each seed.
+Separate the values of a list with commas; "none" skips that part of the measurement. Each cell of the tables is run once
+for each seed.
 
 Examples:
   hearsay sim measure --n 16,64 --loss 0,10 --trouble none
@@ -18,18 +19,19 @@ Examples:
   hearsay sim measure --html report.html`;
 
 const RUN_HELP = `
-A scenario begins with cluster (members of one cluster) or crowd (one protocol among many nodes): docs/simulator.md.
+A scenario begins with the command cluster (the members of one cluster) or crowd (one protocol on many nodes). See
+docs/simulator.md.
 
-Exit status: 0 the results are those in the file, 1 they differ, or a checker found an error, 2 the command or the file is
-wrong.
+Exit status: 0 if the results match the file, 1 if they differ or a checker found an error, 2 if the command or the file is
+invalid.
 
 Examples:
   hearsay sim run story.scenario
   hearsay sim run story.scenario --update`;
 
 const CAMPAIGN_HELP = `
-Ctrl-C ends it and prints the results so far. Exit status: 0 no errors, 1 a checker found an error, 2 the command is wrong,
-130 stopped by Ctrl-C.
+Ctrl-C stops the campaign and prints the results so far. Exit status: 0 if no errors were found, 1 if a checker found an
+error, 2 if the command is invalid, 130 after Ctrl-C.
 
 Examples:
   hearsay sim campaign --seeds 64 --nodes 2..64 --seed 1
@@ -38,8 +40,8 @@ Examples:
 
 const TRIALS_HELP = `
 The default export of the file is a function that takes a seed and returns a trial, as for runCampaign of hearsay/sim.
-Without a file, hearsay's own maps are tested. Exit status: 0 all trials passed, 1 one failed, 2 the command is wrong, 130
-stopped by Ctrl-C.
+Without a file, the command tests hearsay's own maps. Exit status: 0 if all trials passed, 1 if a trial failed, 2 if the
+command is invalid, 130 after Ctrl-C.
 
 Examples:
   hearsay sim trials --seeds 1000
@@ -49,14 +51,14 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
   const sim = program.command("sim").description(LAB_COMMANDS.sim.description);
   sim
     .command("run")
-    .argument("<file>", "a scenario: commands and their results")
+    .argument("<file>", "a scenario file: commands and their expected results")
     .description("run a scenario, and compare the results with those in the file")
     .option("--update", "write the results into the file")
     .option(
       "--trace <file>",
       "write every input and output of every node into a file, for hearsay replay",
     )
-    .option("--wire <mode>", "how packets travel: objects, bytes or sealed", "bytes")
+    .option("--wire <mode>", "how packets are transported: objects, bytes or sealed", "bytes")
     .option("--json", "print JSON")
     .addHelpText("after", () => `${RUN_HELP}\n\n${scenarioUsageText()}`)
     .action(async (file: string, flags) => {
@@ -68,24 +70,31 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
     .description("run random scenarios with many faults, and check them for errors")
     .option("--seeds <number>", "number of scenarios", wholeNumber("--seeds", 1), 64)
     .option("--seed <number>", "the first seed", wholeNumber("--seed", 0), 1)
-    .option("--nodes <least..most>", "sizes of clusters; small ones are more likely", "2..64")
+    .option(
+      "--nodes <least..most>",
+      "range of cluster sizes; small clusters are more likely",
+      "2..64",
+    )
     .option(
       "--wire <mode>",
-      "how packets travel: objects, bytes or sealed (default: one seed in eight sealed, one in eight bytes, others objects)",
+      "how packets are transported: objects, bytes or sealed (default: objects, but bytes and sealed each for one seed in eight)",
     )
     .option(
       "--with <parts>",
-      "parts that nodes run: none, or some of topics,maps,state,detector,aggregates (default: each in one seed of eight)",
+      "protocols to run in addition to membership: none, or some of topics,maps,state,detector,aggregates (default: each for one seed in eight)",
     )
     .option(
       "--workers <number>",
-      "threads (default: one for each core)",
+      "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
     )
-    .option("--queue <url>", "let workers run the seeds: redis://HOST:PORT")
-    .option("--no-shrink", "do not shorten failing scenarios")
+    .option(
+      "--queue <url>",
+      "distribute the seeds to workers through this queue: redis://HOST:PORT",
+    )
+    .option("--no-shrink", "do not shrink failing scenarios")
     .option("--out <folder>", "write failing scenarios as files for hearsay sim run")
-    .option("--progress", "show the progress also without a terminal")
+    .option("--progress", "show progress even if the output is not a terminal")
     .option("--json", "print JSON")
     .addHelpText("after", CAMPAIGN_HELP)
     .action(async (flags) => {
@@ -96,15 +105,15 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
     .command("trials")
     .argument("[file]", "a module that exports your program and its checks")
     .description(
-      "run a program under random faults; after a failure, print the fewest faults that cause it",
+      "run a program under random faults; after a failure, print the shortest list of faults that reproduces it",
     )
     .option("--seeds <number>", "number of trials", wholeNumber("--seeds", 1), 100)
     .option("--seed <number>", "the first seed", wholeNumber("--seed", 0), 1)
-    .option("--nodes <least..most>", "sizes of clusters", "2..5")
+    .option("--nodes <least..most>", "range of cluster sizes", "2..5")
     .option("--faults <names>", "faults that may happen, such as partition,loss,restart")
     .option(
       "--workers <number>",
-      "threads (default: one for each core)",
+      "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
     )
     .option("--json", "print JSON")
@@ -115,11 +124,11 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
     });
   sim
     .command("worker")
-    .description("run seeds of campaigns from a queue, until stopped")
+    .description("run campaign seeds from a queue until stopped")
     .requiredOption("--queue <url>", "the queue of the campaign: redis://HOST:PORT")
     .option(
       "--workers <number>",
-      "threads (default: one for each core)",
+      "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
     )
     .action(async (flags) => {
@@ -129,21 +138,30 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
   sim
     .command("measure")
     .description("measure detection time, false positives, traffic and joins of failure detectors")
-    .option("--n <list>", "sizes of clusters", "16,64,128,512")
+    .option("--n <list>", "cluster sizes", "16,64,128,512")
     .option("--loss <list>", "packet loss, in per cent", "0,5,10,25,50")
-    .option("--configs <list>", "what to compare", "swim,probe,suspicion,buddy,lifeguard,hearsay")
+    .option(
+      "--configs <list>",
+      "the configurations to compare",
+      "swim,probe,suspicion,buddy,lifeguard,hearsay",
+    )
     .option("--detector <list>", "compare these detectors instead: swim, phi, heartbeat, gems")
     .option(
       "--trouble <list>",
-      "what happens to nodes in trouble: cut, block, stop, slow",
+      "how the impaired nodes are impaired: cut, block, stop, slow",
       "cut,stop,slow",
     )
-    .option("--troubled <list>", "numbers of nodes in trouble", "0,1,4,16")
-    .option("--of <number>", "size of a cluster with nodes in trouble", wholeNumber("--of", 2), 128)
+    .option("--troubled <list>", "numbers of impaired nodes", "0,1,4,16")
+    .option(
+      "--of <number>",
+      "size of a cluster that has impaired nodes",
+      wholeNumber("--of", 2),
+      128,
+    )
     .option("--crashes <number>", "crashes in each cell", wholeNumber("--crashes", 1), 32)
     .option(
       "--seconds <number>",
-      "virtual seconds at rest in each cell; twice that with trouble",
+      "virtual seconds of steady state in each cell; doubled with impaired nodes",
       wholeNumber("--seconds", 1),
       60,
     )
@@ -151,12 +169,12 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
     .option("--seed <number>", "seed of the first run", wholeNumber("--seed", 0), 1)
     .option(
       "--workers <number>",
-      "threads (default: one for each core)",
+      "number of threads (default: one per core)",
       wholeNumber("--workers", 1),
     )
     .option("--markdown", "print Markdown tables")
     .option("--json", "print JSON")
-    .option("--html <file>", "also write a page with plots")
+    .option("--html <file>", "also write an HTML page with plots")
     .addHelpText("after", MEASURE_HELP)
     .action(async (flags, command: Command) => {
       const { runMeasureCommand } = await import("../measure/measure-command.ts");
@@ -172,11 +190,11 @@ export function addSim(program: Command, terminal: Terminal, end: End): void {
     .option("--n <number>", "number of nodes", wholeNumber("--n", 5), 24)
     .option(
       "--seconds <number>",
-      "length on sockets, in real seconds",
+      "duration of the run on sockets, in real seconds",
       wholeNumber("--seconds", 20),
       60,
     )
-    .option("--runs <number>", "runs in the simulator", wholeNumber("--runs", 2), 16)
+    .option("--runs <number>", "number of runs in the simulator", wholeNumber("--runs", 2), 16)
     .option(
       "--seed <number>",
       "seed of the first run in the simulator",

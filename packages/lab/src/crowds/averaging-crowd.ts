@@ -44,7 +44,10 @@ export class AveragingCrowd implements CrowdProtocol {
   }
 
   publish(): void {
-    throw new HearsayError("ERR_STATE", "nodes that average have nothing to publish");
+    throw new HearsayError(
+      "ERR_STATE",
+      "publish is not available in a crowd that computes an average",
+    );
   }
 
   round(): void {

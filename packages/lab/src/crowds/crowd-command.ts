@@ -57,7 +57,7 @@ export function parseCrowdCommand({ number, text }: ScenarioLine): CrowdCommand 
       const settings = new Map(
         rest.map((word) => {
           const at = word.indexOf("=");
-          if (at < 1) throw expected("options such as seed=7 behind the protocol");
+          if (at < 1) throw expected("options such as seed=7 after the protocol");
           return [word.slice(0, at), word.slice(at + 1)];
         }),
       );
@@ -65,7 +65,7 @@ export function parseCrowdCommand({ number, text }: ScenarioLine): CrowdCommand 
       if (!(seed >= 0)) throw expected("a whole number of 0..4294967295 as seed");
       const [, percent] = /^(\d+(?:\.\d+)?)%$/u.exec(settings.get("loss") ?? "0%") ?? [];
       const loss = Number(percent) / 100;
-      if (!(loss <= 1)) throw expected("a share of 0%..100% as loss");
+      if (!(loss <= 1)) throw expected("a percentage in 0%..100% as loss");
       settings.delete("seed");
       settings.delete("loss");
       return { type: verb, size: count, protocol, seed, loss, settings };

@@ -63,23 +63,26 @@ describe("the scenario of a crowd", () => {
 
 it.each([
   ["publish n1", /line 1: begin with a crowd/u],
-  ["crowd 10 moon", /expected a protocol of rumor, anti-entropy, average, plumtree, got moon/u],
-  ["crowd 10 toString", /expected a protocol of/u],
+  [
+    "crowd 10 moon",
+    /expected one of the protocols rumor, anti-entropy, average, plumtree, got moon/u,
+  ],
+  ["crowd 10 toString", /expected one of the protocols/u],
   ["crowd 1 rumor", /expected 2 to 100000 nodes/u],
   ["crowd 10 rumor q=2", /q: there is no such option/u],
   ["crowd 10 rumor k=x", /k: expected/u],
   ["crowd 10 rumor loss=200%", /0%\.\.100%/u],
   ["crowd 10 average k=2", /k: there is no such option/u],
-  ["crowd 10 plumtree loss=5%", /links lose nothing/u],
+  ["crowd 10 plumtree loss=5%", /links are reliable/u],
   ["crowd 9 plumtree degree=3", /degree: expected/u],
-  ["crowd 10 rumor\npublish n11", /line 2: n11 is not a node that lives/u],
-  ["crowd 10 rumor\nkill n1..n10", /line 2: one node has to live/u],
+  ["crowd 10 rumor\npublish n11", /line 2: n11 is not a live node/u],
+  ["crowd 10 rumor\nkill n1..n10", /line 2: at least one node must stay alive/u],
   ["crowd 10 rumor\nkill n1..n999999", /line 2: /u],
-  ["crowd 10 rumor\npublish n1\npublish n2", /line 3: the last rumor still spreads/u],
-  ["crowd 10 average\npublish n1", /nothing to publish/u],
+  ["crowd 10 rumor\npublish n1\npublish n2", /line 3: the previous rumor is still spreading/u],
+  ["crowd 10 average\npublish n1", /publish is not available/u],
   ["crowd 10 rumor\nrun 5s", /run 12 rounds/u],
   ["crowd 10 rumor\nexplode", /there is no command "explode"/u],
-  ["crowd 10 rumor\ncrowd 10 rumor", /one crowd a scenario/u],
+  ["crowd 10 rumor\ncrowd 10 rumor", /a scenario can have only one crowd/u],
 ])("refuses %j with its line and what was expected", (text, message) => {
   const story = new CrowdStory();
   const lines = text.split("\n").map((words, i) => ({ number: i + 1, text: words }));

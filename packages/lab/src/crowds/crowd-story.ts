@@ -79,7 +79,7 @@ export class CrowdStory {
     const { crowd } = protocol;
     const check = (node: number): PeerId => {
       if (crowd.isAlive(node as PeerId)) return node as PeerId;
-      throw new HearsayError("ERR_STATE", `n${node + 1} is not a node that lives`);
+      throw new HearsayError("ERR_STATE", `n${node + 1} is not a live node`);
     };
     switch (command.type) {
       case "publish":
@@ -87,7 +87,7 @@ export class CrowdStory {
         break;
       case "kill":
         if (command.nodes.length >= crowd.live.length) {
-          throw new HearsayError("ERR_STATE", "one node has to live");
+          throw new HearsayError("ERR_STATE", "at least one node must stay alive");
         }
         for (const node of command.nodes) crowd.kill(check(node));
         break;
@@ -103,10 +103,11 @@ export class CrowdStory {
       const known = Object.keys(PROTOCOLS).join(", ");
       throw new HearsayError(
         "ERR_OPTION",
-        `expected a protocol of ${known}, got ${name || "none"}`,
+        `expected one of the protocols ${known}, got ${name || "none"}`,
       );
     }
-    if (this.#protocol !== undefined) throw new HearsayError("ERR_STATE", "one crowd a scenario");
+    if (this.#protocol !== undefined)
+      throw new HearsayError("ERR_STATE", "a scenario can have only one crowd");
     this.#name = name;
     this.#protocol = new PROTOCOLS[name](setup);
     this.#show(this.#protocol);

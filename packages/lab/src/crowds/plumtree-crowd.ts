@@ -48,14 +48,18 @@ export class PlumtreeCrowd implements CrowdProtocol {
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ size, seed, loss, settings }: CrowdSetup) {
     if (loss > 0) {
-      throw new HearsayError("ERR_OPTION", "loss: links lose nothing; leave it out, or kill nodes");
+      throw new HearsayError(
+        "ERR_OPTION",
+        "loss: Plumtree's links are reliable; omit this option, or kill nodes instead",
+      );
     }
     const given = { ...DEFAULTS, ...optionsFrom(settings, DEFAULTS) };
     checkNames(given, DEFAULTS);
     const { degree, ...options } = given;
     const config = resolvePlumtreeConfig(options);
     if (!Number.isInteger(degree) || degree < 2 || degree >= size || (degree * size) % 2 === 1) {
-      const expected = "degree: expected 2 or more, less than there are nodes, and an even number";
+      const expected =
+        "degree: expected at least 2, less than the number of nodes, and an even number";
       throw new HearsayError("ERR_OPTION", `${expected} of link ends, got ${degree}`);
     }
     this.#graph = randomRegular(size, degree, new Sfc32(seed, 1));

@@ -45,7 +45,10 @@ export class RumorCrowd implements CrowdProtocol {
 
   publish(node: PeerId): void {
     if (!this.isOver()) {
-      throw new HearsayError("ERR_STATE", "the last rumor still spreads; run until over first");
+      throw new HearsayError(
+        "ERR_STATE",
+        "the previous rumor is still spreading; use run until over first",
+      );
     }
     this.#reached.clear();
     const command = { type: "publish", topic: "t", payload: new Uint8Array(8) };

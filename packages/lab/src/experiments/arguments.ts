@@ -61,7 +61,7 @@ export function cellsOf(
       })),
     );
     if (cells.length > MAX_CELLS) {
-      throw new UsageError(`a sweep of more than ${MAX_CELLS} sets of parameters`);
+      throw new UsageError(`the sweep has more than ${MAX_CELLS} combinations of parameters`);
     }
   }
   if ("membership" in defaults) {
@@ -115,7 +115,7 @@ function valuesOf(spec: OptionSpec, text: string, flag: string): unknown[] {
     const from = valueOfKind(spec, least, flag) as number;
     const to = valueOfKind(spec, most, flag) as number;
     const by = step === undefined ? 1 : parseNumber(step, flag);
-    if (from > to) throw expected(flag, "the lesser first", text);
+    if (from > to) throw expected(flag, "the smaller value first", text);
     if (by === 0 || (to - from) / by > MAX_CELLS) throw expected(flag, "fewer steps", text);
     // Multiplied, not added: 0.1 added three times is not 0.3.
     const count = Math.floor((to - from) / by + 1e-9) + 1;
@@ -137,13 +137,13 @@ function valueOfKind(spec: OptionSpec, text: string, flag: string): unknown {
       const [least = "", most = least] = text.split("..");
       const range = [parseNumber(least, flag), parseNumber(most, flag)];
       if ((range[0] as number) > (range[1] as number)) {
-        throw expected(flag, "the lesser first", text);
+        throw expected(flag, "the smaller value first", text);
       }
       return range;
     }
     case "share": {
       const value = parseNumber(text, flag);
-      if (value > 1) throw expected(flag, "a share in 0..1", value);
+      if (value > 1) throw expected(flag, "a fraction in 0..1", value);
       return value;
     }
     default: {
@@ -161,7 +161,8 @@ function check(experiment: Parameterised, parameters: object): void {
   const { n, loss, troubled, crashes = 0 } = parameters as Record<string, unknown>;
   if (experiment.options === undefined) {
     if (typeof n === "number" && !(n >= 2 && n <= 65_536)) throw expected("--n", "2..65536", n);
-    if (typeof loss === "number" && !(loss <= 1)) throw expected("--loss", "a share in 0..1", loss);
+    if (typeof loss === "number" && !(loss <= 1))
+      throw expected("--loss", "a fraction in 0..1", loss);
   }
   // At least one node must stay healthy.
   if (typeof n === "number" && typeof troubled === "number" && troubled + Number(crashes) >= n) {
@@ -184,7 +185,7 @@ function membershipOptions(): Option[] {
     ),
     new Option(
       "--set <option=value>",
-      "an option of membership, such as suspicionMult=5; repeatable",
+      "a membership option, such as suspicionMult=5; repeatable",
     ).argParser(several),
   ];
 }
@@ -230,7 +231,7 @@ export function parseWhole(least: number): (text: string, flag: string) => numbe
   return (text, flag) => {
     const value = parseNumber(text, flag);
     if (Number.isInteger(value) && value >= least) return value;
-    throw expected(flag, `a whole number from ${least} on`, text);
+    throw expected(flag, `a whole number of ${least} or more`, text);
   };
 }
 

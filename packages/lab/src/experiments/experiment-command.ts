@@ -75,12 +75,12 @@ function addExperiment(command: Command, experiment: Experiment): Command {
         .argParser(whole("--seed", 0)),
     )
     .addOption(
-      new Option("--workers <number>", "threads (default: one for each core)").argParser(
+      new Option("--workers <number>", "number of threads (default: one per core)").argParser(
         whole("--workers", 1),
       ),
     )
     .option("--json", "print JSON with every value")
-    .option("--html <file>", "also write a page with plots");
+    .option("--html <file>", "also write an HTML page with plots");
   for (const option of parameterOptions(experiment)) command.addOption(option);
   return command;
 }

@@ -19,7 +19,7 @@ export function experimentPage(report: ExperimentReport, command: string): strin
   return htmlPage({
     title: `${protocol} ${experiment.name}`,
     ...(lesson !== undefined && { lesson }),
-    about: `${titleOf(report)}. The machines are those that run in production, in virtual time.`,
+    about: `${titleOf(report)}. The protocol code is the same as in production, and runs in virtual time.`,
     command,
     machine: thisMachine(),
     legend: isSweep ? cells.slice(0, COLOURS).map((cell) => cellName(cell)) : [],
@@ -58,7 +58,7 @@ function parametersTable({ experiment, cells }: ExperimentReport): PageTable {
     .map(([name, value]) => [
       name,
       JSON.stringify(value),
-      table[name]?.doc ?? "options of membership that are not the defaults",
+      table[name]?.doc ?? "membership options that differ from the defaults",
     ]);
   return {
     title: "Parameters",

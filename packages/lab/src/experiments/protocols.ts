@@ -22,18 +22,18 @@ export const PROTOCOLS = {
 } as const;
 
 const ABOUT: Readonly<Record<Protocol, string>> = {
-  swim: "members probe each other, and find those that crash",
-  hyparview: "nodes keep a few links each, which connect all",
+  swim: "members probe each other to detect crashes",
+  hyparview: "each node keeps a few links, which together connect the cluster",
   plumtree: "broadcasts build a tree, and repair it",
-  flood: "broadcasts go over all links",
+  flood: "broadcasts are sent over all links",
   sampling: "nodes exchange lists of peers",
-  rumor: "rumor mongering: nodes pass news on until they lose interest",
-  mail: "the origin sends to all, directly or through a coordinator or a tree",
+  rumor: "rumor mongering: nodes forward an update until they lose interest",
+  mail: "the origin sends to all nodes, directly or through a coordinator or a tree",
   aggregate: "all nodes compute an average, or a sum",
-  "anti-entropy": "replicas compare themselves, and repair what differs",
-  reconcile: "two replicas find what differs in many keys",
-  scuttlebutt: "nodes write keys, and send others only what they lack",
-  phi: "phi accrual: silence is judged by earlier heartbeats",
+  "anti-entropy": "replicas compare their contents, and repair the differences",
+  reconcile: "two replicas find the differences among many keys",
+  scuttlebutt: "nodes write keys, and send each peer only what it lacks",
+  phi: "phi accrual: a silence is judged by the history of heartbeats",
   detection: "failure detectors that gossip heartbeats",
 };
 

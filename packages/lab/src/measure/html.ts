@@ -14,10 +14,10 @@ export function asHtml(report: Report, command: string): string {
   return htmlPage({
     title: "hearsay, measured",
     lesson:
-      "Many members that SWIM declares dead are alive: the member that accuses them is slow or cut off itself. Lifeguard lets a member doubt itself first, and hearsay calls the accused once more. Real crashes are found nearly as fast.",
+      "Many members that SWIM declares dead are alive, because the accuser itself is slow or cut off. With Lifeguard, a member first considers that it may be at fault, and hearsay also contacts the suspect once more. Real crashes are detected nearly as fast.",
     about:
-      "SWIM alone, each part of Lifeguard alone, all of Lifeguard, and what a hearsay node does by default, in virtual time. " +
-      `The machines are those that run in production. Preset lan, latency 1–10 ms, ${seeds} a cell from ${axes.seed} on.`,
+      "A comparison in virtual time of plain SWIM, each part of Lifeguard, all of Lifeguard, and hearsay's defaults. " +
+      `The protocol code is the same as in production. Preset lan, latency 1–10 ms, ${seeds} per cell, starting at seed ${axes.seed}.`,
     command,
     machine,
     legend: axes.configs.map(configurationTitle),

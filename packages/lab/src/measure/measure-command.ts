@@ -65,7 +65,7 @@ function axesOf(flags: MeasureFlags): Axes {
     // "5" means 5 %, as in the heads of the tables.
     const share = text.endsWith("%") ? value : value / 100;
     if (share < 1) return share;
-    throw expected("--loss", "per cent below 100", text);
+    throw expected("--loss", "a percentage below 100", text);
   });
   const troubled = list(flags.troubled, (text) => parseWhole(0)(text, "--troubled"));
   const tooMany = troubled.find((count) => count >= of);

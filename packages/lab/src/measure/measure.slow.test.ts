@@ -126,8 +126,8 @@ test("hearsay sim measure prints tables or JSON, writes the page, and every axis
 });
 
 test.each([
-  [["--n", "1"], /--n: expected a whole number from 2 on, got "1"/u],
-  [["--loss", "100"], /--loss: expected per cent below 100/u],
+  [["--n", "1"], /--n: expected a whole number of 2 or more, got "1"/u],
+  [["--loss", "100"], /--loss: expected a percentage below 100/u],
   [["--configs", "swam"], /--configs: expected some of swim/u],
   [["--detector", "lifeguard"], /--detector: expected some of swim, phi, heartbeat, gems/u],
   [["--trouble", "mud"], /--trouble: expected some of cut,block,stop,slow or none, got "mud"/u],

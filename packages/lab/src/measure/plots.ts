@@ -8,18 +8,18 @@ import type { Trouble } from "../experiments/swim/anomalies.ts";
 import type { TableCell, Report } from "./report.ts";
 
 const GROUPS = {
-  full: ["A crash: until all know", "s, median"],
-  loss: ["Loss alone: false positives", "per node-hour"],
-  news: ["News: until all know", "s, p99"],
-  join: ["A join: until all know", "s, median"],
-  bytes: ["Traffic of a member", "bytes in a second"],
+  full: ["Crash: time until all nodes know", "s, median"],
+  loss: ["False positives from packet loss alone", "per node-hour"],
+  news: ["Update: time until all nodes know", "s, p99"],
+  join: ["Join: time until all nodes know", "s, median"],
+  bytes: ["Traffic per member", "bytes per second"],
 } as const;
 
 const KINDS: Readonly<Record<Trouble, string>> = {
   cut: "cut off for 1–20 s",
   block: "blocked for 1–20 s",
   stop: "stopped for 1–20 s",
-  slow: "120 ms an input",
+  slow: "120 ms per input",
 };
 
 export function reportPlots(report: Report): Plot[] {
@@ -55,18 +55,18 @@ export function reportPlots(report: Report): Plot[] {
     byLoss("loss", "falsePositives", true);
     byLoss("news", "newsP99");
     byLoss("join", "joinP50");
-    traffic("at rest", "restBytes");
-    traffic("while others come and go", "churnBytes");
+    traffic("in steady state", "restBytes");
+    traffic("under churn", "churnBytes");
   }
   for (const kind of trouble.length > 0 ? axes.trouble : []) {
     for (const [measure, where] of [
-      ["atHealthy", "told at the healthy"],
-      ["atSick", "told at the troubled"],
+      ["atHealthy", "reported by healthy nodes"],
+      ["atSick", "reported by impaired nodes"],
     ] as const) {
       plots.push({
-        group: `Nodes in trouble: false positives ${where}`,
+        group: `Impaired nodes: false positives ${where}`,
         title: KINDS[kind],
-        xLabel: `troubled of ${axes.of}`,
+        xLabel: `impaired nodes out of ${axes.of}`,
         yLabel: "per node-hour",
         scale: "wide",
         x: axes.troubled.map((_, index) => index),

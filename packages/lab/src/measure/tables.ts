@@ -12,7 +12,7 @@ const TROUBLES: Readonly<Record<Trouble, string>> = {
   cut: "cut off 1–20 s",
   block: "blocked 1–20 s",
   stop: "stopped 1–20 s",
-  slow: "120 ms an input",
+  slow: "120 ms per input",
 };
 
 export function reportTables(report: Report): PageTable[] {
@@ -28,7 +28,7 @@ export function reportTables(report: Report): PageTable[] {
     byLoss(
       report,
       "Crash: all know, s",
-      "Median / p99; in brackets crashes that some nodes did not know after half a minute, or two minutes without SWIM.",
+      "Median / p99. In brackets: crashes that some nodes had not detected after half a minute, or after two minutes without SWIM.",
       ({ values }) => pair(values, "fullP50", "fullP99", "incomplete"),
     ),
     byLoss(
@@ -39,33 +39,33 @@ export function reportTables(report: Report): PageTable[] {
     ),
     byLoss(
       report,
-      "News: all know, s",
-      "A change of tags; median / p99; in brackets those that did not reach all in half a minute.",
+      "Update: all know, s",
+      "A change of tags. Median / p99. In brackets: changes that did not reach all nodes in half a minute.",
       ({ values }) => pair(values, "newsP50", "newsP99", "newsMissed"),
     ),
     byLoss(
       report,
-      "Join: all know the newcomer, and it knows all, s",
-      "Median / worst; in brackets joins that some nodes did not know after half a minute.",
+      "Join: the new node and all others know each other, s",
+      "Median / worst. In brackets: joins that some nodes had not seen after half a minute.",
       ({ values }) => pair(values, "joinP50", "joinP99", "joinsMissed"),
     ),
     byLoss(
       report,
-      "Start of all at once: all know all, s",
+      "Simultaneous start: all nodes know each other, s",
       "Without loss.",
       ({ values }) => figure(values["formed"] ?? NaN),
       true,
     ),
     byLoss(
       report,
-      "Datagrams that a member sends in a second",
-      "At rest / while a node crashes and another returns every 5 s.",
+      "Datagrams sent per member and second",
+      "In steady state / while one node crashes and another returns every 5 s.",
       ({ values }) => pair(values, "restMessages", "churnMessages"),
     ),
     byLoss(
       report,
-      "Bytes that a member sends in a second",
-      "The same; state exchanges on streams included, headers of IP, UDP and TCP not.",
+      "Bytes sent per member and second",
+      "The same two conditions. Includes state exchanges on streams, but not IP, UDP or TCP headers.",
       ({ values }) => pair(values, "restBytes", "churnBytes"),
     ),
   ];
@@ -119,13 +119,13 @@ function troubleTables({ trouble, axes }: Report): PageTable[] {
   };
   return [
     table(
-      "False positives per node-hour, some nodes in trouble",
-      "Reported by healthy nodes / by troubled ones, about healthy nodes. Troubled nodes are healthy for 1–5 s in between.",
+      "False positives per node-hour, with some nodes impaired",
+      "Healthy nodes that were declared dead, by healthy nodes / by impaired nodes. Impaired nodes recover for 1–5 s between anomalies.",
       ({ values }) => pair(values, "atHealthy", "atSick"),
     ),
     table(
-      "A healthy node crashes, some nodes in trouble: s",
-      "First declaration / all healthy nodes know, medians of a few crashes; in brackets crashes that some did not know in the end.",
+      "Crash of a healthy node, with some nodes impaired, s",
+      "First declaration / all healthy nodes know, as medians of a few crashes. In brackets: crashes that some nodes never detected.",
       ({ values }) => pair(values, "firstP50", "fullP50", "incomplete"),
     ),
   ];

@@ -5,7 +5,8 @@
 import { STRATEGIES } from "hearsay/anti-entropy";
 import type { PaperCase, PaperValue } from "./paper-case.ts";
 
-const OWN = "the rule is the paper's; the expected value comes from another program with this rule";
+const OWN =
+  "the rule is the paper's; the expected value comes from an independent implementation of that rule";
 
 const SETS = { protocol: "reconcile", experiment: "reconcile" } as const;
 
@@ -113,14 +114,14 @@ const SPREADS: readonly PaperCase[] = [
 ];
 
 const DEATH_CASES: readonly PaperCase[] = [
-  certificates("D12.i", "A young death certificate deletes old copies", { awayCycles: 15 }, [
+  certificates("D12.i", "An active death certificate deletes old copies", { awayCycles: 15 }, [
     ["the entry before the deletion", "had", 30],
     ["the entry while the one old copy is away", "hidden", 1],
     ["the entry in the end", "back", 0],
   ]),
   certificates(
     "D12.ii",
-    "An old copy reactivates a certificate which only the retention sites keep; it deletes the copy everywhere",
+    "An old copy reactivates a dormant certificate at the retention sites, which then deletes the copy everywhere",
     { awayCycles: 50 },
     [
       ["the entry in the end", "back", 0],
@@ -138,7 +139,7 @@ const DEATH_CASES: readonly PaperCase[] = [
   ),
   certificates(
     "D12.iv",
-    "When the retention sites forget it too, a deleted entry returns",
+    "When the retention sites also forget the certificate, a deleted entry returns",
     {
       awayCycles: 110,
     },
@@ -207,7 +208,7 @@ const SET_CASES: readonly PaperCase[] = [
   ),
   {
     id: "R7",
-    claim: "If nothing differs, one message with one sum is enough",
+    claim: "If nothing differs, one message with one checksum is enough",
     source: "Meyer 2022",
     ...SETS,
     variants: {

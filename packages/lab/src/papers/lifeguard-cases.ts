@@ -13,7 +13,7 @@ const ALPHA_5 = { ...LIFEGUARD, suspicionMult: 5 };
 const SWIM_5 = { ...CONFIGURATIONS.swim.membership, suspicionMult: 5 };
 
 const TRUNCATED =
-  "memberlist and hearsay cut log₁₀ n after three decimals, which is α·β·T' × 0.0007 less at n = 128";
+  "memberlist and hearsay truncate log₁₀ n to three decimals, which gives α·β·T' × 0.0007 less at n = 128";
 const TIMES: readonly [string, number, number][] = [
   ["63.22", 63_216, 63_210],
   ["36.88", 36_876, 36_872],
@@ -47,8 +47,7 @@ function grids(quick: boolean): Record<string, readonly object[]> {
 }
 
 const BLOCKED =
-  "in the paper, the prober of a blocked process hangs in its first send: one suspicion per anomaly. hearsay's goes on, " +
-  "and suspects a member per second";
+  "in the paper, the prober of a blocked process hangs in its first send, which gives one suspicion per anomaly. hearsay's prober continues, and suspects one member per second";
 const FALSE_POSITIVES = ["atHealthy", "atSick"];
 
 export const LIFEGUARD_CASES: readonly PaperCase[] = [
@@ -156,7 +155,7 @@ export const LIFEGUARD_CASES: readonly PaperCase[] = [
   },
   {
     id: "L4",
-    claim: "False positives in % of SWIM's, 128 members, some of them blocked again and again",
+    claim: "False positives in % of SWIM's, 128 members, some of them repeatedly blocked",
     source: "§V.D, table IV",
     experiment: "anomalies",
     variants: grids(false),

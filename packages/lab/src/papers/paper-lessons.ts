@@ -25,8 +25,8 @@ const LOSSES = [2, 10, 20] as const;
 
 const SWIM: readonly PaperLesson[] = [
   {
-    title: "Neither the load of a member nor the time to find a crash grows with the cluster.",
-    text: "Each member pings one other member in a period, however many there are. So some member notices a crash in the next period or two. If it gets no answer, it asks k others to try. Each of them makes it less likely that lost packets hide a healthy member.",
+    title: "Neither the load on a member nor the time to detect a crash grows with the cluster.",
+    text: "Each member pings one other member per period, regardless of the size of the cluster, so some member notices a crash within a period or two. If a ping gets no answer, the member asks k other members to try. Each of them makes it less likely that packet loss hides a healthy member.",
     figures: [
       {
         kind: "values",
@@ -71,7 +71,7 @@ const SWIM: readonly PaperLesson[] = [
       },
       {
         kind: "values",
-        title: "Until all members have some news",
+        title: "Until all members have an update",
         xLabel: "members",
         yLabel: "periods",
         x: ["16", "56", "100"],
@@ -98,7 +98,7 @@ const PARTS = ["LHA-Probe", "Buddy", "LHA-Suspicion", "Lifeguard"] as const;
 const LIFEGUARD: readonly PaperLesson[] = [
   {
     title: "A member that may be slow itself waits before it accuses others.",
-    text: "A suspicion is long at first, and each member that confirms it makes it shorter. A member that is slow or cut off is alone with its suspicions, so they are long, and the accused have time to refute. Real crashes are confirmed at once.",
+    text: "A suspicion starts with a long timeout, and each member that confirms the suspicion shortens it. Nobody confirms the suspicions of a member that is slow or cut off, so the accused members have time to refute them. Real crashes are confirmed quickly.",
     figures: [
       {
         kind: "values",
@@ -141,8 +141,8 @@ const REACHED: CurveSpec = {
 
 const HYPARVIEW: readonly PaperLesson[] = [
   {
-    title: "Five links for each node are enough, even after most nodes have crashed.",
-    text: "Beside its links, a node knows some spare nodes. When neighbours die, it connects to spares. So broadcasts reach nearly all survivors again after one or two cycles.",
+    title: "Five links per node are enough, even after most nodes have crashed.",
+    text: "In addition to its links, a node keeps a passive view of other nodes. When neighbours crash, the node connects to peers from that view, so broadcasts reach nearly all survivors again after one or two cycles.",
     figures: [
       {
         kind: "values",
@@ -170,8 +170,8 @@ const CRASHED = [10, 30, 50, 60, 70, 80] as const;
 
 const PLUMTREE: readonly PaperLesson[] = [
   {
-    title: "A message needs one copy for each node.",
-    text: "The first message floods all links. Where it arrives twice, the link is pruned, and a tree remains. The other links carry announcements. A node that hears of a message and does not get it asks for it, and so the tree is repaired.",
+    title: "A message needs only one copy per node.",
+    text: "The first message floods all links. Links that deliver a duplicate are pruned, and the remaining links form a tree. The pruned links carry announcements. A node that sees an announcement but does not receive the message requests it, which repairs the tree.",
     figures: [
       {
         kind: "values",
@@ -197,8 +197,8 @@ const PLUMTREE: readonly PaperLesson[] = [
 
 const SAMPLING: readonly PaperLesson[] = [
   {
-    title: "Who drops the oldest entries first forgets dead nodes first.",
-    text: "Nodes exchange parts of their lists of peers. Only a node that lives puts new entries of itself into circulation, so entries of dead nodes grow old. Healer drops the oldest. Swapper keeps what it receives, which spreads entries more evenly, and keeps the dead for longer.",
+    title: "Dropping the oldest entries first removes dead nodes fastest.",
+    text: "Nodes exchange parts of their lists of peers. Only a live node puts fresh entries for itself into circulation, so the entries of dead nodes grow old. Healer drops the oldest entries. Swapper keeps the entries that it receives, which spreads entries more evenly but keeps dead nodes for longer.",
     figures: [
       {
         kind: "curve",
@@ -231,8 +231,8 @@ const KS = [1, 2, 3, 4, 5] as const;
 
 const DEMERS: readonly PaperLesson[] = [
   {
-    title: "A rumor ends before all nodes have it.",
-    text: "It spreads fast. But soon most nodes contact others that have it already, and lose interest. The more useless contacts k a node accepts before it stops, the fewer nodes are missed, and the more messages are sent.",
+    title: "A rumor dies out before all nodes have it.",
+    text: "A rumor spreads quickly, but most nodes soon contact peers that already have it, and lose interest. The more useless contacts (k) a node accepts before it stops, the fewer nodes are missed, and the more messages are sent.",
     figures: [
       {
         kind: "curve",
@@ -262,7 +262,7 @@ const DEMERS: readonly PaperLesson[] = [
   },
   {
     title: "Push is fast at the beginning, pull at the end.",
-    text: "With push, the last nodes wait until another node chooses them. With pull, a node that lacks something asks, and nearly every node can answer. Both together need half as long as push.",
+    text: "With push, the last nodes wait until another node chooses them. With pull, a node that lacks a change asks for it, and nearly every node can answer. Push and pull together take half as long as push.",
     figures: [
       {
         kind: "curve",
@@ -283,13 +283,13 @@ const FAILURES = [0, 0.2, 0.4, 0.6, 0.8] as const;
 
 const AGGREGATION: readonly PaperLesson[] = [
   {
-    title: "All nodes come to the average at the same speed, however many there are.",
-    text: "Each exchange makes two values equal and keeps their sum. So the variance falls by the same factor in every cycle. The factor depends on how the pairs are chosen, and on exchanges that fail.",
+    title: "The nodes converge to the average at the same rate, regardless of their number.",
+    text: "Each exchange makes two values equal and preserves their sum, so the variance falls by the same factor in every cycle. The factor depends on how the pairs are chosen, and on how many exchanges fail.",
     figures: [
       {
         kind: "curve",
         spec: { ...CONVERGENCE, title: "Variance between 10,000 nodes" },
-        yLabel: "relative to that at first",
+        yLabel: "relative to the initial variance",
         lines: {
           "perfect matchings": { of: "A1", variant: "pm" },
           "each node once": { of: "A1", variant: "each" },
@@ -313,8 +313,8 @@ const DIFFERING = [1, 10, 100, 1000] as const;
 
 const STATE: readonly PaperLesson[] = [
   {
-    title: "Silence is judged by how regular a node was before.",
-    text: "φ is the number of zeros in the chance that a living node is silent for so long: φ = 3 is wrong once in 1,000 times. Where heartbeats come regularly, a short silence is enough.",
+    title: "A silence is judged by how regular the node's heartbeats have been.",
+    text: "φ is the negative decimal logarithm of the probability that a live node is silent for that long, so φ = 3 is wrong once in 1,000 times. If heartbeats arrive regularly, a short silence is enough.",
     figures: [
       {
         kind: "values",
@@ -327,8 +327,8 @@ const STATE: readonly PaperLesson[] = [
     ],
   },
   {
-    title: "Two replicas find what differs without sending everything.",
-    text: "They compare checksums of ranges, and divide only the ranges that differ. The more keys differ, the more of these steps they share.",
+    title: "Two replicas find their differences without sending all their data.",
+    text: "The replicas compare checksums of key ranges, and split only the ranges that differ. The more keys differ, the more of these steps the differences share.",
     figures: [
       {
         kind: "values",
@@ -358,8 +358,8 @@ const FANOUTS = [6, 7, 8, 9, 10] as const;
 
 const LAWS: readonly PaperLesson[] = [
   {
-    title: "Whether a message reaches all nodes is decided within a few peers.",
-    text: "Each node sends a message on once, to f peers. With f = 6 some nodes are nearly always missed; with f = 10, hardly ever. The limit is near the logarithm of the number of nodes.",
+    title: "A small change of the fanout decides whether a message reaches all nodes.",
+    text: "Each node forwards a message once, to f peers. With f = 6, some nodes are nearly always missed; with f = 10, almost never. The threshold is near the logarithm of the number of nodes.",
     figures: [
       {
         kind: "values",

@@ -20,8 +20,7 @@ import { acceptedRange } from "./papers-markdown.ts";
 import type { Paper } from "./papers.ts";
 
 const ABOUT =
-  "The protocols run as in production, in virtual time, with the parameters of each paper. " +
-  "A value is accepted within the rounding of the published one, or within four standard errors.";
+  "The protocol code is the same as in production, and runs in virtual time with the parameters of each paper. A value is accepted if it is within the rounding of the published value, or within four standard errors.";
 
 /** Collects papers as they are done: what their runs have measured is not kept. */
 export class PapersPage {
@@ -55,7 +54,7 @@ ${table(outcomes)}
 
   toString(command: string, data: unknown): string {
     const isOne = this.#sections.length === 1;
-    const title = isOne ? this.#title : "Papers on gossip, computed again";
+    const title = isOne ? this.#title : "Papers on gossip, reproduced";
     return htmlDocument({
       title,
       plots: this.#plots,

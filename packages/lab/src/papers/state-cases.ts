@@ -51,7 +51,7 @@ export const STATE_CASES: readonly PaperCase[] = [
   },
   {
     id: "SB3",
-    claim: "Keys which do not fit a message have greater versions than all keys in it",
+    claim: "Keys that do not fit in a message have higher versions than all keys in the message",
     source: "van Renesse et al. 2008, section 3: the invariant",
     protocol: "scuttlebutt",
     experiment: "load",

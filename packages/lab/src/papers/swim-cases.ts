@@ -180,7 +180,8 @@ export const SWIM_CASES: readonly PaperCase[] = [
   },
   {
     id: "S6",
-    claim: "News that travels only on pings and acks reaches all members in O(log n) periods",
+    claim:
+      "An update that is only piggybacked on pings and acks reaches all members in O(log n) periods",
     source: "§4.1, §5.2",
     experiment: "news",
     variants: {
@@ -229,7 +230,7 @@ export const SWIM_CASES: readonly PaperCase[] = [
         paper: "12",
         expected: 17,
         tolerance: 1,
-        why: "in hearsay a member which is declared dead in error learns of it and refutes",
+        why: "in hearsay, a member that is wrongly declared dead learns of the declaration and refutes it",
         ours: (results) => results.mean("size", "SWIM + Inf + Susp"),
       },
       {
@@ -238,7 +239,7 @@ export const SWIM_CASES: readonly PaperCase[] = [
         expected: 0.5,
         tolerance: 0,
         bound: "least",
-        why: "the order is the paper's, the distances are smaller because of refutations",
+        why: "the ranking is the paper's, but the differences are smaller because of refutations",
         ours: (results) => less(results, "SWIM + Inf + Susp", "SWIM + Inf"),
       },
       {
@@ -247,7 +248,7 @@ export const SWIM_CASES: readonly PaperCase[] = [
         expected: 0.5,
         tolerance: 0,
         bound: "least",
-        why: "the order is the paper's, the distances are smaller because of refutations",
+        why: "the ranking is the paper's, but the differences are smaller because of refutations",
         ours: (results) => less(results, "SWIM + Inf", "SWIM"),
       },
     ],

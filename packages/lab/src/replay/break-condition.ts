@@ -28,7 +28,7 @@ export function breakCondition(text: string): BreakCondition {
   const at = text.lastIndexOf("=");
   const [name, change] = [at < 0 ? undefined : text.slice(0, at), text.slice(at + 1)];
   if (name === "" || (change !== "*" && !CHANGES.includes(change))) {
-    const rule = `the number of an input, or [member=]change with a change of ${CHANGES.join(", ")} or *`;
+    const rule = `the number of an input, or [member=]event, where the event is one of ${CHANGES.join(", ")} or *`;
     throw new UsageError(`--break: expected ${rule}, got ${JSON.stringify(text)}`);
   }
   return ({ events }) => events.some((event) => isChange(event, name, change));

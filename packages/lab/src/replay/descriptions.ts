@@ -37,14 +37,14 @@ function describeOwnEvent(event: NodeEvent): string | undefined {
   switch (event.type) {
     case "message": {
       const { length, size } = known["payload"] as { length?: number; size?: number };
-      return `hears from ${known["from"]}: ${length ?? size} bytes by ${known["carrier"]}`;
+      return `receives from ${known["from"]}: ${length ?? size} bytes by ${known["carrier"]}`;
     }
     case "probed": {
       const { name } = known["member"] as { name: string };
-      return `has an answer from ${name} in ${(known["rttMs"] as number).toFixed(1)} ms`;
+      return `gets an answer from ${name} in ${(known["rttMs"] as number).toFixed(1)} ms`;
     }
     case "pinged":
-      return `has an answer to a ping in ${(known["rttMs"] as number).toFixed(1)} ms`;
+      return `gets an answer to a ping in ${(known["rttMs"] as number).toFixed(1)} ms`;
     case "sent":
       return "has sent a message";
     case "sendFailed":

@@ -50,7 +50,7 @@ export async function runReplay(
   const recording = read(file);
   if (recording.tornLine !== undefined) {
     const what = `it ends in the middle of line ${recording.tornLine}, where its writer was killed`;
-    terminal.stderr.write(`hearsay: ${file}: ${what}; all before counts\n`);
+    terminal.stderr.write(`hearsay: ${file}: ${what}; the earlier lines are valid\n`);
   }
   const printed = printedAlone(recording);
   if (printed !== undefined) {
@@ -72,7 +72,7 @@ export async function runReplay(
 function printedAlone({ head: { kind, version } }: Recording): string | undefined {
   if (kind === "world") return "a trace";
   if (version === RECORDING_VERSION) return undefined;
-  return `a recording of version ${version}, and this program runs those of version ${RECORDING_VERSION}`;
+  return `a recording of version ${version}, and this program can replay only version ${RECORDING_VERSION}`;
 }
 
 function read(file: string): Recording {

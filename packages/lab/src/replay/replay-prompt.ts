@@ -9,12 +9,12 @@ import type { ReplayedHearsayNode } from "hearsay/runtime";
 import { printable } from "@hearsay/terminal/printable";
 import { columns, statsTable } from "@hearsay/terminal/tables";
 
-export const PROMPT_HELP = `n, Enter    the next input
-c           on, to the next stop
-m           the members, as this node sees them now
-e NAME      what happened to a member
-s           counters
-q           end`;
+export const PROMPT_HELP = `n, Enter    run the next input
+c           continue to the next breakpoint
+m           list the members, as this node sees them now
+e NAME      explain what happened to a member
+s           show the counters
+q           quit`;
 
 /** What to do next. */
 export type Next = "step" | "go" | "quit" | { readonly say: string };
@@ -33,7 +33,7 @@ export function answer(line: string, { membership, replayer }: ReplayedHearsayNo
       return { say: membersNow(membership.members()) };
     case "e": {
       const explanation = membership.explain(rest, replayer.now);
-      if (explanation === undefined) return { say: `nothing is known of ${printable(rest)}` };
+      if (explanation === undefined) return { say: `nothing is known about ${printable(rest)}` };
       return { say: explainInWords(explanation, replayer.now).map(printable).join("\n") };
     }
     case "s":

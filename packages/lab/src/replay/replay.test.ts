@@ -57,7 +57,7 @@ describe("hearsay replay", () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
     expect(stdout).toMatch(/^a at 127\.0\.0\.1:\d+: \d+ inputs, by a test\n/u);
     expect(stdout).toMatch(/^ +\d+ms {2}a {2}sees b join, incarnation \d+$/mu);
-    expect(stdout).toMatch(/^ +\d+ms {2}a {2}hears from b: 5 bytes by datagram$/mu);
+    expect(stdout).toMatch(/^ +\d+ms {2}a {2}receives from b: 5 bytes by datagram$/mu);
     expect(stdout).toMatch(/^ +\d+ms {2}a {2}suspects b: no ack$/mu);
     expect(stdout).toMatch(/^ +\d+ms {2}a {2}declares b dead after \d+ms$/mu);
     expect(stdout).toMatch(/\n\d+ inputs run again: the same packets and events\n$/u);
@@ -90,7 +90,7 @@ describe("hearsay replay", () => {
     expect(after).toMatch(/^NAME +ADDRESS +STATE +INCARNATION +REASON$/mu);
     expect(after).toMatch(/^b +127\.0\.0\.1:\d+ +suspect +\d+ /mu);
     expect(after).toContain("this node suspected b: no answer to probe");
-    expect(after).toContain("nothing is known of z");
+    expect(after).toContain("nothing is known about z");
     expect(after).toMatch(/^packetsSent +\d+$/mu);
     expect(after).toContain("what happened to a member");
     expect(after).toContain("declares b dead");
@@ -129,7 +129,7 @@ describe("hearsay replay", () => {
     const { status, stdout, stderr } = await replay([torn]);
     expect(status).toBe(0);
     expect(stderr).toMatch(
-      /ends in the middle of line \d+, where its writer was killed; all before counts\n$/u,
+      /ends in the middle of line \d+, where its writer was killed; the earlier lines are valid\n$/u,
     );
     expect(stdout).toContain("run again: the same packets and events");
   });

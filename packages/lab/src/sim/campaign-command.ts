@@ -62,8 +62,7 @@ export async function runCampaignCommand(
     const { runOnQueue } = await import("./seed-queue.ts");
     const troubles = new Set<string>();
     const onTrouble = (message: string): void => {
-      if (!troubles.has(message))
-        terminal.stderr.write(`hearsay: --queue: ${message}; trying on\n`);
+      if (!troubles.has(message)) terminal.stderr.write(`hearsay: --queue: ${message}; retrying\n`);
       troubles.add(message);
     };
     return runOnQueue(queue, jobs, { signal, onResult: step, onTrouble });
@@ -88,7 +87,7 @@ export async function runWorkerCommand(flags: WorkerFlags, terminal: Terminal): 
   const controller = new AbortController();
   const stop = (): void => controller.abort();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, stop);
-  terminal.stderr.write(`hearsay: doing seeds of ${place} on ${workers} threads\n`);
+  terminal.stderr.write(`hearsay: running seeds from ${place} on ${workers} threads\n`);
   await workOnQueue(queue, workers, controller.signal);
   return EXIT.ok;
 }

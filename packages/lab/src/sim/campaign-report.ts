@@ -24,7 +24,7 @@ export interface CampaignReport {
   readonly faults: Readonly<Record<string, number>>;
   /** Counters of network faults. */
   readonly fired: Readonly<Record<string, number>>;
-  /** How often each checker had something to compare. */
+  /** The number of comparisons that each checker made. */
   readonly looks: Readonly<Record<string, number>>;
   readonly failures: readonly SeedResult[];
 }
@@ -77,11 +77,11 @@ export function campaignText(
     ["virtual time", `${virtualHours.toFixed(1)} h, ${speed.timesRealTime} times real time`],
     [
       "agreement after the last fault",
-      `p50 ${agreement.p50} ms, p99 ${agreement.p99} ms, most ${agreement.most} ms`,
+      `p50 ${agreement.p50} ms, p99 ${agreement.p99} ms, max ${agreement.most} ms`,
     ],
-    ["classes of faults, by seeds", countersText(report.faults) || "none"],
+    ["seeds with each class of fault", countersText(report.faults) || "none"],
     ["struck", countersText(report.fired) || "none"],
-    ["looks of checkers", countersText(report.looks) || "none"],
+    ["comparisons by checkers", countersText(report.looks) || "none"],
     ["violations", `${failures.length}`],
   ];
   return [

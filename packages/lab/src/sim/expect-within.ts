@@ -14,6 +14,6 @@ export async function expectWithin(
     await cluster.until(holds, { within });
   } catch (error) {
     if ((error as { readonly code?: unknown }).code !== "ERR_TIMEOUT") throw error;
-    throw new Error(`not within ${within}: ${description}`, { cause: error });
+    throw new Error(`the condition was not met within ${within}: ${description}`, { cause: error });
   }
 }

@@ -64,5 +64,10 @@ export async function cutPower(
   DAMAGES[damage]?.(cluster, names);
   await Promise.all(names.map((name) => cluster.restart(name)));
   const isAsBefore = (): boolean => cluster.nodes.every((node) => contentOf(node) === before);
-  await expectWithin(cluster, "1m", "all have the map of before the power cut", isAsBefore);
+  await expectWithin(
+    cluster,
+    "1m",
+    "all nodes have the map from before the power failure",
+    isAsBefore,
+  );
 }

@@ -28,7 +28,7 @@ export function runScenarioCommand(file: string, flags: RunFlags, terminal: Term
   const text = read(file);
   const isCrowd = isCrowdScenario(text);
   if (isCrowd && flags.trace !== undefined) {
-    throw new UsageError("--trace: the nodes of a crowd have no inputs to write; leave it out");
+    throw new UsageError("--trace: a crowd cannot be traced; omit this option");
   }
   const trace: string[] = [];
   const progress = terminal.stderr.isTTY

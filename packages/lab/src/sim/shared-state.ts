@@ -108,20 +108,23 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
   const checks: Record<SharedStateCheck, (cluster: VirtualCluster) => Promise<void>> = {
     maps: async (cluster) => {
       const areEqual = (): boolean => new Set(cluster.nodes.map(contentOf)).size === 1;
-      const unequal = await expectWithin(cluster, "2m", "all have the same map", areEqual).catch(
-        (error: unknown) => error,
-      );
+      const unequal = await expectWithin(
+        cluster,
+        "2m",
+        "all nodes have the same map",
+        areEqual,
+      ).catch((error: unknown) => error);
       ledger.check(cluster.nodes);
       if (unequal !== undefined) throw unequal;
     },
     counters: async (cluster) => {
       const areEqual = (): boolean => counts.areEqual(cluster.nodes);
-      await expectWithin(cluster, "1m", "all have the same counter", areEqual);
+      await expectWithin(cluster, "1m", "all nodes have the same counter", areEqual);
       counts.check(cluster.nodes);
     },
     state: async (cluster) => {
       const isKnown = (): boolean => statesAreKnown(cluster.nodes, load.writes - 1);
-      await expectWithin(cluster, "1m", "all have the last state of each node", isKnown);
+      await expectWithin(cluster, "1m", "all nodes have the latest state of each node", isKnown);
     },
     newcomer: async (cluster) => {
       const [first] = cluster.nodes as [HearsayNode];
@@ -174,7 +177,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
     always: ({ nodes }) => ledger.look(nodes),
     check: async (cluster) => {
       const areFinished = (): boolean => cluster.nodes.every((node) => finished.has(node));
-      await expectWithin(cluster, "10m", "all have made their writes", areFinished);
+      await expectWithin(cluster, "10m", "all nodes have finished their writes", areFinished);
       isOver = true;
       for (const name of CHECKS) if (chosen.includes(name)) await checks[name](cluster);
     },

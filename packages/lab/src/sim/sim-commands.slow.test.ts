@@ -138,7 +138,7 @@ describe("hearsay sim campaign", () => {
     expect(out).toMatch(/^events +\d{4,}$/mu);
     expect(out).toMatch(/^took +\d+\.\d s, \d+\.\d s of CPU$/mu);
     expect(out).toMatch(/^events a second +\d{3,}$/mu);
-    expect(out).toMatch(/looks of checkers +stories \d+/u);
+    expect(out).toMatch(/comparisons by checkers +stories \d+/u);
   });
 
   test("has the same for programs, whatever the number of threads", async () => {

@@ -38,7 +38,9 @@ export async function runCompareCommand(flags: CompareFlags, terminal: Terminal)
     }
   });
   if (real === undefined) {
-    terminal.stderr.write("hearsay: stopped before the end: there is nothing to compare\n");
+    terminal.stderr.write(
+      "hearsay: stopped before the run finished, so there is nothing to compare\n",
+    );
     return EXIT.failed;
   }
   const comparison = compare(story, real, simulated);
@@ -55,8 +57,8 @@ export async function runCompareCommand(flags: CompareFlags, terminal: Terminal)
 
 function tableOf({ n, seconds, runs, lateMs, rows }: Comparison): PageTable {
   return {
-    title: "The same story on sockets and in the simulator",
-    note: `${n} nodes start, two crash, one leaves; ${seconds} s. The simulator's are means of ${runs} runs, and how much one run differs from the next. The process with the sockets was late by ${figure(lateMs)} ms at most in 99 of 100 looks.`,
+    title: "The same scenario on sockets and in the simulator",
+    note: `${n} nodes start, two crash, and one leaves; the run takes ${seconds} s. The simulator's values are means of ${runs} runs, with the variation between runs. In 99% of samples, the event loop of the process with the sockets lagged by at most ${figure(lateMs)} ms.`,
     head: ["", "sockets", "simulator", "± one run", "sockets / simulator"],
     rows: rows.map(({ what, kind, real, simulated, deviation }) => [
       `${what}${UNITS[kind]}`,
@@ -68,6 +70,6 @@ function tableOf({ n, seconds, runs, lateMs, rows }: Comparison): PageTable {
 
 const UNITS: Readonly<Record<ComparisonRow["kind"], string>> = {
   count: "",
-  bytes: " (a node and s)",
+  bytes: " (per node and s)",
   seconds: ", s",
 };

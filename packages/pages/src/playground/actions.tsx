@@ -92,7 +92,7 @@ function nodeActions(
     ["Kill", `kill ${node}`],
     paused.has(node) ? ["Resume", `resume ${node}`] : ["Pause", `pause ${node}`],
     ["Cut off", `isolate ${node}`],
-    ["Lose what it sends", `cut ${node} -> ${others}`],
+    ["Drop what it sends", `cut ${node} -> ${others}`],
   ];
 }
 
@@ -107,7 +107,7 @@ function networkActions(names: readonly string[]): readonly Action[] {
   const half = Math.ceil(names.length / 2);
   const sides = [names.slice(0, half), names.slice(half)].map((side) => side.join(" "));
   return [
-    ["Cut the network in two", `partition ${sides.join(" | ")}`],
+    ["Partition the network", `partition ${sides.join(" | ")}`],
     ["Heal the network", "repair"],
     ["Lose 30 % of packets", "loss 30%"],
     ["Lose none", "loss 0%"],

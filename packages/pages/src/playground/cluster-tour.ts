@@ -60,17 +60,17 @@ run 10s`,
       {
         at: 1000,
         title: "How do five programs notice that one of them has crashed?",
-        text: "Each circle is a node: a program on a machine of its own. No server watches them. Each node pings one other at a time, and waits for the answer. News travels inside these packets.",
+        text: "Each circle is a node: a program on its own machine. No server watches the nodes. Each node pings one other node at a time, and waits for the answer. Membership updates travel inside these packets.",
       },
       {
         at: DOWN_AT + 10,
         title: `${VICTIM} crashes.`,
-        text: "It cannot inform the others, so they still see it as alive. Each row of the table shows what one node thinks.",
+        text: "The crashed node cannot inform the others, so they still see it as alive. Each row of the table shows the view of one node.",
       },
       {
         at: (asks?.at ?? 0) + 60,
         title: `${VICTIM} does not answer ${asks?.from}, so ${asks?.from} asks others to try.`,
-        text: `Perhaps only one packet was lost, or only the path between these two is broken. So ${asks?.from} asks ${listed(helpers)} to ping ${VICTIM}, and tries TCP itself.`,
+        text: `Perhaps only one packet was lost, or only the path between these two nodes is broken. So ${asks?.from} asks ${listed(helpers)} to ping ${VICTIM}, and also tries TCP.`,
       },
       {
         at: (first?.at ?? 0) + 60,
@@ -80,12 +80,12 @@ run 10s`,
       {
         at: (dead[0]?.at ?? 0) + 10,
         title: `After ${seconds((dead[0]?.at ?? 0) - (first?.at ?? 0))} without an answer, ${dead[0]?.node} declares ${VICTIM} dead.`,
-        text: "The more nodes confirm a suspicion with pings of their own, the shorter this time is.",
+        text: "The more nodes confirm a suspicion with their own pings, the shorter this timeout is.",
       },
       {
         at: (dead.at(-1)?.at ?? 0) + 10,
-        title: `All ${dead.length} others know it, ${seconds((dead.at(-1)?.at ?? 0) - DOWN_AT)} after the crash.`,
-        text: "Each node that receives news passes it on a few times. That is gossip: the news reaches all nodes soon, and none of them has much to do.",
+        title: `All ${dead.length} other nodes know, ${seconds((dead.at(-1)?.at ?? 0) - DOWN_AT)} after the crash.`,
+        text: "Each node that receives an update forwards it a few times. That is gossip: the update soon reaches all nodes, and no node has much work to do.",
       },
     ];
   },
@@ -111,23 +111,23 @@ run 6s`,
       {
         at: DOWN_AT + 10,
         title: `${VICTIM} pauses.`,
-        text: "Its process exists, but does nothing. The reason may be a long garbage collection, an overloaded machine, or a laptop that sleeps.",
+        text: "The process exists, but does not run. The cause may be a long garbage collection, an overloaded machine, or a sleeping laptop.",
       },
       {
         at: (suspected[0]?.at ?? 0) + 60,
         title: `${suspected[0]?.node} suspects ${VICTIM}, as after a crash.`,
-        text: "From outside, a paused node and a dead one look the same.",
+        text: "From outside, a paused node looks the same as a dead node.",
       },
       {
         // The news has not reached the others yet.
         at: (refuted?.at ?? 5500) + 5,
-        title: `${VICTIM} continues, receives the suspicion, and refutes it.`,
-        text: "It raises its incarnation number. Only the node itself may do that, so the others will see that this news is newer than the suspicion.",
+        title: `${VICTIM} resumes, receives the suspicion, and refutes it.`,
+        text: "The node raises its incarnation number. Only the node itself may do that, so the other nodes can tell that this update is newer than the suspicion.",
       },
       {
         at: (alive.at(-1)?.at ?? run.endsAt) + 10,
         title: `All nodes see ${VICTIM} as alive again.`,
-        text: "No node declared it dead. Without the time to refute, the cluster would lose a member at each short pause.",
+        text: "No node declared it dead. Without time to refute a suspicion, the cluster would lose a member at every short pause.",
       },
     ];
   },
@@ -135,7 +135,7 @@ run 6s`,
 
 const cut: ClusterChapter = {
   id: "cut",
-  name: "A cut network",
+  name: "A partition",
   story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
 run 2s
 partition n1..n3 | n4 n5
@@ -150,23 +150,23 @@ run 1s`,
     return [
       {
         at: DOWN_AT + 200,
-        title: "The network breaks: n1 to n3 cannot reach n4 and n5.",
+        title: "The network is partitioned: n1 to n3 cannot reach n4 and n5.",
         text: "Packets from one side to the other are lost. The nodes on both sides continue to work.",
       },
       {
         at: (dead.at(-1)?.at ?? 0) + 10,
         title: "Each side has declared the other dead.",
-        text: "Both are right, as far as they can see. There is no majority and no leader: hearsay shows which nodes can be reached, not which side may act.",
+        text: "Each side is right, as far as it can see. Membership has no majority and no leader: it shows which nodes are reachable, not which side may act.",
       },
       {
         at: repaired + 300,
-        title: "The network works again.",
-        text: "Nodes still try to reach dead members now and then. One answer is enough.",
+        title: "The partition heals.",
+        text: "Nodes still try to reach dead members periodically. One answer is enough to reconnect the two sides.",
       },
       {
         at: (back?.at ?? 0) + 10,
         title: `${seconds((back?.at ?? 0) - repaired)} later, all five are one cluster.`,
-        text: "The two sides exchange their lists of members. Each node refutes its own death, and this news spreads.",
+        text: "The two sides exchange their member lists. Each node refutes the claim that it is dead, and the refutations spread.",
       },
     ];
   },

@@ -19,12 +19,13 @@ export function explainNode({ moments }: CrowdRun, round: number, node: number):
   );
   const lines = [
     state === "susceptible"
-      ? "It has not received the latest news."
-      : `It has the latest news since round ${received ?? stopped ?? 0}.`,
+      ? "It has not received the latest update."
+      : `It has had the latest update since round ${received ?? stopped ?? 0}.`,
   ];
-  if (moment.protocol === "rumor" && state === "infective") lines.push("It still spreads it.");
+  if (moment.protocol === "rumor" && state === "infective")
+    lines.push("It is still spreading the update.");
   if (moment.protocol === "rumor" && state === "removed") {
-    lines.push(`It stopped spreading it in round ${stopped ?? 0}.`);
+    lines.push(`It stopped spreading the update in round ${stopped ?? 0}.`);
   }
   return [...lines, ...linkLines(moment, node)];
 }
@@ -68,7 +69,7 @@ function linkLines({ links }: CrowdMoment, node: number): string[] {
       .join(", ");
   const [whole, short] = [peers(true), peers(false)];
   return [
-    ...(whole === "" ? [] : [`It exchanges whole messages with ${whole}.`]),
+    ...(whole === "" ? [] : [`It exchanges full messages with ${whole}.`]),
     ...(short === "" ? [] : [`It exchanges only announcements with ${short}.`]),
   ];
 }

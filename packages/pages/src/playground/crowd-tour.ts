@@ -71,16 +71,16 @@ const rumor: CrowdChapter = {
       {
         at: half,
         title: `After ${half} rounds, ${reachedAt(run, half)} nodes have it.`,
-        text: "The number of nodes that spread it nearly doubles in every round. So ten times as many nodes take only a few rounds more.",
+        text: "The number of nodes that spread the rumor nearly doubles in every round, so ten times as many nodes need only a few more rounds.",
       },
       {
         at: run.endsAt,
-        title: `The rumor is over, and ${missed} nodes never received it.`,
-        text: "A node stops when several contacts in a row already had the rumor. If nodes stop later, fewer others miss it, but each node sends more messages. No setting reaches every node for certain.",
+        title: `The rumor has died out, and ${missed} nodes never received it.`,
+        text: "A node stops when several peers in a row already had the rumor. If nodes stop later, fewer nodes miss the rumor, but each node sends more messages. No setting is certain to reach every node.",
       },
     ];
   },
-  outcome: (run) => `${countOf(last(run), "susceptible")} missed, ${load(run)} messages a node`,
+  outcome: (run) => `${countOf(last(run), "susceptible")} missed, ${load(run)} messages per node`,
 };
 
 const DIRECTIONS = [
@@ -103,18 +103,18 @@ const compare: CrowdChapter = {
     return [
       {
         at: 0,
-        title: "Nodes compare their data, so that none misses a change.",
+        title: "Nodes compare their data, so that no node misses a change.",
         text: "In every round, each node compares its data with one random node, and repairs the differences. This is called anti-entropy. Unlike a rumor it never stops, so it reaches every node.",
       },
       {
         at: half,
         title: `After ${half} rounds, ${reachedAt(run, half)} nodes have the change.`,
-        text: "Push is fast at the beginning: the few nodes that have the change send it at once. With pull, another node must happen to ask one of them.",
+        text: "Push is fast at the beginning, because the few nodes that have the change send it immediately. With pull, another node must happen to ask one of those nodes.",
       },
       {
         at: run.endsAt,
         title: `The last 10 % of the nodes take ${roundsText(run.endsAt - nearly)} more.`,
-        text: "Here pull is faster: a node that lacks the change asks, and nearly every node can answer. With push it waits until a node chooses it. Both together are fast from beginning to end, so hearsay uses both.",
+        text: "At the end, pull is faster: a node that lacks the change asks for it, and nearly every node can answer. With push, the node waits until another node chooses it. Push and pull together are fast throughout, so hearsay uses both.",
       },
     ];
   },
@@ -159,22 +159,22 @@ const tree: CrowdChapter = {
       {
         at: 0,
         title: "n1 publishes a message. It goes out on all links.",
-        text: `Each of the ${TREE_NODES} nodes has links to 4 others. A node that receives the message for the first time sends it on.`,
+        text: `Each of the ${TREE_NODES} nodes has links to 4 other nodes. A node that receives the message for the first time forwards it.`,
       },
       {
         at: second - 1,
-        title: `All nodes have it, but ${first} copies were sent where ${TREE_NODES - 1} are enough.`,
-        text: "A node that receives a second copy answers with a prune. From then on, this link carries only short announcements. The other links are a tree.",
+        title: `All nodes have the message, but ${first} copies were sent where ${TREE_NODES - 1} would be enough.`,
+        text: "A node that receives a duplicate answers with a prune. From then on, that link carries only short announcements. The remaining links form a tree.",
       },
       {
         at: third - 1,
         title: `The second message needs ${payloadsBetween(run, second, third - 1)} copies, one for each other node.`,
-        text: "It travels on the tree. The thin links only announce it, in case the tree breaks.",
+        text: "The message travels along the tree. The thin links only announce it, in case the tree breaks.",
       },
       {
         at: cut,
-        title: "n5 dies, and the nodes behind it miss the third message.",
-        text: "But they have received announcements of it on their other links. They wait a moment, because the message may only be late.",
+        title: "n5 crashes, and the nodes behind it miss the third message.",
+        text: "But those nodes have received announcements of the message on their other links. They wait a moment, because the message may only be late.",
       },
       {
         at: grafts,
@@ -183,7 +183,7 @@ const tree: CrowdChapter = {
       },
       {
         at: run.endsAt,
-        title: "The tree is whole again.",
+        title: "The tree is repaired.",
         text: `The next message needs ${payloadsBetween(run, fourth, run.endsAt)} copies, again one for each other node. No node knows the whole tree: each knows only its own links.`,
       },
     ];
@@ -215,17 +215,17 @@ const average: CrowdChapter = {
       {
         at: 0,
         title: `Each node has a number, from 1 to ${size}. What is their average?`,
-        text: "The stronger the colour of a square, the larger its number. No node collects them. In every round, each node contacts a random node, and both take the mean of their two numbers.",
+        text: "The stronger the colour of a square, the larger its number. No node collects the numbers. In every round, each node contacts a random node, and both take the mean of their two numbers.",
       },
       {
         at: Math.min(5, run.endsAt),
         title: `After 5 rounds the numbers are between ${least.toFixed(0)} and ${most.toFixed(0)}.`,
-        text: "An exchange changes both numbers, but not their sum. So the average stays, and the differences shrink.",
+        text: "An exchange changes both numbers, but not their sum, so the average stays the same while the differences shrink.",
       },
       {
         at: run.endsAt,
         title: `After ${run.endsAt} rounds every node has the average: ${meanOf(last(run)).toFixed(1)}.`,
-        text: "The variance shrinks to less than a third in every round, however many nodes there are. If an answer is lost, only one of the two changes its number, and the result is a little off.",
+        text: "The variance shrinks to less than a third in every round, regardless of the number of nodes. If an answer is lost, only one of the two nodes changes its number, and the result is slightly off.",
       },
     ];
   },

@@ -49,8 +49,8 @@ export function FreePlay(props: FreePlayProps) {
       <h1>Try it yourself.</h1>
       <p class="intro" role="status">
         {isRunning
-          ? "The changed story runs …"
-          : "Play the story, select a node in the picture, and see what happens when you kill it."}
+          ? "Running the changed scenario …"
+          : "Play the scenario, select a node in the picture, and see what happens when you kill it."}
       </p>
       <div class="keys small" role="group" aria-label="Protocol">
         {STARTS.map(([name, begin]) => (
@@ -86,7 +86,7 @@ export function FreePlay(props: FreePlayProps) {
           onRun(text, 0);
         }}
       >
-        <label for="story">The story as text, one command a line</label>
+        <label for="story">The scenario as text, one command per line</label>
         <textarea
           id="story"
           rows={Math.min(14, Math.max(5, text.split("\n").length + 1))}
@@ -114,8 +114,8 @@ export function FreePlay(props: FreePlayProps) {
         </div>
       </form>
       <p class="soft">
-        <code>hearsay sim run FILE</code> runs the file to the same end, and its <code>--help</code>{" "}
-        lists all commands.
+        <code>hearsay sim run FILE</code> runs the file with the same result, and its{" "}
+        <code>--help</code> lists all commands.
       </p>
     </div>
   );

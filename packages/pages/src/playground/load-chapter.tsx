@@ -29,17 +29,17 @@ export function LoadChapter({ onNextChapter }: { onNextChapter(): void }) {
     <section class="load">
       <h1>A node does the same work among 5 nodes and among 500.</h1>
       <p>
-        It pings one member at a time, however many there are. If it pinged all of them, its work
-        would grow with the cluster. Each row is a cluster that runs in your browser for ten seconds
-        of its own time.
+        A node pings one member at a time, regardless of the size of the cluster. If it pinged all
+        members, its work would grow with the cluster. Each row is a cluster that runs in your
+        browser for ten seconds of virtual time.
       </p>
       <table>
         <thead>
           <tr>
             <th scope="col">nodes</th>
-            <th scope="col">packets per second, of each node</th>
+            <th scope="col">packets per second, per node</th>
             <th scope="col">bytes per second</th>
-            <th scope="col">packets per second if it pinged all</th>
+            <th scope="col">packets per second if it pinged all members</th>
           </tr>
         </thead>
         <tbody>

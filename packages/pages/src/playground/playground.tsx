@@ -153,7 +153,7 @@ export function Playground() {
       {chapterId === LOAD && <LoadChapter onNextChapter={() => open(next)} />}
       {story !== "" && run === undefined && (
         <div class="stage running" role="status">
-          <span class="soft">{failure === "" && "The story runs …"}</span>
+          <span class="soft">{failure === "" && "Running the scenario …"}</span>
         </div>
       )}
       {run && (

@@ -35,6 +35,6 @@ export function commandLines(text: string): ScenarioLine[] {
 export function tooMuch(limit: string): HearsayError {
   return new HearsayError(
     "ERR_OPTION",
-    `a page runs at most ${limit}; use hearsay sim run for more`,
+    `the playground runs at most ${limit}; use hearsay sim run for more`,
   );
 }

@@ -28,12 +28,12 @@ const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
     SEED,
   ],
   Rumor: [
-    { name: "k", label: "Useless contacts until it stops", least: 1, most: 9, usual: 1 },
+    { name: "k", label: "Useless contacts until a node stops", least: 1, most: 9, usual: 1 },
     LOSS,
     SEED,
   ],
   "Anti-entropy": [LOSS, SEED],
-  Plumtree: [{ name: "degree", label: "Links of a node", least: 2, most: 8, usual: 4 }, SEED],
+  Plumtree: [{ name: "degree", label: "Links per node", least: 2, most: 8, usual: 4 }, SEED],
   Average: [LOSS, SEED],
 };
 const DIRECTIONS = ["push", "pull", "pushPull"];

@@ -25,7 +25,7 @@ const ASKS = new Set(["indirectPing", "nack"]);
 
 /** The kinds of packets that the picture distinguishes. */
 const LINES = [
-  ["packet", "ping, answer or news"],
+  ["packet", "ping, answer or gossip"],
   ["ask", "request to ping another node"],
   ["lost", "does not arrive"],
 ] as const;

@@ -55,7 +55,7 @@ export function TimeBar({ run, at, isPlaying, onTime, onPlay }: TimeBarProps) {
         )}
         <input
           type="range"
-          aria-label="time in the story"
+          aria-label="time in the scenario"
           aria-valuetext={timeText}
           min={0}
           max={run.endsAt}

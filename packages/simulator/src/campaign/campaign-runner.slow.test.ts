@@ -106,7 +106,7 @@ test("every seed has a plan, however small the cluster and whatever has gone wro
 
 test("impossible numbers of nodes are refused", () => {
   expect(() => planOf(1, { nodes: [1, 5] })).toThrow(HearsayError);
-  expect(() => planOf(1, { nodes: [5, 4] })).toThrow(/lesser first/);
+  expect(() => planOf(1, { nodes: [5, 4] })).toThrow(/smaller first/);
   expect(() => planOf(1, { nodes: [2, 5000] })).toThrow(/1024/);
 });
 

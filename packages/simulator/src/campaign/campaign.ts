@@ -16,14 +16,17 @@ export interface CampaignOptions extends Pick<
   PlanOptions,
   "nodes" | "topics" | "maps" | "state" | "detector" | "aggregates"
 > {
-  /** How packets travel. @default "objects"; "bytes" for one seed in eight, "sealed" for another */
+  /**
+   * How packets are transported.
+   * @default "objects", except that one seed in eight uses "bytes" and another uses "sealed"
+   */
   readonly wire?: StoryWire;
-  /** Runs that look for a smaller scenario after a violation. @default 0 */
+  /** The maximum number of runs that search for a smaller scenario after a violation. @default 0 */
   readonly maxTries?: number;
 }
 
 const CAMPAIGN_OPTIONS = optionNames<CampaignOptions>({
-  nodes: "[least, most]",
+  nodes: "[min, max]",
   wire: "objects, bytes or sealed",
   maxTries: "a whole number",
   topics: "true or false",
@@ -33,23 +36,26 @@ const CAMPAIGN_OPTIONS = optionNames<CampaignOptions>({
   aggregates: "true or false",
 });
 
-/** What one seed of a campaign has found. */
+/** The result of one seed of a campaign. */
 export interface SeedReport extends StoryReport {
   readonly seed: number;
   readonly nodes: number;
-  /** Classes of faults that happened. */
+  /** The classes of faults that occurred. */
   readonly faults: readonly string[];
   readonly wire: StoryWire;
   /** The scenario. Running it again gives the same result. */
   readonly scenario: string;
-  /** After a violation, with `maxTries`: the smallest scenario in which the same checker finds one. */
+  /**
+   * The smallest scenario found in which the same checker reports a violation. Set only with
+   * `maxTries`.
+   */
   readonly shrunk?: string;
 }
 
 /** One seed in so many encodes its packets as bytes. That is about twice as slow. */
 const BYTES_EVERY = 8;
 
-/** A plan, and how its packets travel. */
+/** A plan, together with the way its packets are transported. */
 export interface SeedPlan extends Plan {
   readonly wire: StoryWire;
 }
@@ -65,7 +71,8 @@ export function planSeed(seed: number, options: CampaignOptions = {}): SeedPlan 
 }
 
 /**
- * Plans and runs one seed. The same seed and options give the same report, in every engine.
+ * Plans and runs one seed. The same seed and options give the same report in every JavaScript
+ * engine.
  * @throws HearsayError `ERR_OPTION`
  */
 export function runCampaignSeed(seed: number, options: CampaignOptions = {}): SeedReport {

@@ -6,11 +6,11 @@ import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PlannedNodes } from "./planned-nodes.ts";
 
 export interface Fault {
-  /** The name in reports; it does not change. */
+  /** The stable name that reports use. */
   readonly name: string;
   /** Whether the fault needs keys and labels. */
   readonly isOfSecrets?: boolean;
-  /** The next commands, or nothing if the fault is not possible now. */
+  /** Returns the next commands, or nothing if the fault is not possible now. */
   commands(planned: PlannedNodes, rng: Rng): string[];
 }
 

@@ -22,17 +22,17 @@ import type { Pace } from "./planning.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 import { FIRST_KEY, LABEL, PlannedNodes } from "./planned-nodes.ts";
 
-/** What the plan of a campaign may contain. */
+/** Options that limit what the plan of a campaign may contain. */
 export interface PlanOptions {
-  /** Least and most nodes; most seeds have few. @default [2, 64] */
+  /** The minimum and maximum number of nodes. Most seeds use few nodes. @default [2, 64] */
   readonly nodes?: readonly [least: number, most: number];
-  /** Whether there are keys and labels. @default in one seed of eight */
+  /** Whether the nodes use encryption keys and labels. @default in one seed of eight */
   readonly sealed?: boolean | undefined;
-  /** Whether nodes have topics, and publish. @default in one seed of eight */
+  /** Whether the nodes publish on topics. @default in one seed of eight */
   readonly topics?: boolean | undefined;
-  /** Whether nodes share a map, and write to it. @default in one seed of eight */
+  /** Whether the nodes write to a shared map. @default in one seed of eight */
   readonly maps?: boolean | undefined;
-  /** Whether nodes have state, and change it. @default in one seed of eight */
+  /** Whether the nodes have node state and change it. @default in one seed of eight */
   readonly state?: boolean | undefined;
   /** Whether nodes have a second failure detector. @default in one seed of eight */
   readonly detector?: boolean | undefined;
@@ -41,7 +41,7 @@ export interface PlanOptions {
 }
 
 export const PLAN_OPTIONS: OptionNames<PlanOptions> = optionNames<PlanOptions>({
-  nodes: "[least, most]",
+  nodes: "[min, max]",
   sealed: "true or false",
   topics: "true or false",
   maps: "true or false",
@@ -55,9 +55,9 @@ export interface Plan {
   readonly text: string;
   readonly nodes: number;
   readonly isSealed: boolean;
-  /** Names of the options for what nodes have beside membership. */
+  /** The names of the options that enable protocols in addition to membership. */
   readonly carried: readonly string[];
-  /** Names of the classes of faults that can happen. */
+  /** The names of the classes of faults that can occur. */
   readonly faults: readonly string[];
 }
 

@@ -5,7 +5,8 @@
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
- * `stranger`: a node without the key, or with another label. It runs, but never becomes a member.
+ * A `stranger` is a node that lacks the key or has a different label. It runs, but never becomes a
+ * member.
  */
 type Condition = "live" | "paused" | "dead" | "left" | "stranger";
 
@@ -19,9 +20,9 @@ const HALF_STEP = "run 300ms";
 const SEEDS = 3;
 
 export class PlannedNodes {
-  /** All nodes of the beginning, as scenarios write them. */
+  /** The initial nodes, in the notation of scenario files. */
   readonly range: string;
-  /** The seeds of all nodes. They do not leave. */
+  /** The seed nodes, which never leave. */
   readonly seeds: readonly string[];
   readonly #conditions = new Map<string, Condition>();
   /** Nodes with an address that the scenario has set. */
@@ -29,7 +30,7 @@ export class PlannedNodes {
   /** Dead nodes whose address another node has. */
   readonly #evicted = new Set<string>();
   readonly #rng: Rng;
-  /** Whether there are keys and labels. */
+  /** Whether the nodes use encryption keys and labels. */
   readonly isSealed: boolean;
   /** Nodes with a wrong key or label, by a mistake of their operator. */
   readonly #mistaken = new Set<string>();
@@ -64,7 +65,7 @@ export class PlannedNodes {
     return this.#in("left");
   }
 
-  /** Nodes that run and have not left. */
+  /** The nodes that are running and have not left. */
   get running(): readonly string[] {
     return [...this.live, ...this.paused];
   }
@@ -78,7 +79,7 @@ export class PlannedNodes {
     this.#conditions.set(name, condition);
   }
 
-  /** A name that no node has had. */
+  /** Returns a name that no node has used. */
   newcomer(): string {
     return `x${++this.#added}`;
   }
@@ -93,8 +94,8 @@ export class PlannedNodes {
   }
 
   /**
-   * The next step of a key rotation, forwards or backwards: first on half of all nodes, then on the
-   * other half.
+   * Returns the next step of a key rotation, forwards or backwards. Each step applies first to half
+   * of the nodes, and then to the other half.
    */
   rotate(): string[] {
     const names = this.all.filter((name) => !this.#mistaken.has(name) && !this.#isStranger(name));
@@ -132,7 +133,7 @@ export class PlannedNodes {
     return [`keys ${names.join(" ")} only ${this.#ring.join(" ")}`];
   }
 
-  /** Ends nodes that are not members, and corrects mistakes with keys and labels. */
+  /** Stops the nodes that are not members, and corrects wrong keys and labels. */
   putRight(): string[] {
     const { strangers } = this;
     for (const name of strangers) this.#conditions.delete(name);
@@ -148,14 +149,14 @@ export class PlannedNodes {
     return this.#conditions.get(name) === "stranger";
   }
 
-  /** Moves a node to an address that the scenario sets. Its first address is then free. */
+  /** Moves a node to an address that the scenario sets, which frees the node's original address. */
   move(name: string): string {
     this.#moved.add(name);
     this.#evicted.delete(name);
     return this.#address();
   }
 
-  /** Notes that another node has the address of this one. */
+  /** Records that another node has taken this node's address. */
   evict(name: string): void {
     this.#moved.add(name);
     this.#evicted.add(name);
@@ -165,7 +166,7 @@ export class PlannedNodes {
     return this.#evicted.has(name);
   }
 
-  /** The first address of a node, unless the scenario has set another. */
+  /** The original address of a node, unless the scenario has set a different address. */
   home(name: string): string | undefined {
     if (this.#moved.has(name)) return undefined;
     const n = this.all.indexOf(name) + 1;
@@ -176,7 +177,7 @@ export class PlannedNodes {
     return names[this.#rng.below(names.length)] as string;
   }
 
-  /** One to `most` of these nodes, in their order. */
+  /** Picks between one and `most` of these nodes, and keeps their order. */
   some(names: readonly string[], most: number): string[] {
     let left = names.length;
     let open = 1 + this.#rng.below(Math.min(most, names.length));
@@ -194,7 +195,7 @@ export class PlannedNodes {
     return `${from} -> ${this.one(all.filter((name) => name !== from))}`;
   }
 
-  /** The join of a node that has just started, through a live one. */
+  /** Returns the command with which a newly started node joins through a live node. */
   joinOf(name: string): string[] {
     const others = this.live.filter((other) => other !== name);
     return others.length === 0 ? [] : [`join ${name} ${this.one(others)}`];

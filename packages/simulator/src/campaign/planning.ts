@@ -34,7 +34,7 @@ export function pickOne<T>(all: readonly T[], rng: Rng): T {
 export function checkNodeRange(nodes: readonly [number, number], min: number, max: number): void {
   const [least, most] = nodes;
   if (!(Number.isInteger(least) && Number.isInteger(most) && min <= least && least <= most)) {
-    throw optionError("nodes", `two whole numbers of ${min} or more, the lesser first`, nodes);
+    throw optionError("nodes", `two whole numbers of ${min} or more, the smaller first`, nodes);
   }
   if (most > max) throw optionError("nodes", `at most ${max}`, most);
 }

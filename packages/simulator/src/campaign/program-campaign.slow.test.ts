@@ -61,7 +61,9 @@ test("a program that trusts the wall clock fails, and one step of a clock is lef
   });
   const error = await failureOf(lease, { seeds: 200, firstSeed: 1, nodes: [3, 3] });
   expect(error.code).toBe("ERR_TRIAL");
-  expect(error.message).toMatch(/^seed \d+, while faults happened: n\d has lost its lease\n/u);
+  expect(error.message).toMatch(
+    /^seed \d+, while faults were being injected: n\d has lost its lease\n/u,
+  );
   expect(error.faults).toMatch(/^cluster n1..n3 seed=\d+\nclock n\d \+1h\nrun \d+ms\n$/u);
   const again = await runTrial(lease(), error.faults);
   expect(again).toMatchObject({ phase: "program", fingerprint: error.report.fingerprint });
@@ -99,7 +101,7 @@ test("the same seed has the same faults, and only those that are asked for", () 
     expect(["cluster", "kill", "restart", "run", "calm"]).toEqual(expect.arrayContaining(verbs!));
   }
   expect(() => planTrial(1, { faults: ["fire"] })).toThrow(
-    /faults: expected names out of .*crash/u,
+    /faults: expected names from this list: .*crash/u,
   );
   expect(() => planTrial(1, { nodes: [0, 3] })).toThrow(/nodes/u);
 });

@@ -17,15 +17,22 @@ import type { TrialPlanOptions } from "./trial-plan.ts";
 import { runTrial } from "./trial.ts";
 import type { Trial, TrialReport } from "./trial.ts";
 
-/** Options of a campaign with a program of your own. */
+/** Options of `runCampaign`. */
 export interface ProgramCampaignOptions extends TrialPlanOptions {
-  /** How many trials, each with its own faults. @default 100 */
+  /** The number of trials. Each trial has its own seed and faults. @default 100 */
   readonly seeds?: number;
   /** The first seed. @default 1 */
   readonly firstSeed?: number;
-  /** Trials that look for fewer faults after a failure; 0 for none. @default 100 */
+  /**
+   * The maximum number of trials that search for a shorter list of faults after a failure. 0
+   * disables the search.
+   * @default 100
+   */
   readonly maxTries?: number;
-  /** Writes the faults of a seed, in place of `nodes` and `faults`. @default `planTrial` */
+  /**
+   * Returns the list of faults for a seed. Replaces the options `nodes` and `faults`.
+   * @default `planTrial`
+   */
   readonly plan?: (seed: number) => string;
 }
 
@@ -35,24 +42,25 @@ export const PROGRAM_CAMPAIGN_OPTIONS: OptionNames<ProgramCampaignOptions> =
     firstSeed: "a whole number",
     maxTries: "a whole number",
     plan: "a function",
-    nodes: "[least, most]",
+    nodes: "[min, max]",
     faults: "names of faults",
   });
 
-/** What a campaign has run. */
+/** A summary of the trials that a campaign ran. */
 export interface ProgramCampaignReport {
   readonly seeds: number;
   readonly virtualMs: number;
-  /** How often each command was carried out: `{ kill: 41, partition: 63, … }`. */
+  /** How often each command was executed, such as `{ kill: 41, partition: 63 }`. */
   readonly faults: Readonly<Record<string, number>>;
 }
 
-/** A trial has failed. `cause` is what the program or the check has thrown. */
+/** Thrown when a trial fails. `cause` is the error that the program or the check threw. */
 export class TrialError extends HearsayError {
   override readonly name = "TrialError";
   readonly seed: number;
   /**
-   * The fewest faults that still caused an error in the same phase. `runTrial` runs them again.
+   * The shortest list of faults found that still fails in the same phase. Pass it to `runTrial` to
+   * reproduce the failure.
    */
   readonly faults: string;
   readonly report: TrialReport;
@@ -69,16 +77,16 @@ export class TrialError extends HearsayError {
 }
 
 const WHERE: Readonly<Record<TrialReport["phase"], string>> = {
-  program: "while faults happened",
-  always: "what must always hold did not",
+  program: "while faults were being injected",
+  always: "always() threw",
   reunion: "the nodes did not find each other after the faults",
   check: "after the faults",
 };
 
 /**
- * Runs trials, each with faults drawn from its seed.
- * @param make makes the trial of a seed, with a state of its own
- * @throws TrialError for the first that fails, with as few faults as were found
+ * Runs one trial for each seed, with random faults drawn from that seed.
+ * @param make returns a new trial, with fresh state, for each seed
+ * @throws TrialError for the first trial that fails, with the shortest list of faults found
  */
 export async function runCampaign(
   make: (seed: number) => Trial,

@@ -14,12 +14,15 @@ import { optionNames } from "../option-names.ts";
 import { awaited, runSync } from "./steps.ts";
 import type { Steps } from "./steps.ts";
 
-/** Says whether a scenario still fails. A scenario that cannot be carried out does not. */
+/**
+ * Returns whether a scenario still fails. A scenario that cannot be executed does not count as
+ * failing.
+ */
 export type StillFails = (text: string) => boolean;
 
-/** Options of `shrink`. */
+/** Options of `shrinkScenario`. */
 export interface ShrinkOptions {
-  /** Scenarios that are tried at most. @default 300 */
+  /** The maximum number of scenarios to try. @default 300 */
   readonly maxTries?: number;
 }
 
@@ -27,7 +30,10 @@ const SHRINK_OPTIONS = optionNames<ShrinkOptions>({
   maxTries: "a whole number",
 });
 
-/** A smaller scenario that fails, or the same if none was found. Deterministic if `stillFails` is. */
+/**
+ * Returns a smaller scenario that still fails, or the original scenario if none was found. The
+ * result is deterministic if `stillFails` is deterministic.
+ */
 export function shrinkScenario(
   text: string,
   stillFails: StillFails,

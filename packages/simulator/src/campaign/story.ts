@@ -13,11 +13,11 @@ import { runScenario } from "../scenario/scenario.ts";
 import type { StoryWire } from "../scenario/scenario-runner.ts";
 import { optionNames } from "../option-names.ts";
 
-/** Options of one run of a scenario under checkers. */
+/** Options of `checkStory`. */
 export interface StoryOptions {
-  /** How packets travel. @default "objects" */
+  /** How packets are transported. @default "objects" */
   readonly wire?: StoryWire;
-  /** Checkers that watch every step. @default new ones of every kind */
+  /** The checkers that observe every step. @default a new checker of every kind */
   readonly checkers?: readonly Checker[];
 }
 
@@ -26,23 +26,23 @@ const STORY_OPTIONS = optionNames<StoryOptions>({
   checkers: "an array of checkers",
 });
 
-/** The result of one run of a scenario under checkers. */
+/** The result of `checkStory`. */
 export interface StoryReport {
-  /** What a checker found wrong, if anything. */
+  /** The violation that a checker found, if any. */
   readonly violation?: Violation;
   readonly steps: number;
   readonly virtualMs: number;
-  /** Counters of the faults that happened to nodes and between them. */
+  /** Counters of the node faults and network faults that occurred. */
   readonly fired: Readonly<Record<string, number>>;
-  /** How often each checker had something to compare. */
+  /** The number of comparisons that each checker made. */
   readonly looks: Readonly<Record<string, number>>;
-  /** Time from the last fault until all agreed, if the scenario waits for that. */
+  /** The time from the last fault until all nodes agreed, if the scenario waits for agreement. */
   readonly agreedAfterMs?: number;
 }
 
 /**
- * Runs the text of a scenario. Its expected results are ignored.
- * @throws ScenarioError for a command that cannot be read or carried out
+ * Runs a scenario under checkers, and ignores the expected results in its text.
+ * @throws ScenarioError for a command that cannot be parsed or executed
  */
 export function checkStory(text: string, options: StoryOptions = {}): StoryReport {
   STORY_OPTIONS.resolve(options);

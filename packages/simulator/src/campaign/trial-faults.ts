@@ -115,7 +115,7 @@ const DESTRUCTIVE: readonly Fault[] = [
   ...FAULTS.filter(({ name }) => name === "corrupt"),
 ];
 
-/** Names of all faults of trials. */
+/** The names of all faults that a trial can inject. */
 export const TRIAL_FAULTS: readonly string[] = [...USUAL, ...DESTRUCTIVE].map(({ name }) => name);
 
 /** @throws HearsayError `ERR_OPTION` for a name that no fault has */
@@ -124,6 +124,6 @@ export function trialFaults(names: readonly string[] | undefined): readonly Faul
   return names.map((name) => {
     const fault = [...USUAL, ...DESTRUCTIVE].find((one) => one.name === name);
     if (fault !== undefined) return fault;
-    throw optionError("faults", `names out of ${TRIAL_FAULTS.join(", ")}`, name);
+    throw optionError("faults", `names from this list: ${TRIAL_FAULTS.join(", ")}`, name);
   });
 }

@@ -66,7 +66,7 @@ export class TrialNodes {
         }
         return;
       default:
-        throw new ScenarioError(line, `${command.type} is not for nodes that run programs`);
+        throw new ScenarioError(line, `the command ${command.type} is not available in a trial`);
     }
   }
 
@@ -87,7 +87,7 @@ export class TrialNodes {
   }
 
   async #add(name: string, line: number): Promise<void> {
-    if (this.#names.has(name)) throw new ScenarioError(line, `there is a node ${name} already`);
+    if (this.#names.has(name)) throw new ScenarioError(line, `node ${name} already exists`);
     this.#names.add(name);
     await this.#cluster.launch({ ...this.#optionsOf(name), name }, this.#program);
   }

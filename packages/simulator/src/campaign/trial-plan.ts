@@ -19,17 +19,18 @@ import { PlannedNodes } from "./planned-nodes.ts";
 import { trialFaults } from "./trial-faults.ts";
 
 export interface TrialPlanOptions {
-  /** Least and most nodes. @default [2, 5] */
+  /** The minimum and maximum number of nodes. @default [2, 5] */
   readonly nodes?: readonly [least: number, most: number];
   /**
-   * Names of the faults that may happen; `TRIAL_FAULTS` has all. Add `damagedFiles`, `powerFailure` and `corrupt` if your
-   * program must survive them. @default all that do not destroy data
+   * The names of the faults that may occur, from `TRIAL_FAULTS`. Add `damagedFiles`, `powerFailure`
+   * and `corrupt` if your program must survive them.
+   * @default all faults that do not destroy data
    */
   readonly faults?: readonly string[];
 }
 
 export const TRIAL_PLAN_OPTIONS: OptionNames<TrialPlanOptions> = optionNames<TrialPlanOptions>({
-  nodes: "[least, most]",
+  nodes: "[min, max]",
   faults: "names of faults",
 });
 
@@ -42,7 +43,10 @@ const PACE: Pace = {
   waitsMs: [10, 100, 500, 1000, 2000, 5000, 15_000],
 };
 
-/** The faults of a seed, as the text that `runTrial` takes. @throws HearsayError `ERR_OPTION` */
+/**
+ * Returns the list of faults for a seed, in the format that `runTrial` accepts.
+ * @throws HearsayError `ERR_OPTION`
+ */
 export function planTrial(seed: number, options: TrialPlanOptions = {}): string {
   TRIAL_PLAN_OPTIONS.resolve(options);
   const [least, most] = options.nodes ?? [2, 5];

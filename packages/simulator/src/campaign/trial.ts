@@ -18,30 +18,40 @@ import type { OptionNames } from "../option-names.ts";
 import { parseTrialCommand } from "./trial-command.ts";
 import { TrialNodes } from "./trial-nodes.ts";
 
-/** A program or a protocol, and what must hold of it. */
+/** A program or protocol to test, and the conditions that it must satisfy. */
 export interface Trial {
-  /** Options of every node, such as `tenants` with a protocol of your own; or a function of the node's name. */
+  /**
+   * The options of every node, such as `tenants` with your own protocol, or a function that returns
+   * the options for a node's name.
+   */
   readonly options?: CommonOptions | ((name: string) => CommonOptions);
-  /** Called before the first node starts, with the names of those that will: the place to make a `VirtualArbiter`. */
+  /**
+   * Called with the names of the initial nodes before the first node starts. Create a
+   * `VirtualArbiter` here.
+   */
   readonly begin?: (cluster: VirtualCluster, names: readonly string[]) => void;
-  /** Runs beside every node, again after each restart. */
+  /** The application. It runs on every node, and runs again after each restart. */
   readonly program?: Program;
   /** Latency, loss and other properties of the network before the first fault. */
   readonly network?: NetworkOptions;
-  /** Makes nodes of other releases of hearsay. @default all are of this one */
+  /** Creates nodes of other releases of hearsay. @default all nodes use this release */
   readonly makeNode?: MakeNode;
   /** Whether the global timers, clocks and `Math.random` are virtual in programs, as in `VirtualCluster`. @default false */
   readonly globals?: boolean;
   /**
-   * Gets each line of the faults, for commands of your own. `usual` carries out one that trials know.
+   * Called for each line in the list of faults, so that you can add your own commands. `usual`
+   * executes a built-in command.
    * @default calls `usual`
    */
   readonly obey?: (line: string, cluster: VirtualCluster, usual: () => Promise<void>) => unknown;
-  /** Whether nodes that are down start again after the faults. @default true */
+  /** Whether nodes that are down are restarted after the last fault. @default true */
   readonly revives?: boolean;
-  /** Throws if something is wrong now. Called every 100 ms, also during faults. */
+  /** Checks an invariant, and throws if it is violated. Called every 100 ms, even during faults. */
   readonly always?: (cluster: VirtualCluster) => void;
-  /** Throws if something is wrong when the faults are over. It can wait: `await cluster.until(…)`. */
+  /**
+   * Checks the outcome after the last fault, and throws if it is wrong. It can wait with
+   * `await cluster.until(…)`.
+   */
   readonly check?: (cluster: VirtualCluster) => unknown;
 }
 
@@ -62,16 +72,16 @@ export const TRIAL_OPTIONS: OptionNames<Trial> = optionNames<Trial>({
 export interface TrialReport {
   /** The error that was thrown, if any. */
   readonly error?: unknown;
-  /** The phase in which it was thrown. */
+  /** The phase in which the error was thrown. */
   readonly phase: TrialPhase;
   readonly virtualMs: number;
-  /** What happened to the members, line by line. */
+  /** The log of faults and membership events. */
   readonly story: string;
-  /** A checksum of all that the nodes received. */
+  /** A checksum of everything that the nodes received. */
   readonly fingerprint: string;
 }
 
-/** `program` includes that the nodes cannot find each other. */
+/** The phase of a trial. `program` also covers a failure to form the initial cluster. */
 export type TrialPhase = "program" | "always" | "reunion" | "check";
 
 /** The gossip interval of `local`. */
@@ -82,8 +92,8 @@ const REUNION = "10m";
 const WITHIN = "24h";
 
 /**
- * Runs a trial with a list of faults, such as one that a campaign has printed.
- * @throws ScenarioError for a command that cannot be read or carried out
+ * Runs a trial with a list of faults, such as the list in a `TrialError`.
+ * @throws ScenarioError for a command that cannot be parsed or executed
  */
 export async function runTrial(trial: Trial, faults: string): Promise<TrialReport> {
   checkLiteral(TRIAL_OPTIONS, trial);

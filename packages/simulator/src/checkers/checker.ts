@@ -14,12 +14,12 @@ import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent, WorldSend } from "../world/world-options.ts";
 
-/** A broken rule. */
+/** A violation of a rule. */
 export interface Violation {
-  /** Name of the checker that found it. */
+  /** The name of the checker that found the violation. */
   readonly checker: string;
   readonly at: Instant;
-  /** The node that broke it. */
+  /** The node that violated the rule. */
   readonly node: string;
   /** What was found and what was expected, in one sentence. */
   readonly message: string;
@@ -27,10 +27,10 @@ export interface Violation {
 
 /** The part of a checker that reports need. */
 export interface PartChecker {
-  /** The name in reports and counters; it does not change. */
+  /** The stable name that reports and counters use. */
   readonly name: string;
   /**
-   * How often it had something to compare. A checker that never compared anything has proved
+   * The number of comparisons that the checker made. A checker that compared nothing has proved
    * nothing.
    */
   readonly looks: number;
@@ -40,13 +40,16 @@ export interface Checker extends PartChecker {
   /** Called before the first node starts. */
   began?(cluster: Cluster): void;
   /**
-   * Called when a node starts, also after a crash. Rules about its earlier run no longer apply.
+   * Called whenever a node starts, including after a crash. Rules about the node's previous process
+   * no longer apply.
    */
   started?(node: string): void;
-  /** What is wrong with this event, in a sentence. */
+  /** Checks an event, and describes the violation, if any, in one sentence. */
   event?(event: WorldEvent): string | undefined;
-  /** What is wrong with what a node sends, during a step. */
+  /** Checks what a node sends during a step, and describes the violation, if any. */
   sent?(sent: WorldSend): string | undefined;
-  /** What is wrong with this node after a step in which it has handled an input of this type. */
+  /**
+   * Checks a node after it has handled an input of this type, and describes the violation, if any.
+   */
   step?(node: string, input: NodeInput["type"]): string | undefined;
 }

@@ -108,7 +108,7 @@ describe("a planted bug is caught:", () => {
       return is(event, "fail", "c") ? [event, event] : [event];
     });
     expect(checker).toBe("stories");
-    expect(message).toContain("says fail of c");
+    expect(message).toContain("reports fail for c");
   });
 
   test("an event that is not told", () => {
@@ -125,7 +125,7 @@ describe("a planted bug is caught:", () => {
         : [event];
     });
     expect(checker).toBe("stories");
-    expect(message).toContain("under the same incarnation");
+    expect(message).toContain("with the same incarnation");
   });
 
   test("an incarnation that its owner has never had", () => {
@@ -133,7 +133,7 @@ describe("a planted bug is caught:", () => {
       return is(event, "update", "a") ? [told(event, { incarnation: 999 as never })] : [event];
     });
     expect(checker).toBe("incarnations");
-    expect(message).toContain("a under incarnation 999, who has never had more than");
+    expect(message).toContain("a with incarnation 999, but its highest incarnation is");
   });
 
   test("a member that nobody is", () => {
@@ -141,7 +141,7 @@ describe("a planted bug is caught:", () => {
       return is(event, "join", "b") ? [told(event, { name: "ghost" })] : [event];
     });
     expect(checker).toBe("incarnations");
-    expect(message).toBe("speaks of ghost, who has never been");
+    expect(message).toBe("reports the member ghost, which never existed");
   });
 
   test("tags that are not what was told", () => {
@@ -159,7 +159,9 @@ describe("a planted bug is caught:", () => {
       return isTold ? [told(event, { address: parseAddress("10.9.9.9:1") })] : [event];
     });
     expect(checker).toBe("metadata");
-    expect(message).toMatch(/^knows b under incarnation \d+ at 10\.\S+, another one at 10\./);
+    expect(message).toMatch(
+      /^sees incarnation \d+ of b at 10\.\S+, but another node sees it at 10\./,
+    );
   });
 
   test("tags that one has wrong, although it has the incarnation right", () => {
@@ -169,7 +171,7 @@ describe("a planted bug is caught:", () => {
     });
     expect(checker).toBe("metadata");
     expect(message).toMatch(
-      /role=web, another one at \S+ role=db$|role=db, another one .* role=web$/,
+      /role=web, but another node sees it at \S+ role=db$|role=db, but another node sees it .* role=web$/,
     );
   });
 
@@ -192,7 +194,7 @@ describe("a planted bug is caught:", () => {
       },
     );
     expect(checker).toBe("selves");
-    expect(message).toBe("holds itself for suspect");
+    expect(message).toBe("considers itself suspect");
   });
 
   test("a queue that grows beyond its limit", () => {
@@ -212,7 +214,7 @@ describe("a planted bug is caught:", () => {
       return Array.from({ length: 50 }, () => sent);
     });
     expect(checker).toBe("traffic");
-    expect(message).toMatch(/has sent \d+ datagrams too many: [\d.]+ a second/);
+    expect(message).toMatch(/has sent \d+ datagrams too many: the limit is [\d.]+ per second/);
   });
 
   test("a suspect that is called without end", () => {
@@ -221,7 +223,7 @@ describe("a planted bug is caught:", () => {
       return isCall ? Array.from({ length: 30 }, () => sent) : [sent];
     });
     expect(checker).toBe("traffic");
-    expect(message).toMatch(/has sent \d+ last calls to one suspect too many/);
+    expect(message).toMatch(/has sent \d+ repeated suspicions to one suspect too many/);
   });
 
   test("a node that dials all the time", () => {
@@ -262,7 +264,7 @@ describe("a planted bug is caught:", () => {
           return wire.encodeInto({ ...message, seq: 8 } as never, target, at);
         },
       }),
-      /sends a ping whose seq is read as something else/,
+      /sends a ping whose seq decodes to a different value/,
     ],
     [
       "is longer than announced",
@@ -270,7 +272,7 @@ describe("a planted bug is caught:", () => {
         size: size + 1,
         encodeInto: (target: Uint8Array, at: number) => wire.encodeInto(message, target, at),
       }),
-      /announces \d+ bytes and writes \d+/,
+      /declares a packet of \d+ bytes, but writes \d+/,
     ],
     [
       "goes out as another type",
@@ -281,7 +283,7 @@ describe("a planted bug is caught:", () => {
           return end;
         },
       }),
-      /sends a ping as another type/,
+      /sends a ping with the prefix of another type/,
     ],
   ])("a message that %s", (_, change, expected) => {
     const { checker, message } = violationOf(undefined, undefined, pingWith(change));
@@ -299,7 +301,7 @@ describe("a planted bug is caught:", () => {
         world.run(3000);
       });
       expect(checker).toBe("keys");
-      expect(message).toBe("takes a packet for which it has no key");
+      expect(message).toBe("accepts a packet for which it has no key");
     } finally {
       remove.mockRestore();
     }
@@ -315,7 +317,7 @@ describe("a planted bug is caught:", () => {
         world.run(3000);
       });
       expect(checker).toBe("keys");
-      expect(message).toBe("takes a packet for which it has no key");
+      expect(message).toBe("accepts a packet for which it has no key");
     } finally {
       open.mockRestore();
     }

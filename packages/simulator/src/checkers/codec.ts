@@ -25,18 +25,22 @@ export class Codec implements Checker {
     this.looks++;
     const bytes = new Uint8Array(packet.size);
     const written = packet.encodeInto(bytes, 0);
-    if (written !== packet.size) return `announces ${packet.size} bytes and writes ${written}`;
+    if (written !== packet.size)
+      return `declares a packet of ${packet.size} bytes, but writes ${written}`;
     let seen: string | undefined;
     let at = 0;
     readLayers(bytes, DEFAULT_LAYER_LIMITS, {
       message: (from, start, end) => {
         const part = packet.parts[at++];
         seen ??=
-          part === undefined ? "sends a message too many" : differenceIn(part, from, start, end);
+          part === undefined
+            ? "sends a packet with more messages than it declares"
+            : differenceIn(part, from, start, end);
       },
-      drop: (reason) => void (seen ??= `sends what cannot be read: ${reason}`),
+      drop: (reason) => void (seen ??= `sends a packet that cannot be decoded: ${reason}`),
     });
-    if (seen === undefined && at !== packet.parts.length) return "sends a message too few";
+    if (seen === undefined && at !== packet.parts.length)
+      return "sends a packet with fewer messages than it declares";
     return seen;
   }
 }
@@ -48,26 +52,26 @@ function differenceIn(
   end: number,
 ): string | undefined {
   const { type, prefix } = wire;
-  if (end - start !== size) return `sends a ${type} of ${end - start} bytes, announced as ${size}`;
-  if (!isEqual(prefix, bytes, start)) return `sends a ${type} as another type`;
+  if (end - start !== size) return `sends a ${type} of ${end - start} bytes, but declares ${size}`;
+  if (!isEqual(prefix, bytes, start)) return `sends a ${type} with the prefix of another type`;
   let decoded: Message;
   try {
     decoded = wire.decode(bytes, start + prefix.length, end);
   } catch (error) {
     if (error instanceof DecodeError)
-      return `sends a ${type} that nobody can read: ${error.message}`;
+      return `sends a ${type} that cannot be decoded: ${error.message}`;
     throw error;
   }
   const fields = decoded as unknown as Record<string, unknown>;
   for (const name in message) {
     const value = (message as unknown as Record<string, unknown>)[name];
     if (!isSame(value, fields[name]))
-      return `sends a ${type} whose ${name} is read as something else`;
+      return `sends a ${type} whose ${name} decodes to a different value`;
   }
   const again = new Uint8Array(wire.sizeOf(decoded));
   wire.encodeInto(decoded, again, 0);
   if (again.length === size && isEqual(again, bytes, start)) return undefined;
-  return `sends a ${type} that is encoded differently when it was decoded`;
+  return `sends a ${type} whose bytes change when it is decoded and encoded again`;
 }
 
 /**

@@ -83,7 +83,7 @@ describe("the checker of convergence", () => {
     const { differences, tell, write } = scene(Lossy);
     tell("b", write("a", "x", "1"));
     tell("b", write("a", "y", "1"));
-    expect(differences()).toEqual(["a has key y at 1000.1, and b not at all"]);
+    expect(differences()).toEqual(["key y differs: at 1000.1 on a, but missing on b"]);
   });
 
   test("sees a map that goes back behind what it has had", () => {

@@ -22,7 +22,7 @@ type Had = Map<string, { readonly stamp: number; readonly isDeleted: boolean }>;
 
 export class Convergence {
   readonly name = "convergence";
-  /** Changes that were looked at. */
+  /** The number of changes that were checked. */
   looks = 0;
   readonly #storeOf: (node: string) => MapStore<LastWriterMap> | undefined;
   readonly #had = new Map<string, Had>();
@@ -31,12 +31,12 @@ export class Convergence {
     this.#storeOf = storeOf;
   }
 
-  /** Called when a node starts. Its earlier run no longer counts. */
+  /** Called when a node starts. Discards the history of its previous process. */
   started(node: string): void {
     this.#had.set(node, new Map());
   }
 
-  /** What is wrong with an event of a node. */
+  /** Checks an event of a node, and describes the violation, if any. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const store = this.#storeOf(node);
@@ -54,7 +54,10 @@ export class Convergence {
     return undefined;
   }
 
-  /** Keys on which live nodes differ, and writes that a live node had and none has now. */
+  /**
+   * Lists the keys on which live nodes differ, and the writes that a live node once had but that no
+   * node has now.
+   */
   differences(live: readonly string[]): string[] {
     const [first, ...others] = live.filter((node) => this.#storeOf(node) !== undefined);
     if (first === undefined) return [];
@@ -96,11 +99,11 @@ function differenceOf(
   for (const key of new Set([...ofA.keys(), ...ofB.keys()])) {
     const [here, there] = [ofA.get(key), ofB.get(key)];
     if (here === there) continue;
-    return [`${a} has key ${key} ${stampText(here)}, and ${b} ${stampText(there)}`];
+    return [`key ${key} differs: ${stampText(here)} on ${a}, but ${stampText(there)} on ${b}`];
   }
   return [];
 }
 
 function stampText(stamp: number | undefined): string {
-  return stamp === undefined ? "not at all" : `at ${stampMs(stamp)}.${stampCount(stamp)}`;
+  return stamp === undefined ? "missing" : `at ${stampMs(stamp)}.${stampCount(stamp)}`;
 }

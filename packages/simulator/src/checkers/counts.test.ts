@@ -58,7 +58,7 @@ describe("the checker of counters", () => {
     const { differences, count, tell } = scene();
     tell("b", count("a", 3));
     count("a", 4);
-    expect(differences()).toEqual(["b has 3 of a, which has counted 7"]);
+    expect(differences()).toEqual(["b has the sum 3 for a, but the writer counted 7"]);
   });
 
   test("checks only the total of a counter whose sums are folded", () => {
@@ -78,6 +78,6 @@ describe("the checker of counters", () => {
       rows: delta.rows.map((row) => Object.assign({ ...row }, { value: 2 * (row.value ?? 0) })),
     }));
     tell("b", count("a", 3));
-    expect(complaints).toEqual(["b has 6 for a:1, which has counted 3"]);
+    expect(complaints).toEqual(["b has the value 6 for a:1, but the writer counted 3"]);
   });
 });

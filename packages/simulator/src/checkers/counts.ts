@@ -20,7 +20,7 @@ type Had = Map<string, number>;
 
 export class Counts {
   readonly name = "counts";
-  /** Changes that were looked at. */
+  /** The number of changes that were checked. */
   looks = 0;
   readonly #storeOf: StoreOf;
   readonly #had = new Map<string, Had>();
@@ -31,12 +31,12 @@ export class Counts {
     this.#storeOf = storeOf;
   }
 
-  /** Called when a node starts. Its earlier run no longer counts. */
+  /** Called when a node starts. Discards the history of its previous process. */
   started(node: string): void {
     this.#had.set(node, new Map());
   }
 
-  /** What is wrong with an event of a node. */
+  /** Checks an event of a node, and describes the violation, if any. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const store = this.#storeOf(node);
@@ -52,13 +52,13 @@ export class Counts {
       if (number < before) return `has gone back from count ${before} of ${writer} to ${number}`;
       const counted = this.#counted.get(name);
       if (counted !== value)
-        return `has ${value} for ${writer}:${number}, which has counted ${counted}`;
+        return `has the value ${value} for ${writer}:${number}, but the writer counted ${counted}`;
       had.set(replica, number);
     }
     return undefined;
   }
 
-  /** Sums that a live node has and that are not the latest one that any of them had. */
+  /** Lists the sums on live nodes that differ from the latest sum that any live node had. */
   differences(live: readonly string[]): string[] {
     const latest = new Map<string, number>();
     for (const node of live) {
@@ -78,7 +78,7 @@ export class Counts {
       const [replica, number] = wrong;
       const right = this.#counted.get(`${replica}:${number}`);
       return [
-        `${node} has ${counter.of(replica)} of ${replicaOfSum(replica)}, which has counted ${right}`,
+        `${node} has the sum ${counter.of(replica)} for ${replicaOfSum(replica)}, but the writer counted ${right}`,
       ];
     });
   }

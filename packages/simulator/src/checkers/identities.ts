@@ -11,7 +11,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 
-/** No node mentions an incarnation that its owner never had. */
+/** Checks that no node reports an incarnation that the member never had. */
 export class Incarnations implements Checker {
   readonly name = "incarnations";
   looks = 0;
@@ -34,10 +34,10 @@ export class Incarnations implements Checker {
     const { type, member } = event as MembershipEvent;
     if (member === undefined || type === "conflict") return undefined;
     const highest = this.#highest.get(member.name);
-    if (highest === undefined) return `speaks of ${member.name}, who has never been`;
+    if (highest === undefined) return `reports the member ${member.name}, which never existed`;
     this.looks++;
     if (member.incarnation <= highest) return undefined;
-    return `knows ${member.name} under incarnation ${member.incarnation}, who has never had more than ${highest}`;
+    return `reports ${member.name} with incarnation ${member.incarnation}, but its highest incarnation is ${highest}`;
   }
 
   #learn(node: string): void {
@@ -49,7 +49,7 @@ export class Incarnations implements Checker {
   }
 }
 
-/** For one incarnation, all nodes see the same address and the same tags. */
+/** Checks that all nodes see the same address and tags for one incarnation of a member. */
 export class Metadata implements Checker {
   readonly name = "metadata";
   looks = 0;
@@ -82,7 +82,7 @@ export class Metadata implements Checker {
     if (reported === undefined) this.#reported.set(key, is);
     if (reported === undefined || reported === is) return undefined;
     if (incarnation <= (this.#reusedUpTo.get(name) ?? -1) || this.#isShared(name)) return undefined;
-    return `knows ${name} under incarnation ${incarnation} ${is}, another one ${reported}`;
+    return `sees incarnation ${incarnation} of ${name} ${is}, but another node sees it ${reported}`;
   }
 
   /** Two nodes with one name have different histories. */
@@ -92,7 +92,10 @@ export class Metadata implements Checker {
   }
 }
 
-/** A running node sees itself alive, or left if it has left. Its incarnation never falls. */
+/**
+ * Checks that a running node sees itself as alive, or as left if it has left, and that its
+ * incarnation never decreases.
+ */
 export class Selves implements Checker {
   readonly name = "selves";
   looks = 0;
@@ -114,7 +117,7 @@ export class Selves implements Checker {
     const { state, incarnation } = cluster.membership(node);
     const before = this.#incarnations.get(node) ?? 0;
     this.#incarnations.set(node, incarnation);
-    if (state === "suspect" || state === "dead") return `holds itself for ${state}`;
+    if (state === "suspect" || state === "dead") return `considers itself ${state}`;
     if (incarnation < before) return `has incarnation ${incarnation} after ${before}`;
     return undefined;
   }

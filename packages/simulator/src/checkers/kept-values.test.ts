@@ -125,7 +125,7 @@ describe("the checker of maps that keep what is set at once", () => {
     const [one, two] = [write("a", "x", "1"), write("b", "x", "2")];
     tell("b", one);
     tell("a", two);
-    expect(complaints).toEqual(["b has lost b:1 of key x, which nobody had seen who wrote later"]);
+    expect(complaints).toEqual(["b has lost b:1 of key x, although no later writer had seen it"]);
     expect(differences()).toEqual(["b has lost b:1 of key x"]);
   });
 

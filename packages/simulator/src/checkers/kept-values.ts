@@ -37,7 +37,7 @@ interface Run {
 
 export class KeptValues {
   readonly name = "keptValues";
-  /** Changes that were looked at. */
+  /** The number of changes that were checked. */
   looks = 0;
   readonly #storeOf: StoreOf;
   readonly #runs = new Map<string, Run>();
@@ -49,12 +49,12 @@ export class KeptValues {
     this.#storeOf = storeOf;
   }
 
-  /** Called when a node starts. Its earlier run no longer counts. */
+  /** Called when a node starts. Discards the history of its previous process. */
   started(node: string): void {
     this.#runs.set(node, { has: new Map(), had: new Set() });
   }
 
-  /** What is wrong with an event of a node. */
+  /** Checks an event of a node, and describes the violation, if any. */
   event(node: string, event: NodeEvent): string | undefined {
     if (event.type !== "mapChanged") return undefined;
     const { changes, isLocal } = event as Changed;
@@ -74,7 +74,7 @@ export class KeptValues {
     return undefined;
   }
 
-  /** Values that live nodes lack, or should no longer have. */
+  /** Lists the values that live nodes lack, or should no longer have. */
   differences(live: readonly string[]): string[] {
     const there = live.filter((node) => this.#storeOf(node) !== undefined);
     const expected = this.#expected(there);
@@ -111,7 +111,7 @@ export class KeptValues {
       if (now.has(write) || this.#seenOver.has(write)) continue;
       // A deletion is forgotten when all nodes have seen it.
       if (this.#writes.get(write)?.isDeletion === true) continue;
-      return `has lost ${write} of key ${key}, which nobody had seen who wrote later`;
+      return `has lost ${write} of key ${key}, although no later writer had seen it`;
     }
     for (const write of now) {
       if (!before.has(write) && had.has(write)) return `has ${write} of key ${key} again`;

@@ -35,7 +35,7 @@ export class Keys implements Checker {
       const may = mayOpen(datagram, holding);
       if (may === undefined) return;
       this.looks++;
-      if (isOpened && !may) this.#violation ??= "takes a packet for which it has no key";
+      if (isOpened && !may) this.#violation ??= "accepts a packet for which it has no key";
     };
   }
 
@@ -53,7 +53,7 @@ export class Keys implements Checker {
     for (const one of this.#parents.keys()) {
       if (cluster.memberNameOf(one) === member.name && this.#rootOf(one) === root) return undefined;
     }
-    return `speaks of ${member.name}, with whom it has never had a key and a label in common`;
+    return `reports the member ${member.name}, with which it never shared a key and a label`;
   }
 
   step(): string | undefined {

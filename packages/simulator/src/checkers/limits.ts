@@ -15,7 +15,7 @@ const { queue: QUEUE, maxLinks: MAX_LINKS, maxAcceptedStreams } = resolveComposi
 const MAX_DIALED = 512;
 const MAX_STREAMS = maxAcceptedStreams + MAX_LINKS + MAX_DIALED;
 
-/** Queues, streams, links and the tables of membership are within their limits. */
+/** Checks that queues, streams, links and membership tables stay within their limits. */
 export class Limits implements Checker {
   readonly name = "limits";
   looks = 0;

@@ -19,7 +19,10 @@ import {
 } from "../../../hearsay/src/protocols/membership/swim/index.ts";
 import type { MembershipOptions } from "../../../hearsay/src/protocols/membership/swim/index.ts";
 
-/** Ms within which `n` live nodes agree, if `gone` others will never answer. */
+/**
+ * Returns the milliseconds within which `n` live nodes must agree, if `gone` other nodes never
+ * answer.
+ */
 export function agreementBoundMs(n: number, gone: number, options: MembershipOptions): number {
   const config = resolveMembershipConfig(options);
   const { probeIntervalMs, suspicionMult, suspicionMaxTimeoutMult, reconnectNodes } = config;

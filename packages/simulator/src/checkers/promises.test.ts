@@ -29,9 +29,9 @@ describe("the checker of promises sees", () => {
 
   test("what nobody has published, and what has changed on its way", () => {
     const { get } = scene();
-    expect(get("b", delivered("a", 1))).toMatch(/which a has not published/);
+    expect(get("b", delivered("a", 1))).toMatch(/which a did not publish/);
     get("a", delivered("a", 2, [1]));
-    expect(get("b", delivered("a", 2, [2]))).toMatch(/other bytes than a has published/);
+    expect(get("b", delivered("a", 2, [2]))).toMatch(/different bytes than a published/);
   });
 
   test("who was there all the time and has not got what somebody has", () => {
@@ -39,7 +39,9 @@ describe("the checker of promises sees", () => {
     get("a", delivered("a", 1));
     get("b", delivered("a", 1));
     const all = () => true;
-    expect(promises.missing(all)).toEqual(["c run 1 has not got publication 1 of a (epoch 1)"]);
+    expect(promises.missing(all)).toEqual([
+      "c run 1 has not received publication 1 of a (epoch 1)",
+    ]);
     // Nodes that are gone need no publications. Publications that only such nodes had are lost.
     expect(promises.missing((node) => node !== "c")).toEqual([]);
     expect(promises.missing((node) => node === "c")).toEqual([]);

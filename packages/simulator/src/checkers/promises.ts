@@ -38,20 +38,21 @@ export class Promises implements Checker {
     const text = payload.join();
     const got = this.#publications.get(what);
     if (got === undefined) {
-      if (origin !== node) return `got ${what}, which ${origin} has not published`;
+      if (origin !== node) return `received ${what}, which ${origin} did not publish`;
       const witnesses = [...this.#starts.keys()].map((name) => this.#runOf(name));
       this.#publications.set(what, { payload: text, runs: new Set([run]), witnesses });
       return undefined;
     }
-    if (got.payload !== text) return `got ${what} with other bytes than ${origin} has published`;
+    if (got.payload !== text)
+      return `received ${what} with different bytes than ${origin} published`;
     if (got.runs.has(run)) return `got ${what} twice`;
     got.runs.add(run);
     return undefined;
   }
 
   /**
-   * Publications that a live node has, and that another one lacks although it was there all the
-   * time.
+   * Lists the messages that one live node received, but that another node missed although it was
+   * running the whole time.
    */
   missing(isThere: (node: string) => boolean): string[] {
     const there = [...this.#starts.keys()].filter(isThere);
@@ -59,7 +60,7 @@ export class Promises implements Checker {
     return [...this.#publications].flatMap(([what, { runs: having, witnesses }]) => {
       if (![...having].some((run) => runs.has(run))) return [];
       const owed = witnesses.filter((run) => runs.has(run) && !having.has(run));
-      return owed.map((run) => `${run} has not got ${what}`);
+      return owed.map((run) => `${run} has not received ${what}`);
     });
   }
 

@@ -42,22 +42,24 @@ function scene(theirs: StateRow[], version: number) {
 
 describe("the checker of Scuttlebutt sees", () => {
   test("a key that was left out although later ones were told: the invariant", () => {
-    expect(scene([row("load", 3)], 3).told("b")).toMatch(/has zone of a not at all/);
-    expect(scene([row("zone", 1), row("load", 3)], 3).told("b")).toMatch(/zone of a as of 1/);
+    expect(scene([row("load", 3)], 3).told("b")).toMatch(/has no version of key zone of a/);
+    expect(scene([row("zone", 1), row("load", 3)], 3).told("b")).toMatch(
+      /has version 1 of key zone of a/,
+    );
     expect(scene([row("zone", 2)], 2).told("b")).toBeUndefined();
     expect(scene([], 1).told("b")).toBeUndefined();
   });
 
   test("other bytes than were written", () => {
-    expect(scene([row("zone", 2, "y")], 2).told("b")).toMatch(/with other bytes/);
+    expect(scene([row("zone", 2, "y")], 2).told("b")).toMatch(/has different bytes/);
   });
 
   test("who lacks something in the end, and who reads the state of the gone", () => {
     const { checker } = scene([row("zone", 2)], 2);
     const [first] = checker.missing(() => true, now);
-    expect(first).toBe("b has zone@2=1 of a: zone@2=1 load@3=1");
+    expect(first).toBe("b has zone@2=1 as the state of a, expected zone@2=1 load@3=1");
     expect(checker.missing((node) => node === "b", now)).toEqual([
-      "b reads the state of a, who is gone",
+      "b still has the state of a, which is gone",
     ]);
     const same = scene([row("zone", 2), row("load", 3)], 3);
     expect(same.checker.missing(() => true, now)).toEqual([]);
@@ -121,6 +123,6 @@ describe("in a cluster", () => {
   });
 
   test("a machine that leaves out the oldest key of a delta is found out", () => {
-    expect(play(forgetful)[0]).toMatch(/has k\d of [ab] (?:not at all|as of)/);
+    expect(play(forgetful)[0]).toMatch(/has (?:no version|version \d+) of key k\d of [ab]/);
   });
 });

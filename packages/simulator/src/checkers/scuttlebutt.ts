@@ -25,7 +25,7 @@ interface Written extends StateDigest {
 }
 
 interface NodeState {
-  /** The node's name in the cluster. */
+  /** The node's member name. */
   readonly member: string;
   readonly machine: StateReader;
 }
@@ -68,12 +68,14 @@ export class Scuttlebutt implements Checker {
     for (const [node, { machine }] of there) {
       for (const owner of machine.owners()) {
         if (members.has(owner)) continue;
-        missing.push(`${node} reads the state of ${owner}, who is gone`);
+        missing.push(`${node} still has the state of ${owner}, which is gone`);
       }
       for (const [, { member: owner, machine: own }] of there) {
         const [ours, theirs] = [textOf(own.of(owner, at)), textOf(machine.of(owner, at))];
         if (ours === theirs || this.#contested.has(owner)) continue;
-        missing.push(`${node} has ${theirs || "nothing"} of ${owner}: ${ours}`);
+        missing.push(
+          `${node} has ${theirs || "nothing"} as the state of ${owner}, expected ${ours}`,
+        );
       }
     }
     return missing;
@@ -98,11 +100,11 @@ export class Scuttlebutt implements Checker {
       if (version > known.version) break;
       const own = held.get(key);
       if (own?.version !== version) {
-        const what = own === undefined ? "not at all" : `as of ${own.version}`;
-        return `has ${key} of ${owner} ${what}, was told all up to ${known.version}, and it was written at ${version}`;
+        const what = own === undefined ? "no version" : `version ${own.version}`;
+        return `has ${what} of key ${key} of ${owner}, although it is up to date through version ${known.version} and the key was written at version ${version}`;
       }
       if (own.value.join() !== value.join()) {
-        return `has ${key} of ${owner}, written at ${version}, with other bytes than it was written with`;
+        return `has different bytes for key ${key} of ${owner} than were written at version ${version}`;
       }
     }
     return undefined;

@@ -21,14 +21,14 @@ test("who is right is let alone", () => {
 test("a detector that calls the living dead is seen, and one that has lost them", () => {
   const wrong = new Map(Object.entries({ a: judged({ b: "failed" }), b: [] }));
   expect(wrongJudgements("phi", wrong)).toEqual([
-    "a holds b, which lives, for failed",
-    "b holds a, which lives, for nobody",
+    "a considers the live node b failed",
+    "b considers the live node a unknown",
   ]);
 });
 
 test("a detector that finds nobody dead is seen, but phi has its time", () => {
   const wrong = new Map(Object.entries({ a: judged({ b: "alive", c: "alive" }), b }));
-  expect(wrongJudgements("heartbeat", wrong)).toEqual(["a holds c, which is gone, for alive"]);
+  expect(wrongJudgements("heartbeat", wrong)).toEqual(["a considers c alive, but c is gone"]);
   expect(wrongJudgements("phi", wrong)).toEqual([]);
 });
 

@@ -61,11 +61,11 @@ export function wrongJudgements(
       if (other === name) continue;
       const state = states.get(other);
       if (state === "alive" || (state === "suspected" && detector === "gems")) continue;
-      wrong.push(`${name} holds ${other}, which lives, for ${state ?? "nobody"}`);
+      wrong.push(`${name} considers the live node ${other} ${state ?? "unknown"}`);
     }
     for (const [other, state] of states) {
       if (live.has(other) || state !== "alive" || detector === "phi") continue;
-      wrong.push(`${name} holds ${other}, which is gone, for alive`);
+      wrong.push(`${name} considers ${other} alive, but ${other} is gone`);
     }
     return wrong;
   });

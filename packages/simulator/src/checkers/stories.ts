@@ -46,8 +46,8 @@ const TRANSITIONS: Readonly<
 };
 
 /**
- * Each event follows from the earlier events of the observer, comes once, and never lowers an
- * incarnation.
+ * Checks that each membership event is consistent with the observer's earlier events, occurs once,
+ * and never lowers an incarnation.
  */
 export class Stories implements Checker {
   readonly name = "stories";
@@ -75,7 +75,7 @@ export class Stories implements Checker {
     const { name, incarnation } = member;
     const before = reported.get(name);
     reported.set(name, { state: transition.to, incarnation });
-    const what = `says ${type} of ${name}, incarnation ${incarnation}`;
+    const what = `reports ${type} for ${name}, incarnation ${incarnation}`;
     const isItself = name === (this.#cluster as Cluster).memberNameOf(node);
     if (isItself) return this.#ofItself(type, what);
     if (member.state !== transition.to) return `${what}, whose state is ${member.state}`;
@@ -83,15 +83,16 @@ export class Stories implements Checker {
       return `${what}, which was ${before?.state ?? "unknown"}`;
     }
     if (before === undefined) return undefined;
-    if (incarnation < before.incarnation) return `${what}: has said ${before.incarnation} before`;
+    if (incarnation < before.incarnation)
+      return `${what}, after it reported incarnation ${before.incarnation}`;
     if (type === "join" && incarnation === before.incarnation) {
-      return `${what}, which was ${before.state} under the same incarnation`;
+      return `${what}, which was ${before.state} with the same incarnation`;
     }
     return undefined;
   }
 
   #ofItself(type: string, what: string): string | undefined {
-    if (type === "suspect" || type === "fail") return `${what}: of itself`;
+    if (type === "suspect" || type === "fail") return `${what}, which is the node itself`;
     return undefined;
   }
 
@@ -103,9 +104,9 @@ export class Stories implements Checker {
 }
 
 /**
- * The events of a node, applied to an empty table, give the node's own table. There are two
- * exceptions without events: members that are long gone, and incarnations that rose while
- * everything else stayed.
+ * Checks that replaying a node's events into an empty table reproduces the node's member table. Two
+ * changes emit no event and are ignored: the removal of long-gone members, and an incarnation that
+ * rises without any other change.
  */
 export class Replay implements Checker {
   readonly name = "replay";
@@ -159,7 +160,7 @@ export class Replay implements Checker {
       const reported = table.get(member.name);
       const is = describe(member);
       if (reported !== is) {
-        return `holds ${member.name} for ${is}, but has told ${reported ?? "nothing of it"}`;
+        return `lists ${member.name} as ${is}, but its events reported ${reported ?? "nothing"}`;
       }
     }
     return undefined;

@@ -62,10 +62,10 @@ describe("the checker of aggregates", () => {
     const totals = new Totals(subject);
     expect(totals.wrong(["a", "b", "c"])).toEqual([
       "b in epoch 4: mean 1.1, not 1, count 4, not 3",
-      "c knows no result",
+      "c has no result",
     ]);
     const told = { type: "aggregated", result: { ...right, variance: -1 } } as const;
-    expect(totals.event(told)).toMatch(/^tells mean 1/);
+    expect(totals.event(told)).toMatch(/^reports mean 1/);
     expect([totals.event({ type: "join" }), totals.looks]).toEqual([undefined, 4]);
   });
 });

@@ -27,7 +27,7 @@ export interface TotalsSubject {
 
 export class Totals {
   readonly name = "totals";
-  /** Results that were looked at. */
+  /** The number of results that were checked. */
   looks = 0;
   readonly #subject: TotalsSubject;
 
@@ -36,15 +36,15 @@ export class Totals {
   }
 
   /**
-   * What is wrong with an event of a node, also during faults: a result is always within the range
-   * of real values.
+   * Checks that the result in an event is within the range of the real values, which must hold even
+   * during faults.
    */
   event(event: NodeEvent): string | undefined {
     if (event.type !== "aggregated") return undefined;
     this.looks++;
     const { min, max, mean, variance, count = 1 } = (event as Aggregated).result;
     const isSound = min <= max && Number.isFinite(mean) && variance >= 0 && count > 0;
-    return isSound ? undefined : `tells mean ${mean}, min ${min}, max ${max}, count ${count}`;
+    return isSound ? undefined : `reports mean ${mean}, min ${min}, max ${max}, count ${count}`;
   }
 
   /** Live nodes with a wrong result. */
@@ -55,7 +55,7 @@ export class Totals {
     return live.flatMap((node) => {
       this.looks++;
       const result = this.#subject.resultOf(node);
-      if (result === undefined) return [`${node} knows no result`];
+      if (result === undefined) return [`${node} has no result`];
       const { count = 0 } = result;
       const off = [
         Math.abs(result.mean - mean) > MEAN_ERROR * (max - min) &&

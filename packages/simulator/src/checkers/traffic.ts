@@ -78,7 +78,7 @@ export class Traffic implements Checker {
     else if (input === "command") account.take();
     const { datagrams, streams, calls } = account;
     const { datagramsPerMs, streamsPerMs, callsPerMs } = this.#rates as Rates;
-    if (calls < 0) return tooMuch("last calls to one suspect", calls, callsPerMs);
+    if (calls < 0) return tooMuch("repeated suspicions to one suspect", calls, callsPerMs);
     if (datagrams < 0) return tooMuch("datagrams", datagrams, datagramsPerMs);
     return streams < 0 ? tooMuch("streams", streams, streamsPerMs) : undefined;
   }
@@ -161,5 +161,5 @@ function isCall({ parts: [first, second] }: Packet): boolean {
 
 function tooMuch(what: string, left: number, perMs: number): string {
   const rate = (perMs * MS_PER_SECOND).toFixed(1);
-  return `has sent ${Math.ceil(-left)} ${what} too many: ${rate} a second and what it is asked for are its due`;
+  return `has sent ${Math.ceil(-left)} ${what} too many: the limit is ${rate} per second, plus replies`;
 }

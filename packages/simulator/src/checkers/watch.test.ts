@@ -27,6 +27,6 @@ test("the checker of the codec sees a packet that no node can unpack", () => {
   };
   const packet = new Packet(new Outgoing(wire, { type: "cut" }));
   expect(new Codec().sent({ node: "a", to: parseAddress("10.0.0.2:1"), packet })).toBe(
-    "sends what cannot be read: truncated",
+    "sends a packet that cannot be decoded: truncated",
   );
 });

@@ -15,7 +15,7 @@ import { Nonces } from "./nonces.ts";
 import { Replay, Stories } from "./stories.ts";
 import { Traffic } from "./traffic.ts";
 
-/** New checkers of every kind. They remember what they see, so each run needs its own. */
+/** Returns a new checker of every kind. Checkers keep state, so each run needs its own checkers. */
 export function allCheckers(): Checker[] {
   return [
     new Stories(),
@@ -62,12 +62,12 @@ export class Watch {
     return this.#cluster;
   }
 
-  /** Duration of the latest wait until all agreed. */
+  /** The duration of the latest wait for agreement. */
   get agreedAfterMs(): number | undefined {
     return this.#agreedAfterMs;
   }
 
-  /** How often each checker had something to compare. */
+  /** The number of comparisons that each checker made. */
   get looks(): Readonly<Record<string, number>> {
     const all = [...this.#checkers, ...this.#partCheckers];
     return Object.fromEntries(all.map(({ name, looks }) => [name, looks]));
@@ -79,7 +79,7 @@ export class Watch {
     for (const checker of this.#checkers) checker.began?.(cluster);
   }
 
-  /** Adds the checkers for what nodes have beside membership. */
+  /** Adds checkers for the protocols that the nodes run in addition to membership. */
   carries(checkers: readonly PartChecker[]): void {
     this.#partCheckers = checkers;
   }
@@ -105,7 +105,7 @@ export class Watch {
     if (this.#violation !== undefined) throw new Violated(this.#violation);
   }
 
-  /** @throws Violated at the end of the step in which it was seen, or at once between steps */
+  /** @throws Violated at the end of the current step, or immediately if called between steps */
   broken(node: string, message: string, checker: string): void {
     const at = (this.#cluster as Cluster).world.now;
     this.#violation ??= { checker, at, node, message };
@@ -120,7 +120,8 @@ export class Watch {
     const disagreements = (this.#cluster as Cluster).disagreements();
     const first = disagreements.find(({ about }) => among?.includes(about) ?? true);
     const opinions = first?.opinions.map(({ sees, nodes }) => `${sees} to ${nodes.join(" ")}`);
-    const about = first === undefined ? "is seen alike, but not as it is" : opinions?.join("; ");
+    const about =
+      first === undefined ? "is seen in the same wrong state by all nodes" : opinions?.join("; ");
     const message = `${about} (no agreement within ${ms}ms)`;
     throw new Violated({
       checker: LIVENESS,

@@ -37,30 +37,37 @@ import type { WorldOptions } from "../world/world-options.ts";
 
 /** Options of `Cluster`. */
 export interface ClusterWorldOptions extends WorldOptions {
-  /** The same for every node. @default the preset "lan" */
+  /** The membership options of every node. @default the preset "lan" */
   readonly membership?: MembershipOptions;
-  /** Tenants of every node beside membership. @default none */
+  /** The protocols that every node runs in addition to membership. @default none */
   readonly tenants?: (
     context: NodeContext,
     membership: Membership,
     node: string,
   ) => readonly Tenant[];
   /**
-   * Limits for packets, queues and streams; called once for each node. @default the defaults for
-   * all
+   * Returns the limits for packets, queues and streams. Called once for each node.
+   * @default the default limits
    */
   readonly composition?: (node: string) => Partial<CompositionConfig>;
   /**
-   * Called at every start of a node, before its first event, with what an earlier run has stored.
+   * Called at every start of a node, before its first event, with the data that its previous
+   * process stored.
    */
   readonly onStart?: (node: string, kept: unknown) => void;
-  /** What the application of a node has stored when the node crashes. @default nothing */
+  /**
+   * Returns the data that a node's application has stored when the node crashes.
+   * @default nothing
+   */
   readonly keep?: (node: string) => unknown;
-  /** What remains of that if the write was interrupted. @default nothing */
+  /** Returns what remains of the stored data if the write was interrupted. @default nothing */
   readonly tear?: (kept: unknown) => unknown;
   /** Names of the seeds of every node. @default none */
   readonly seeds?: readonly string[];
-  /** Keys and labels that can change; replaces `envelopes`. @default nothing */
+  /**
+   * Encryption keys and labels that can change during the run. Replaces `envelopes`.
+   * @default nothing
+   */
   readonly secrets?: Secrets;
 }
 
@@ -143,9 +150,9 @@ export class Cluster {
   }
 
   /**
-   * Adds a node that has not joined. Its application stores the addresses of members that it saw
-   * alive. If the node is restarted with memory, it joins through them.
-   * @param as its name in the cluster @default `name`
+   * Adds a node that has not joined yet. Its application stores the addresses of the members that
+   * it saw alive, and joins through those addresses after a restart with memory.
+   * @param as the node's member name @default `name`
    */
   add(
     name: string,
@@ -189,26 +196,26 @@ export class Cluster {
     });
   }
 
-  /** Options of membership, the same for every node. */
+  /** The membership options, which are the same for every node. */
   get options(): MembershipOptions {
     return this.#options;
   }
 
   /**
-   * Keys and labels of the nodes. @throws HearsayError `ERR_STATE` if the cluster was made with
-   * `envelopes`
+   * The encryption keys and labels of the nodes.
+   * @throws HearsayError `ERR_STATE` if the cluster was created with `envelopes`
    */
   get secrets(): Secrets {
     if (this.#secrets !== undefined) return this.#secrets;
     throw new HearsayError("ERR_STATE", "the keys and labels of this cluster cannot be changed");
   }
 
-  /** Whether nodes have keys or labels, which can differ. */
+  /** Whether the nodes have encryption keys or labels, which can differ between nodes. */
   get hasSecrets(): boolean {
     return this.#secrets?.isOn === true;
   }
 
-  /** Counters of all faults: between nodes, of nodes, and of their keys and programs. */
+  /** Counters of all faults: of the network, of nodes, and of their keys and protocol versions. */
   get faultCounts(): Readonly<Record<string, number>> {
     const { datagrams: _, datagramBytes: __, ...network } = this.world.counts;
     const namesakes = [...this.#memberNames].filter(([node, name]) => node !== name).length;
@@ -216,16 +223,13 @@ export class Cluster {
     return { ...network, ...ofNodes, ...this.#secrets?.counts };
   }
 
-  /**
-   * Installs another program on a node. From its next start on, it has memberlist's protocol up to
-   * this version.
-   */
+  /** Sets the highest version of memberlist's protocol that a node supports from its next start. */
   setProgram(name: string, protocol: number): void {
     this.world.addressOf(name);
     this.#installed.set(name, protocol);
   }
 
-  /** Adds the nodes. All join the first one, and try again if a stream is lost. */
+  /** Adds the nodes. Each node joins the first node, and retries if the connection fails. */
   form(names: readonly string[]): void {
     for (const name of names) this.add(name);
     const [first, ...others] = names;
@@ -246,19 +250,22 @@ export class Cluster {
     }
   }
 
-  /** Makes a node join others. */
+  /** Makes a node join other nodes. */
   join(name: string, via: readonly string[]): void {
     const addresses = via.map((other) => this.world.addressOf(other));
     this.#command(name, (id) => ({ type: "join", id, addresses }));
   }
 
-  /** Publishes a value that no other publication has, on the topic of the cluster. */
+  /** Publishes a unique value on the cluster's topic. */
   publish(name: string): void {
     const payload = encodeUtf8(`${name} ${++this.#publications}`);
     this.world.command(name, "plumtree", { type: "publish", topic: "t", payload } as Command);
   }
 
-  /** Makes a node set one of four keys of its state, or delete it. Some values fit no packet. */
+  /**
+   * Makes a node set or delete one of four keys in its state. Some values are too large for a
+   * packet.
+   */
   tell(name: string): void {
     const count = ++this.#stateChanges;
     const key = `k${count % 4}`;
@@ -268,7 +275,9 @@ export class Cluster {
     this.world.command(name, "state", command);
   }
 
-  /** Makes a node leave. It no longer counts as a live member, although its process runs. */
+  /**
+   * Makes a node leave. It no longer counts as a live member, although its process keeps running.
+   */
   leave(name: string): void {
     this.#command(name, (id) => ({ type: "leave", id }));
     this.#left.add(name);
@@ -286,7 +295,7 @@ export class Cluster {
     return membership;
   }
 
-  /** The name of a node in the cluster. */
+  /** The member name of a node. */
   memberNameOf(node: string): string {
     return this.#memberNames.get(node) ?? node;
   }
@@ -296,7 +305,7 @@ export class Cluster {
     return this.membership(name).members();
   }
 
-  /** Nodes that run, are not paused, and have not left. */
+  /** The nodes that are running, are not paused, and have not left. */
   get live(): readonly string[] {
     const { world } = this;
     return world.names.filter((name) => {
@@ -317,21 +326,24 @@ export class Cluster {
     return this.#views.disagreements(this.live, this.#memberNamesOf(this.world.names));
   }
 
-  /** Whether every live node sees every live node alive and alike, and all others gone. */
+  /**
+   * Whether all live nodes see each other as alive with the same details, and see all other nodes
+   * as gone.
+   */
   get agreed(): boolean {
     const { live } = this;
     const unclear = this.#memberNamesOf(this.unclear);
     return this.#views.isWhole(live, this.#memberNamesOf(live), unclear);
   }
 
-  /** Whether all of these nodes see each other alive and alike. */
+  /** Whether these nodes all see each other as alive with the same details. */
   agreedAmong(names: readonly string[]): boolean {
     return this.#views.isAmong(names);
   }
 
   /**
-   * Lets time pass until the cluster, or these nodes, agree. Checks every 10 ms; returns false if
-   * they do not within `maxMs`.
+   * Advances time until the cluster, or the given nodes, agree. Checks every 10 ms, and returns
+   * false if they do not agree within `maxMs`.
    */
   runUntilAgreed(maxMs: number, among?: readonly string[]): boolean {
     const { world } = this;

@@ -14,9 +14,7 @@ const TRIALS_MS = 15_000;
 /** First id of these commands, far from those of the cluster itself. */
 const FIRST_TRIAL = 1_000_000_000;
 
-/**
- * Finds what is wrong, as far as these nodes can tell. This takes some seconds of virtual time.
- */
+/** Runs the doctor's diagnosis from these nodes. It takes a few seconds of virtual time. */
 export function diagnoseCluster(cluster: Cluster, asked: readonly string[]): readonly Finding[] {
   const { world } = cluster;
   const since = world.events.length;

@@ -15,10 +15,10 @@ import type {
 } from "../../../hearsay/src/protocols/membership/swim/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
-/** Names of the nodes at each address, for results that contain addresses. */
+/** Returns the name of the node at an address, for results that contain addresses. */
 export type NameOf = (address: Address) => string;
 
-/** The line for an event of `node`, or `undefined` if the event is no news. */
+/** Returns the log line for an event of `node`, or `undefined` if the event is not logged. */
 export function sentence({ node, event }: WorldEvent, nameOf: NameOf): string | undefined {
   const known = event as
     | MembershipEvent

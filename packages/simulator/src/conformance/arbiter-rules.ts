@@ -15,8 +15,8 @@ export const ARBITER_RULES: readonly (readonly [string, (connect: Connect) => Pr
   ["a read returns the latest swap of any process", checkFreshness],
   ["of several swaps that create a record at once, one succeeds", checkCreationRace],
   ["of several swaps of one version at once, one succeeds", checkUpdateRace],
-  ["names of any text have records of their own", checkNames],
-  ["values of any ASCII up to 64 KiB come back as they were", checkValues],
+  ["any string can be a name, and each name has its own record", checkNames],
+  ["ASCII values of up to 64 KiB are returned unchanged", checkValues],
   ["a call with an aborted signal rejects with its reason, and stores nothing", checkAborted],
 ];
 
@@ -61,7 +61,7 @@ async function checkVersions(connect: Connect): Promise<void> {
   const seen: string[] = [];
   for (const value of ["a", "a", "b", "a", "a"]) {
     const { version } = await store(connect(), NAME, seen.at(-1), value);
-    if (seen.includes(version)) throw new Error(`the version ${show(version)} was given twice`);
+    if (seen.includes(version)) throw new Error(`the version ${show(version)} was returned twice`);
     seen.push(version);
   }
 }

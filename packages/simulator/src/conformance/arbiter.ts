@@ -17,28 +17,28 @@
 import type { Arbiter } from "../../../hearsay/src/core/kernel/index.ts";
 import { ARBITER_RULES } from "./arbiter-rules.ts";
 
-/** An empty store, for one case. */
+/** An empty store for one test case. */
 export interface ArbiterStage {
-  /** One more arbiter on this store, as another process would have it. */
+  /** Creates another arbiter on this store, as a separate process would. */
   connect(): Arbiter;
-  /** Called after the case, also after one that has failed. */
+  /** Called after the test case, even if the case failed. */
   close?(): Promise<void> | void;
 }
 
-/** Makes the arbiters under test. */
+/** Creates the arbiters under test. */
 export interface ArbiterSubject {
-  /** A store without records. */
+  /** Creates an empty store. */
   make(): ArbiterStage | Promise<ArbiterStage>;
 }
 
 /** One test of the suite. */
 export interface ArbiterCase {
   readonly name: string;
-  /** Rejects with what went wrong. */
+  /** Runs the test, and rejects if it fails. */
   run(): Promise<void>;
 }
 
-/** All rules of `Arbiter`. */
+/** Returns the conformance tests for an `Arbiter`. */
 export function arbiterConformance(subject: ArbiterSubject): readonly ArbiterCase[] {
   return ARBITER_RULES.map(([name, check]) => ({
     name,

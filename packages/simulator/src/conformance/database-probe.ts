@@ -11,17 +11,20 @@ import type {
   WriteOutcome,
 } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** An empty database, for one case. The cases that need an optional method pass without it. */
+/**
+ * An empty database for one test case. A case that needs an optional method passes if the method is
+ * missing.
+ */
 export interface DatabaseStage {
-  /** One more client of this database, as another process would have it. */
+  /** Creates another client of this database, as a separate process would. */
   connect(): Database;
-  /** From now on, calls fail: for example, connections are refused. */
+  /** Makes all further calls fail, for example by refusing connections. */
   fail(): Promise<void> | void;
   /** Calls `write` with a client whose transaction stays open, and resolves with the function that commits it. */
   holdCommit?(write: (database: Database) => Promise<unknown>): Promise<() => Promise<unknown>>;
   /** Makes a backup, and resolves with the function that restores it. Existing clients then reach the restored database. */
   backup?(): Promise<() => Promise<unknown>>;
-  /** Called after the case, also after one that has failed. */
+  /** Called after the test case, even if the case failed. */
   close?(): Promise<void> | void;
 }
 

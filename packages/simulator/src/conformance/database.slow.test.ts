@@ -146,10 +146,10 @@ const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
   ],
   ["has no time in an empty answer", "database's clock", answering("load", () => ({ nowMs: 0 }))],
   ["stamps by its clock alone", "in the future", stampingByClock],
-  ["ignores conditions", "stamp that it names", writing(() => ({ ifStamp: undefined }))],
+  ["ignores conditions", "has the expected stamp", writing(() => ({ ifStamp: undefined }))],
   [
     "takes 0 for no condition",
-    "stamp that it names",
+    "has the expected stamp",
     writing(({ ifStamp }) => ({ ifStamp: ifStamp || undefined })),
   ],
   ["compares, and writes later", "conditional writes at once", inTwoSteps],
@@ -162,7 +162,7 @@ const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
   ],
   [
     "takes an empty value for a deletion",
-    "any bytes",
+    "arbitrary bytes",
     writing(({ value }) => ({ value: value?.length ? value : undefined })),
   ],
   ["hides deletions from loads", "load returns", answering("load", withoutDeletions)],
@@ -186,8 +186,8 @@ const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
   ["ignores rings", "first claimant", claiming({ ring: "any" })],
   ["refuses a repeated claim", "first claimant", claimingInTwoSteps],
   ["checks a tick, and claims it later", "claims of a tick at once", claimingInTwoSteps],
-  ["forgets ticks at once", "kept for its time", claiming({ keepMs: 0 })],
-  ["keeps ticks forever", "kept for its time", claiming({ keepMs: Infinity })],
+  ["forgets ticks at once", "kept until it expires", claiming({ keepMs: 0 })],
+  ["keeps ticks forever", "kept until it expires", claiming({ keepMs: Infinity })],
   ...(["rows", "claimTick", "discovery"] as const).map((part) => {
     const shared: Fault = (_, database) => ({ [part]: database.connect("shared")[part] });
     return [`shares ${part} among clusters`, "clusters share", shared] as const;

@@ -19,20 +19,20 @@ import type { DatabaseStage } from "./database-probe.ts";
 import { DATABASE_RULES } from "./database-rules.ts";
 import { discoveryConformance } from "./discovery.ts";
 
-/** Makes the databases under test. */
+/** Creates the databases under test. */
 export interface DatabaseSubject {
-  /** A database without rows, ticks, records or registered nodes. */
+  /** Creates a database without rows, ticks, records or registered nodes. */
   make(): DatabaseStage | Promise<DatabaseStage>;
 }
 
 /** One test of the suite. */
 export interface DatabaseCase {
   readonly name: string;
-  /** Rejects with what went wrong. */
+  /** Runs the test, and rejects if it fails. */
   run(): Promise<void>;
 }
 
-/** All rules of `Database`. */
+/** Returns the conformance tests for a `Database`. */
 export function databaseConformance(subject: DatabaseSubject): readonly DatabaseCase[] {
   const own = DATABASE_RULES.map(([name, check]) => ({
     name,

@@ -12,40 +12,40 @@ import { formatAddress, parseIp, splitHostPort } from "../../../hearsay/src/core
 import type { Discovery, DiscoveryQuery } from "../../../hearsay/src/core/kernel/index.ts";
 import { DEFAULT_PORT } from "../../../hearsay/src/api/index.ts";
 
-/** A platform or a registry without instances, for one case. */
+/** A platform or registry without instances, for one test case. */
 export interface DiscoveryStage {
-  /** One more provider for it, as another process would have it. */
+  /** Creates another provider for this platform or registry, as a separate process would. */
   connect(): Discovery;
-  /** From now on the platform lists these `ip:7946`. A registry has no such function. */
+  /** Makes the platform list these addresses (`ip:7946`). Omit this method for a registry. */
   show?(addresses: readonly string[]): Promise<void> | void;
-  /** Starts a process, for a provider with `hasExited`. Others have no such function. */
+  /** Starts a process. Needed only for a provider with `hasExited`. */
   spawn?(): Promise<StagedProcess> | StagedProcess;
-  /** From now on the platform cannot be asked. */
+  /** Makes all further queries to the platform fail. */
   fail(): Promise<void> | void;
-  /** Called after the case, also after one that has failed. */
+  /** Called after the test case, even if the case failed. */
   close?(): Promise<void> | void;
 }
 
-/** A running process on a stage. */
+/** A running process in a `DiscoveryStage`. */
 export interface StagedProcess {
-  /** What `describeProcess` of its own provider has returned. */
+  /** The result of `describeProcess` on the process's own provider. */
   readonly description: string;
-  /** Ends the process, and resolves when the platform knows it. */
+  /** Kills the process, and resolves when the platform has noticed. */
   kill(): Promise<void> | void;
-  /** Starts a new process in the place of the killed one: with its name, address or pod. */
+  /** Starts a new process with the name, address or pod of the killed process. */
   replace(): Promise<StagedProcess> | StagedProcess;
 }
 
-/** Makes the providers under test. */
+/** Creates the providers under test. */
 export interface DiscoverySubject {
-  /** A stage without instances. */
+  /** Creates a platform or registry without instances. */
   make(): DiscoveryStage | Promise<DiscoveryStage>;
 }
 
 /** One test of the suite. */
 export interface DiscoveryCase {
   readonly name: string;
-  /** Rejects with what went wrong. */
+  /** Runs the test, and rejects if it fails. */
   run(): Promise<void>;
 }
 
@@ -56,17 +56,17 @@ const MANY = Array.from({ length: 60 }, (_, i) => `198.51.100.${i + 1}:7946`);
 const TTL_MS = 60_000;
 
 const RULES: readonly (readonly [string, (stage: DiscoveryStage) => Promise<void>])[] = [
-  ["without other instances, the list is empty and no error", checkEmpty],
-  ["each answer follows the instances that come and go, of IPv4 and IPv6", checkChanges],
-  ["many instances that come at once are all listed", checkMany],
-  ["a provider that cannot know rejects, and does not say that there are none", checkFailure],
-  ["of two nodes that enter a registry at once, one finds the other", checkRace],
+  ["without other instances, find returns an empty list", checkEmpty],
+  ["find reflects added and removed instances, with IPv4 and IPv6 addresses", checkChanges],
+  ["many instances that start at once are all listed", checkMany],
+  ["if the platform fails, find rejects instead of returning an empty list", checkFailure],
+  ["if two nodes register at once, at least one finds the other", checkRace],
   ["an entry in a registry expires", checkExpiry],
   ["a killed process is reported as exited, and its neighbour and successor are not", checkExits],
   ["an exit is not reported for a foreign description, or when the platform fails", checkDoubt],
 ];
 
-/** All rules of `Discovery`. */
+/** Returns the conformance tests for a `Discovery` provider. */
 export function discoveryConformance(subject: DiscoverySubject): readonly DiscoveryCase[] {
   return RULES.map(([name, check]) => ({
     name,
@@ -104,13 +104,14 @@ async function checkFailure(stage: DiscoveryStage): Promise<void> {
   const provider = stage.connect();
   await stage.fail();
   const [outcome] = await Promise.allSettled([othersOf(provider, ANN)]);
-  if (outcome.status === "fulfilled") throw new Error(`it has listed [${outcome.value}]`);
+  if (outcome.status === "fulfilled")
+    throw new Error(`expected find to reject, but it listed [${outcome.value}]`);
 }
 
 async function checkRace(stage: DiscoveryStage): Promise<void> {
   if (stage.connect().isRegistry !== true) return;
   const lists = await Promise.all([ANN, BOB].map((address) => othersOf(stage.connect(), address)));
-  if (lists.flat().length === 0) throw new Error("each has found only itself");
+  if (lists.flat().length === 0) throw new Error("each node found only itself");
 }
 
 /** It has no clock, and asks until the entry is gone. */
@@ -119,7 +120,8 @@ async function checkExpiry(stage: DiscoveryStage): Promise<void> {
   if (provider.isRegistry !== true) return;
   await stage.connect().find(queryOf(BOB, 1));
   for (let tries = 0; (await othersOf(provider, ANN)).length > 0; tries++) {
-    if (tries === 10_000) throw new Error("an entry for 1 ms has outlasted 10,000 questions");
+    if (tries === 10_000)
+      throw new Error("an entry that expires after 1 ms was still listed after 10,000 lookups");
   }
 }
 
@@ -131,7 +133,8 @@ async function checkExits(stage: DiscoveryStage): Promise<void> {
   await expectRunning(provider, killed.description, "a running process");
   await killed.kill();
   for (let tries = 0; !(await provider.hasExited(killed.description, queryOf(ANN))); tries++) {
-    if (tries === 10_000) throw new Error("a killed process is not reported in 10,000 calls");
+    if (tries === 10_000)
+      throw new Error("a killed process was not reported as exited after 10,000 calls");
     // A provider may answer from a cache that lookups refresh.
     await provider.find(queryOf(ANN));
   }
@@ -162,7 +165,7 @@ async function expectRunning(
 ): Promise<void> {
   const ask = async (): Promise<unknown> => provider.hasExited?.(description, queryOf(ANN));
   if ((await ask().catch(() => false)) === true)
-    throw new Error(`it has reported ${what} as exited`);
+    throw new Error(`the provider reported ${what} as exited`);
 }
 
 async function change(

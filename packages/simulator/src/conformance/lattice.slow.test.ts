@@ -39,8 +39,8 @@ describe("the suite finds", () => {
         return { crdt, act: () => crdt.increment(), value: () => crdt.value() };
       },
     });
-    expect(broken).toContain("merging again changes nothing");
-    expect(broken).toContain("a mutation is its delta, merged");
+    expect(broken).toContain("merging is idempotent");
+    expect(broken).toContain("a mutation is equivalent to merging its delta");
   });
 
   test("a set that keeps the order in which things came to it", () => {
@@ -61,8 +61,8 @@ describe("the suite finds", () => {
     }
     const broken = brokenLaws(sets((replica) => new Forgetful({ replica })));
     expect(broken).toEqual([
-      "a mutation is its delta, merged",
-      "deltas in any order, some twice, come to the same as whole states",
+      "a mutation is equivalent to merging its delta",
+      "reordered and duplicated deltas give the same result as full states",
     ]);
   });
 
@@ -80,7 +80,7 @@ describe("the suite finds", () => {
         return { crdt, act: (choice) => crdt.set(`${choice}`), value: () => crdt.values() };
       },
     });
-    expect(broken).toContain("whatever was lost, anti-entropy brings in small pieces");
+    expect(broken).toContain("anti-entropy repairs any lost deltas in small pieces");
   });
 
   test("a set that forgets its numbers with its state", () => {
@@ -90,7 +90,7 @@ describe("the suite finds", () => {
       }
     }
     const broken = brokenLaws(sets((replica) => new Amnesiac({ replica })));
-    expect(broken).toEqual(["a state that was saved goes on as the one that it was"]);
+    expect(broken).toEqual(["a restored state behaves like the state that was saved"]);
   });
 });
 

@@ -18,22 +18,25 @@ import type { Delta, DeltaCrdt } from "../../../hearsay/src/protocols/maps/crdt/
 /** A replica of the type under test. */
 export interface LatticeReplica<V> {
   readonly crdt: DeltaCrdt<V>;
-  /** One of its mutations, chosen by a number below 12; the same number does the same at every replica. */
+  /**
+   * Applies the mutation that a number below 12 selects. The same number must select the same
+   * mutation on every replica.
+   */
   act(choice: number, wallMs: number): Delta<V>;
-  /** What a user sees, as plain data: the same for the same value. */
+  /** Returns the value that a user sees, as plain data. Equal values must give equal data. */
   value(): unknown;
 }
 
-/** Makes replicas of the type under test. */
+/** Creates replicas of the type under test. */
 export interface LatticeSubject<V> {
-  /** A fresh replica under a name. */
+  /** Creates an empty replica with this name. */
   make(replica: string): LatticeReplica<V>;
 }
 
 /** One test of the suite. */
 export interface LatticeCase {
   readonly name: string;
-  /** Throws what went wrong. */
+  /** Runs the test, and throws if it fails. */
   run(): void;
 }
 
@@ -52,7 +55,7 @@ const STEPS = 30;
 const NAMES = ["ann", "bob", "cee"];
 const WALL_MS = 1_700_000_000_000;
 
-/** All laws of `DeltaCrdt`. */
+/** Returns the conformance tests for a `DeltaCrdt`. */
 export function latticeConformance<V>(subject: LatticeSubject<V>): readonly LatticeCase[] {
   const law = (name: string, check: (story: Story<V>) => void): LatticeCase => {
     const run = (): void => {
@@ -75,37 +78,35 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
       const right = merged(...some(b, c)).crdt.save();
       same(merged(left, ...some(c)), merged(...some(a), right));
     }),
-    law("merging again changes nothing", ({ states: [a, b], merged }) => {
+    law("merging is idempotent", ({ states: [a, b], merged }) => {
       same(merged(...some(a, b, a, b)), merged(...some(a, b)));
     }),
-    law("a mutation is its delta, merged", ({ replicas, merged, rng }) => {
+    law("a mutation is equivalent to merging its delta", ({ replicas, merged, rng }) => {
       for (const replica of replicas) {
         const before = replica.crdt.save();
         const delta = replica.act(rng.below(12), WALL_MS);
         same(merged(before, delta), replica);
       }
     }),
-    law("deltas in any order, some twice, come to the same as whole states", (story) => {
+    law("reordered and duplicated deltas give the same result as full states", (story) => {
       const { states, deltas, merged, rng } = story;
       const order = [...deltas, ...deltas.slice(0, 5)].map((delta) => ({ delta, at: rng.unit() }));
       order.sort((a, b) => a.at - b.at);
       same(merged(...order.map(({ delta }) => delta)), merged(...states));
     }),
-    law(
-      "whatever was lost, anti-entropy brings in small pieces",
-      ({ replicas, states, merged }) => {
-        for (let round = 0; round < STEPS; round++) {
-          for (const to of replicas) for (const from of replicas) pull(to, from, 2);
-        }
-        for (const replica of replicas) same(replica, merged(...states));
-      },
-    ),
-    law("a replica that has seen the same gets nothing", ({ states, merged }) => {
+    law("anti-entropy repairs any lost deltas in small pieces", ({ replicas, states, merged }) => {
+      for (let round = 0; round < STEPS; round++) {
+        for (const to of replicas) for (const from of replicas) pull(to, from, 2);
+      }
+      for (const replica of replicas) same(replica, merged(...states));
+    }),
+    law("a replica that is up to date receives nothing", ({ states, merged }) => {
       const all = merged(...states);
       const { rows, context } = all.crdt.delta(all.crdt.context());
-      if (rows.length + context.length > 0) throw new Error(`told ${text({ rows, context })}`);
+      if (rows.length + context.length > 0)
+        throw new Error(`expected nothing, but received ${text({ rows, context })}`);
     }),
-    law("a state that was saved goes on as the one that it was", ({ replicas, states: [, b] }) => {
+    law("a restored state behaves like the state that was saved", ({ replicas, states: [, b] }) => {
       const ann = replicas[0] as LatticeReplica<V>;
       const again = subject.make("ann");
       again.crdt.restore(ann.crdt.save());

@@ -40,7 +40,7 @@ export function expectDecodeError(type: MessageType, bytes: Uint8Array): void {
     type.decode(bytes, type.prefix.length, bytes.length);
   } catch (error) {
     if (error instanceof DecodeError) return;
-    const what = `${type.type}: decode threw something else than a DecodeError at [${bytes.join()}]`;
+    const what = `${type.type}: decode threw an error other than DecodeError for [${bytes.join()}]`;
     throw new Error(what, { cause: error });
   }
 }

@@ -198,23 +198,23 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
       return count > peers.length ? [] : sound.sample(count, except, rng);
     };
   },
-  "the exception is not drawn, and a stranger as the exception changes nothing": (sound) => {
+  "the excluded peer is not drawn, and excluding an unknown peer changes nothing": (sound) => {
     return (count, _, rng) => sound.sample(count, NO_PEER, rng);
   },
-  "without peers, or with the exception alone, the sample is empty": (sound) => {
+  "the sample is empty if there are no peers, or only the excluded peer": (sound) => {
     return (count, except, rng) => sound.sample(Math.max(count, 1), except, rng);
   },
-  "the array is the caller's to keep and to change": (sound) => {
+  "the caller may keep and modify the returned array": (sound) => {
     return (count, except, rng) => {
       shared.splice(0, shared.length, ...sound.sample(count, except, rng));
       return shared;
     };
   },
-  "the same seed draws the same, and drawing changes nothing": (sound) => {
+  "the same seed gives the same samples, and sampling does not change the sampler": (sound) => {
     const own = new Sfc32(4);
     return (count, except) => sound.sample(count, except, own);
   },
-  "single draws come as often as they should, neither less nor more evenly than chance": (
+  "single draws have the expected distribution, and are not more even than chance": (
     sound,
     peers,
   ) => {
@@ -226,7 +226,7 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
       return [favourite];
     };
   },
-  "single draws beside an exception, too": (sound, peers) => {
+  "single draws with an excluded peer have the expected distribution": (sound, peers) => {
     return (count, except, rng) => {
       const drawn = sound.sample(count, NO_PEER, rng);
       // The peer after the excepted one is drawn in its place.
@@ -235,7 +235,7 @@ const BROKEN: Readonly<Record<string, Breakage>> = {
       return drawn.map((peer) => (peer === except ? next : peer));
     };
   },
-  "each pair comes as often as it should": (sound, peers) => {
+  "pairs have the expected distribution": (sound, peers) => {
     return (count, except, rng) => {
       const [first = NO_PEER] = sound.sample(1, except, rng);
       const next = peers[(peers.indexOf(first) + 1) % peers.length] as PeerId;
@@ -275,7 +275,7 @@ test("the suite finds each rule that is broken, and a bag that is emptied in tur
     return { candidates, sampler: { size, sample } };
   };
   expect(failures(inTurn)).toContain(
-    "single draws come as often as they should, neither less nor more evenly than chance",
+    "single draws have the expected distribution, and are not more even than chance",
   );
   const wrongSize = (size: number): SamplerStage => {
     const { candidates } = world(size);
@@ -285,7 +285,7 @@ test("the suite finds each rule that is broken, and a bag that is emptied in tur
     };
     return { candidates, sampler: { size: size + 1, sample } };
   };
-  expect(failures(wrongSize)).toContain("its size is that of what it draws from");
+  expect(failures(wrongSize)).toContain("size is the number of candidates");
 });
 
 /** Of all rules, or of one. */

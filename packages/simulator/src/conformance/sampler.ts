@@ -13,30 +13,34 @@ import { NO_PEER, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { PeerId, PeerSampler, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { expectFair, pairShares } from "./fairness.ts";
 
-/** A sampler under test, and the world that it draws from. */
+/** A sampler under test, and the peers that it draws from. */
 export interface SamplerStage {
   readonly sampler: PeerSampler;
-  /** All peers that it can draw, each once. */
+  /** All peers that the sampler can draw, each once. */
   readonly candidates: readonly PeerId[];
   /**
-   * How often each candidate comes first, in proportion; those after it are drawn in the same proportion from
-   * those that are left. @default all alike
+   * The relative probability with which each candidate is drawn. Further peers in a sample are
+   * drawn from the remaining candidates with the same weights.
+   * @default equal weights
    */
   readonly weights?: readonly number[];
-  /** Takes a candidate away for good, as its world does when it dies; the last hold on its row is given up. */
+  /**
+   * Removes a candidate permanently, as if it had died, and releases the last reference to its row
+   * in the peer table.
+   */
   remove?(peer: PeerId): void;
 }
 
-/** Makes the sampler under test. */
+/** Creates the sampler under test. */
 export interface SamplerSubject {
-  /** A fresh stage of `size` candidates, the same each time. */
+  /** Creates a sampler with `size` candidates. Every call must give the same result. */
   make(size: number): SamplerStage;
 }
 
 /** One test of the suite. */
 export interface SamplerCase {
   readonly name: string;
-  /** Throws what went wrong. */
+  /** Runs the test, and throws if it fails. */
   run(): void;
 }
 
@@ -45,34 +49,37 @@ const SIZE = 12;
 const DRAWS = 24_000;
 const MANY = 1000;
 
-/** All rules of `PeerSampler`. */
+/** Returns the conformance tests for a `PeerSampler`. */
 export function samplerConformance(subject: SamplerSubject): readonly SamplerCase[] {
   const named = (name: string, check: (stage: SamplerStage, rng: Rng) => void): SamplerCase => {
     return { name, run: () => check(subject.make(SIZE), new Sfc32(7)) };
   };
   return [
-    named("its size is that of what it draws from", checkSize),
+    named("size is the number of candidates", checkSize),
     named("peers of a sample are distinct, and as many as requested", checkDistinct),
     named("a sample larger than the number of peers has all peers", checkAll),
     named(
-      "the exception is not drawn, and a stranger as the exception changes nothing",
+      "the excluded peer is not drawn, and excluding an unknown peer changes nothing",
       checkExcept,
     ),
     {
-      name: "without peers, or with the exception alone, the sample is empty",
+      name: "the sample is empty if there are no peers, or only the excluded peer",
       run: () => checkFew(subject),
     },
-    named("the array is the caller's to keep and to change", checkArray),
+    named("the caller may keep and modify the returned array", checkArray),
     {
-      name: "the same seed draws the same, and drawing changes nothing",
+      name: "the same seed gives the same samples, and sampling does not change the sampler",
       run: () => checkSeed(subject),
     },
     named(
-      "single draws come as often as they should, neither less nor more evenly than chance",
+      "single draws have the expected distribution, and are not more even than chance",
       checkSingle,
     ),
-    named("single draws beside an exception, too", checkSingleBesideExcept),
-    named("each pair comes as often as it should", checkPairs),
+    named(
+      "single draws with an excluded peer have the expected distribution",
+      checkSingleBesideExcept,
+    ),
+    named("pairs have the expected distribution", checkPairs),
     named("larger samples contain all peers equally often", checkSeveral),
     { name: "a removed peer is not drawn again", run: () => checkRemoved(subject) },
   ];
@@ -105,12 +112,15 @@ function checkExcept({ sampler, candidates }: SamplerStage, rng: Rng): void {
     for (const count of [1, 2, candidates.length - 1, candidates.length]) {
       const sample = sampler.sample(count, except, rng);
       expectDistinct(sample, candidates);
-      expect(!sample.includes(except), `the exception ${except} was drawn`);
+      expect(!sample.includes(except), `the excluded peer ${except} was drawn`);
       const wanted = Math.min(count, candidates.length - 1);
-      expect(sample.length === wanted, `${sample.length} peers beside one, not ${wanted}`);
+      expect(
+        sample.length === wanted,
+        `${sample.length} peers with one peer excluded, expected ${wanted}`,
+      );
     }
     const all = sampler.sample(candidates.length, stranger, rng);
-    expect(all.length === candidates.length, `${all.length} peers beside a stranger`);
+    expect(all.length === candidates.length, `${all.length} peers with an unknown peer excluded`);
   }
 }
 
@@ -118,11 +128,14 @@ function checkFew(subject: SamplerSubject): void {
   const rng = new Sfc32(7);
   const { sampler, candidates } = subject.make(1);
   const [only = NO_PEER] = candidates;
-  expect(sampler.sample(1, NO_PEER, rng)[0] === only, "the only one there is was not drawn");
-  expect(sampler.sample(3, only, rng).length === 0, "the exception alone was drawn");
+  expect(sampler.sample(1, NO_PEER, rng)[0] === only, "the only peer was not drawn");
+  expect(
+    sampler.sample(3, only, rng).length === 0,
+    "the only peer was drawn although it was excluded",
+  );
   expect(sampler.sample(0, NO_PEER, rng).length === 0, "a peer was drawn for an empty sample");
   const none = subject.make(0);
-  expect(none.sampler.size === 0, "a sampler without peers has a size");
+  expect(none.sampler.size === 0, "a sampler without peers has a size other than 0");
   expect(
     none.sampler.sample(3, NO_PEER, rng).length === 0,
     "a peer was drawn from an empty sampler",
@@ -151,9 +164,9 @@ function checkSeed(subject: SamplerSubject): void {
     );
   };
   const expected = drawn(new Sfc32(1), 0);
-  expect(drawn(new Sfc32(1), 0) === expected, "one seed made two different rows of samples");
+  expect(drawn(new Sfc32(1), 0) === expected, "one seed gave two different sequences of samples");
   expect(drawn(new Sfc32(1), 101) === expected, "earlier samples changed later ones");
-  expect(drawn(new Sfc32(2), 0) !== expected, "another seed made the same samples");
+  expect(drawn(new Sfc32(2), 0) !== expected, "a different seed gave the same samples");
 }
 
 function checkSingle({ sampler, candidates, weights }: SamplerStage, rng: Rng): void {
@@ -168,7 +181,7 @@ function checkSingleBesideExcept(stage: SamplerStage, rng: Rng): void {
   const except = candidates[left] as PeerId;
   const counts = new Map(candidates.filter((peer) => peer !== except).map((peer) => [peer, 0]));
   for (let i = 0; i < DRAWS; i++) tally(counts, sampler.sample(1, except, rng));
-  expectFair("draws beside an exception", [...counts.values()], weights.toSpliced(left, 1));
+  expectFair("draws with an excluded peer", [...counts.values()], weights.toSpliced(left, 1));
 }
 
 function checkPairs(stage: SamplerStage, rng: Rng): void {
@@ -216,7 +229,10 @@ function checkRemoved(subject: SamplerSubject): void {
   while (left.length > 0) {
     const gone = left.splice(rng.below(left.length), 1)[0] as PeerId;
     stage.remove(gone);
-    expect(stage.sampler.size === left.length, `size is ${stage.sampler.size} of ${left.length}`);
+    expect(
+      stage.sampler.size === left.length,
+      `size is ${stage.sampler.size}, expected ${left.length}`,
+    );
     for (const size of [1, 2, SIZE]) {
       const sample = stage.sampler.sample(size, NO_PEER, rng);
       expectDistinct(sample, left);

@@ -26,19 +26,25 @@ import { TenantTrial } from "./tenant-trial.ts";
 import type { TenantTrialOptions } from "./tenant-trial.ts";
 import { TenantSpy } from "./tenant-spy.ts";
 
-/** The protocol under test, and what the suite needs to know of it. */
+/** The protocol under test, and what the suite needs to know about it. */
 export interface TenantSubject<C extends Command = Command> {
-  /** A fresh tenant, as for the option `tenants` of `createNode`; called at each start of a node. */
+  /**
+   * Creates a new instance of the protocol, as for the option `tenants` of `createNode`. Called at
+   * each start of a node.
+   */
   make(context: TenantContext): Tenant;
-  /** Something that an application may ask of it, chosen by a number below 2^32. @default nothing is asked */
+  /**
+   * Returns a command that an application might send, selected by a number below 2^32.
+   * @default no commands are sent
+   */
   command?(choice: number): C;
-  /** Other tenants that it needs in its node, such as an overlay. @default none */
+  /** Other protocols that this protocol needs on its node, such as an overlay. @default none */
   companions?(context: TenantContext): readonly Tenant[];
-  /** Whether an event of its says that a peer has failed. @default none does */
+  /** Whether an event of the protocol reports that a peer has failed. @default no event does */
   blames?(event: NodeEvent): boolean;
-  /** How long its state may become, written as text. @default 262144 */
+  /** The maximum size of the protocol's state when it is written as text. @default 262144 */
   readonly maxStateBytes?: number;
-  /** Whether it has `save` and `restore`, which recordings need. @default true */
+  /** Whether the protocol has `save` and `restore`, which recordings need. @default true */
   readonly isSavable?: boolean;
 }
 

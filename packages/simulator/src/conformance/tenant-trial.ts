@@ -92,7 +92,9 @@ export class TenantTrial {
     for (let step = 0; step < length; step++) {
       const [mine, its] = [this.log[step], other.log[step]];
       if (mine === its) continue;
-      throw new Error(`step ${step} was\n  ${shown(mine)}\nand the second time\n  ${shown(its)}`);
+      throw new Error(
+        `step ${step} differs between two runs. In the first run it was\n  ${shown(mine)}\nand in the second run\n  ${shown(its)}`,
+      );
     }
   }
 
@@ -101,7 +103,7 @@ export class TenantTrial {
     const causes = cause === undefined ? 0 : (this.#causes.get(cause) ?? 0) + 1;
     this.#causes.set(message, causes);
     if (causes < MAX_ANSWERS) return;
-    const what = `${causes} messages in a row, each an answer to the one before, and "${message.type}" is the next`;
+    const what = `a chain of ${causes} messages, each a reply to the previous message, continues with "${message.type}"`;
     this.breach("answers", what);
   }
 

@@ -151,7 +151,7 @@ let draws = 0;
 
 /** For each rule a protocol that breaks it. */
 const BROKEN: Readonly<Record<string, Make>> = {
-  "its channel letter is free, and all its messages have it": (context) => {
+  "its channel letter is free, and all its messages use that letter": (context) => {
     return new Teller(context, channel("m"));
   },
   "a message is read as it was sent": (context) => {
@@ -202,14 +202,14 @@ const BROKEN: Readonly<Record<string, Make>> = {
       }
     })(context);
   },
-  "a timeout moves the deadline on": (context) => {
+  "a timeout advances the deadline": (context) => {
     return new (class extends Teller {
       override round(now: Instant): void {
         this.deadline = now;
       }
     })(context);
   },
-  "answers to answers come to an end": (context) => {
+  "every chain of replies ends": (context) => {
     return new (class extends Teller {
       override hear(note: Note, peer: PeerId, effects: Effects): void {
         super.hear(note, peer, effects);
@@ -239,7 +239,7 @@ const BROKEN: Readonly<Record<string, Make>> = {
       }
     })(context);
   },
-  "each stream has a number of its own, and ends": (context) => {
+  "each stream has its own number, and ends": (context) => {
     return new (class extends Teller {
       override exchange(): ExchangeId {
         return 7 as ExchangeId;
@@ -259,7 +259,7 @@ const BROKEN: Readonly<Record<string, Make>> = {
       readonly halfRead = new Set<ExchangeId>();
     })(context);
   },
-  "messages from strangers do no harm": (context) => {
+  "messages from unknown peers do no harm": (context) => {
     return new (class extends Teller {
       override hear(note: Note, peer: PeerId, effects: Effects): void {
         super.hear(note, peer, effects);
@@ -275,14 +275,14 @@ const BROKEN: Readonly<Record<string, Make>> = {
       }
     })(context);
   },
-  "what was saved and restored goes on as before": (context) => {
+  "a restored tenant behaves like the tenant that was saved": (context) => {
     return new (class extends Teller {
       override restore(saved: Saved): void {
         super.restore({ ...(saved as object), count: 0 });
       }
     })(context);
   },
-  "its state has a limit": (context) => {
+  "its state is bounded": (context) => {
     return new (class extends Teller {
       override hear({ from }: Note): void {
         this.heard.push(from.padEnd(64));
@@ -293,25 +293,25 @@ const BROKEN: Readonly<Record<string, Make>> = {
 
 /** What the error says of each. */
 const FOUND: Readonly<Record<string, string>> = {
-  "its channel letter is free, and all its messages have it":
+  "its channel letter is free, and all its messages use that letter":
     'which is that of hearsay\'s "messaging"',
   "a message is read as it was sent": '"urgent":true} and is read as',
   "a message for a datagram fits into one": "note has 1310 bytes",
   "only members that run the protocol are contacted": "contacts f, which does not run the protocol",
   "a peer that no longer exists is not used": "which no longer exists",
-  "the same inputs cause the same effects": "and the second time",
+  "the same inputs cause the same effects": "and in the second run",
   "a timeout before the deadline changes nothing": "draws random numbers",
-  "a timeout moves the deadline on": "after 1000 timeouts at 200 ms the deadline is 200",
-  "answers to answers come to an end": "50 messages in a row, each an answer to the one before",
+  "a timeout advances the deadline": "after 1000 timeouts at 200 ms the deadline is 200",
+  "every chain of replies ends": "a chain of 50 messages, each a reply to the previous message",
   "a late timeout blames no peer":
     'a late timeout caused {"type":"notify","event":{"type":"lost"}}',
-  "messages are not changed, and received bytes are not kept": "and the second time",
-  "each stream has a number of its own, and ends": "dials twice with the number 7",
+  "messages are not changed, and received bytes are not kept": "and in the second run",
+  "each stream has its own number, and ends": "dials twice with the number 7",
   "a stream may fail at any point": "there must be more",
-  "messages from strangers do no harm": "send to NO_PEER",
+  "messages from unknown peers do no harm": "send to NO_PEER",
   "damaged messages are refused, or do no harm": "who is ",
-  "what was saved and restored goes on as before": "and the second time",
-  "its state has a limit": "bytes of state after a flood of messages, expected at most 262144",
+  "a restored tenant behaves like the tenant that was saved": "and in the second run",
+  "its state is bounded": "bytes of state after a flood of messages, expected at most 262144",
 };
 
 describe("the suite finds a protocol that breaks the rule", () => {

@@ -24,21 +24,21 @@ export type { TenantSubject } from "./tenant-story.ts";
 
 export interface TenantCase {
   readonly name: string;
-  /** Throws what went wrong. */
+  /** Runs the test, and throws if it fails. */
   run(): void;
 }
 
 /** Far above the state for six nodes, and below what the flood leaves without a limit. */
 const MAX_STATE_BYTES = 1 << 18;
 
-/** All rules of `Tenant`. */
+/** Returns the conformance tests for a `Tenant`. */
 export function tenantConformance<C extends Command>(
   subject: TenantSubject<C>,
 ): readonly TenantCase[] {
   const checks = new TenantChecks(subject);
   const rules: readonly [name: string, mistake: string, run: () => void][] = [
     [
-      "its channel letter is free, and all its messages have it",
+      "its channel letter is free, and all its messages use that letter",
       "the letter belongs to a protocol of hearsay",
       () => checks.checkChannelId(),
     ],
@@ -73,18 +73,18 @@ export function tenantConformance<C extends Command>(
       () => checks.play({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
     ],
     [
-      "a timeout moves the deadline on",
-      "`deadline` stays in the past, so the node never rests",
+      "a timeout advances the deadline",
+      "`deadline` stays in the past, so the node is never idle",
       () => checks.expectNone("deadline"),
     ],
     [
-      "answers to answers come to an end",
-      "an answer is answered again; let only a timeout or a command start something new",
+      "every chain of replies ends",
+      "a reply triggers another reply; let only a timeout or a command start a new exchange",
       () => checks.play({ wire: "objects" }).trial.expectNone("answers"),
     ],
     [
       "a late timeout blames no peer",
-      "a peer is called failed although this node itself was paused",
+      "a peer is reported as failed although this node itself was paused",
       () => checks.expectNone("lateTimeout"),
     ],
     [
@@ -93,7 +93,7 @@ export function tenantConformance<C extends Command>(
       () => checks.expectSame({ wire: "objects", freezes: true, poisons: true }),
     ],
     [
-      "each stream has a number of its own, and ends",
+      "each stream has its own number, and ends",
       "`finish` or `abort` is missing",
       () => checks.expectNone("exchanges"),
     ],
@@ -105,7 +105,7 @@ export function tenantConformance<C extends Command>(
       },
     ],
     [
-      "messages from strangers do no harm",
+      "messages from unknown peers do no harm",
       "`peer` is `NO_PEER` and is used",
       () => checks.checkStrangers(),
     ],
@@ -117,12 +117,12 @@ export function tenantConformance<C extends Command>(
   ];
   const ofState: typeof rules = [
     [
-      "what was saved and restored goes on as before",
+      "a restored tenant behaves like the tenant that was saved",
       "`save` leaves a field out",
       () => checks.expectSame({ renewals: 300 }),
     ],
     [
-      "its state has a limit",
+      "its state is bounded",
       "each name from the network gets an entry",
       () => checks.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
     ],

@@ -75,7 +75,7 @@ async function bothWays(fixture: DatagramFixture): Promise<void> {
   }
   expectThat(
     b.recorder.datagrams.every(({ bytes }) => bytes.length === 100),
-    "something else arrived",
+    "an unexpected datagram arrived",
   );
 }
 
@@ -150,7 +150,7 @@ async function receiverMayScribble(fixture: DatagramFixture): Promise<void> {
   };
   send();
   const both = (): boolean => b.recorder.datagrams.length > 0 && c.recorder.datagrams.length > 0;
-  await fixture.until("a datagram at both", both, send);
+  await fixture.until("a datagram at both receivers", both, send);
   expectBytes("the sender's own buffer", sent, pattern(200, 5));
   for (const { bytes } of c.recorder.datagrams) expectBytes("the other receiver", bytes, sent);
 }

@@ -11,20 +11,27 @@ import type {
   TransportStream,
 } from "../../../hearsay/src/api/index.ts";
 
-/** The transport under test, and what the suite needs of its world. */
+/** The transport under test, and what the suite needs from its environment. */
 export interface TransportSubject<T> {
-  /** A fresh transport, not bound, to be bound at `at`; at an address of its own choice without. */
+  /**
+   * Creates an unbound transport that will bind to `at`, or to an address of its choice if `at` is
+   * omitted.
+   */
   make(at?: Address): T;
-  /** Resolves after some milliseconds: a `setTimeout` in a promise. */
+  /** Resolves after the given milliseconds, like a promisified `setTimeout`. */
   pause(ms: number): Promise<void>;
-  /** The largest datagram that it carries; the suite tries 1,400 and 60,000 up to this. @default 65507 */
+  /**
+   * The size of the largest datagram that the transport carries. The suite tries 1,400 and 60,000
+   * bytes, capped at this size.
+   * @default 65507
+   */
   readonly maxDatagramBytes?: number;
 }
 
 /** One test of the suite. */
 export interface TransportCase {
   readonly name: string;
-  /** Rejects with what went wrong; everything that it opened is closed in any case. */
+  /** Runs the test, and rejects if it fails. Always closes everything that the test opened. */
   run(): Promise<void>;
 }
 
@@ -86,7 +93,7 @@ export class TransportFixture<T extends Closable> {
   async until(what: string, happened: () => boolean, again?: () => void): Promise<void> {
     let sinceAgain = 0;
     for (let waited = 0; !happened();) {
-      if (waited >= TIMEOUT_MS) throw new Error(`${what}: not within ${TIMEOUT_MS} ms`);
+      if (waited >= TIMEOUT_MS) throw new Error(`${what}: timed out after ${TIMEOUT_MS} ms`);
       const step = waited < 20 ? 1 : 5;
       await this.#subject.pause(step);
       waited += step;

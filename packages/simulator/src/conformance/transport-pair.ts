@@ -18,7 +18,10 @@ export function pairCases(subject: TransportSubject<Transport>): readonly Transp
       const arrived = (): boolean =>
         b.recorder.datagrams.length > 0 && b.recorder.accepted[0]?.received === 20;
       await fixture.until("a datagram and a stream at one address", arrived, send);
-      expectThat(b.recorder.datagrams[0]?.from === a.address, "the datagram's sender is another");
+      expectThat(
+        b.recorder.datagrams[0]?.from === a.address,
+        "the datagram has the wrong sender address",
+      );
     }),
     fixtureCase(subject, "both: close stops both", async (fixture) => {
       const a = await fixture.endpoint();
@@ -31,7 +34,7 @@ export function pairCases(subject: TransportSubject<Transport>): readonly Transp
       await fixture.watch();
       expectThat(
         b.recorder.datagrams.length + b.recorder.accepted.length === 0,
-        "heard after close",
+        "a listener was called after close",
       );
     }),
   ];

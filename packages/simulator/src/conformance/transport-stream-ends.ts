@@ -22,7 +22,7 @@ export async function refused(fixture: StreamFixture): Promise<void> {
   near.stream?.finish();
   await fixture.until("a failure", () => near.failures > 0);
   await fixture.watch();
-  expectThat(near.text === "failed:refused", `the dialer heard ${near.text}`);
+  expectThat(near.text === "failed:refused", `the dialer received ${near.text}`);
 }
 
 export async function abortResets(fixture: StreamFixture): Promise<void> {
@@ -34,12 +34,12 @@ export async function abortResets(fixture: StreamFixture): Promise<void> {
     const [one, other] = side === "dialer" ? [near, far] : [far, near];
     one.stream?.abort();
     const calls = one.calls;
-    await fixture.until(`a failure opposite the ${side}`, () => other.failures > 0);
+    await fixture.until(`a failure at the peer of the ${side}`, () => other.failures > 0);
     await fixture.watch();
-    expectThat(one.calls === calls, `the ${side} aborted and still heard ${one.text}`);
+    expectThat(one.calls === calls, `the ${side} aborted, but still received ${one.text}`);
     expectThat(
       other.heard.at(-1) === "failed:reset" && other.failures === 1 && other.ends === 0,
-      `opposite the ${side} that aborted: ${other.text}`,
+      `the ${side} aborted, and its peer received ${other.text}`,
     );
   }
 }
@@ -52,7 +52,7 @@ export async function abortIsNoEnd(fixture: StreamFixture): Promise<void> {
   await fixture.until("an outcome", () => far.failures + far.ends > 0);
   await fixture.watch();
   expectThat(far.ends === 0, `${far.received} of ${LARGE_BYTES} bytes, and then a clean end`);
-  expectThat(far.failures === 1, `the other side heard ${far.text}`);
+  expectThat(far.failures === 1, `the other side received ${far.text}`);
 }
 
 export async function acceptorAborts(fixture: StreamFixture): Promise<void> {
@@ -60,8 +60,8 @@ export async function acceptorAborts(fixture: StreamFixture): Promise<void> {
   await fixture.until("a failure", () => near.failures > 0);
   near.stream?.write(pattern(10));
   await fixture.watch();
-  expectThat(near.failures === 1 && near.ends === 0, `the dialer heard ${near.text}`);
-  expectThat(far.calls === 0, `the acceptor aborted and heard ${far.text}`);
+  expectThat(near.failures === 1 && near.ends === 0, `the dialer received ${near.text}`);
+  expectThat(far.calls === 0, `the acceptor aborted, but still received ${far.text}`);
 }
 
 export async function abortBeforeOpened(fixture: StreamFixture): Promise<void> {
@@ -75,7 +75,7 @@ export async function abortBeforeOpened(fixture: StreamFixture): Promise<void> {
   }
   await fixture.watch();
   const heard = recorders.map((recorder) => recorder.text).join("");
-  expectThat(heard === "", `heard after abort: ${heard}`);
+  expectThat(heard === "", `received after abort: ${heard}`);
 }
 
 export async function lateCallsDoNothing(fixture: StreamFixture): Promise<void> {
@@ -94,7 +94,7 @@ export async function lateCallsDoNothing(fixture: StreamFixture): Promise<void> 
   }
   await fixture.watch();
   expectBytes("what was written before finish", far.bytes, pattern(50));
-  expectThat(near.failures + far.failures === 0, `heard ${near.text} | ${far.text}`);
+  expectThat(near.failures + far.failures === 0, `received ${near.text} | ${far.text}`);
 
   const second = await connected(fixture);
   second.far.stream?.abort();
@@ -102,7 +102,7 @@ export async function lateCallsDoNothing(fixture: StreamFixture): Promise<void> 
   writeLate(second.near.stream);
   second.near.stream?.abort();
   await fixture.watch();
-  expectThat(second.near.heard.at(-1) === "failed:reset", `heard ${second.near.text}`);
+  expectThat(second.near.heard.at(-1) === "failed:reset", `received ${second.near.text}`);
 }
 
 function writeLate(stream: TransportStream | undefined): void {
@@ -121,7 +121,7 @@ export async function openWhenNotBound(fixture: StreamFixture): Promise<void> {
     stream.finish();
     stream.abort();
     await fixture.watch();
-    expectThat(near.calls === 0, `heard ${near.text}`);
+    expectThat(near.calls === 0, `received ${near.text}`);
   }
   expectThat(b.recorder.accepted.length === 0, "a stream came from a transport that is not bound");
 }
@@ -139,15 +139,15 @@ export async function closeStops(fixture: StreamFixture): Promise<void> {
   const late = dial(b, a.address);
   await fixture.until("a refusal", () => late.failures > 0);
   await fixture.watch();
-  expectThat(near.calls === calls, `closed, and still heard ${near.text}`);
+  expectThat(near.calls === calls, `the transport was closed, but still received ${near.text}`);
   for (const recorder of [far, other]) {
     expectThat(
       recorder.failures === 1 && recorder.ends === 0,
-      `opposite the closed one: ${recorder.text}`,
+      `the peer of the closed transport received ${recorder.text}`,
     );
   }
   expectThat(a.recorder.accepted.length === 1, "a closed transport accepted a stream");
-  expectThat(late.text === "failed:refused", `a dial to a closed transport heard ${late.text}`);
+  expectThat(late.text === "failed:refused", `a dial to a closed transport received ${late.text}`);
 }
 
 export async function closeBeforeBind(fixture: StreamFixture): Promise<void> {
@@ -160,7 +160,7 @@ export async function bindOnce(fixture: StreamFixture): Promise<void> {
   const { b, near, far } = await connected(fixture);
   await expectRejection("a second bind", bindIgnoring(b.transport), "ERR_STATE");
   near.stream?.write(pattern(10));
-  await fixture.until("bytes on the stream that was there", () => far.received === 10);
+  await fixture.until("bytes on the existing stream", () => far.received === 10);
 }
 
 export async function inUse(fixture: StreamFixture): Promise<void> {
@@ -168,7 +168,7 @@ export async function inUse(fixture: StreamFixture): Promise<void> {
   const b = await fixture.endpoint();
   await expectRejection("bind", bindIgnoring(fixture.make(a.address)), "ERR_ADDRESS_IN_USE");
   const first = dial(b, a.address);
-  await fixture.until("a stream to the first", () => first.heard[0] === "opened");
+  await fixture.until("a stream to the first transport", () => first.heard[0] === "opened");
   await a.transport.close();
   const successor = await fixture.endpoint(a.address);
   expectThat(successor.address === a.address, `asked for ${a.address}, got ${successor.address}`);

@@ -74,8 +74,8 @@ async function dialIsAccepted(fixture: StreamFixture): Promise<void> {
   const from = far.from as Address;
   expectThat(parseAddress(from) === from, `from ${from} is not in canonical form`);
   await fixture.watch();
-  expectThat(near.text === "opened", `the dialer heard ${near.text}, expected opened`);
-  expectThat(far.text === "", `the acceptor heard ${far.text} of a stream that sends nothing`);
+  expectThat(near.text === "opened", `the dialer received ${near.text}, expected opened`);
+  expectThat(far.text === "", `the acceptor received ${far.text} on a stream that sends nothing`);
   expectThat(b.recorder.accepted.length === 1, `accepted ${b.recorder.accepted.length} times`);
   expectThat(b.recorder.tooEarly.length === 0, b.recorder.tooEarly.join(", "));
 }
@@ -91,9 +91,9 @@ async function inOrder(fixture: StreamFixture): Promise<void> {
   far.stream?.finish();
   await fixture.until("the end at the dialer", () => near.ends > 0);
   await fixture.watch();
-  expectThat(far.text === "chunk ended", `the acceptor heard ${far.text}`);
+  expectThat(far.text === "chunk ended", `the acceptor received ${far.text}`);
   const heard = near.heard.filter((event) => event !== "writable").join(" ");
-  expectThat(heard === "opened ended", `the dialer heard ${heard}`);
+  expectThat(heard === "opened ended", `the dialer received ${heard}`);
 }
 
 async function halfCloseAndReply(fixture: StreamFixture): Promise<void> {
@@ -123,7 +123,7 @@ async function acceptorWritesFirst(fixture: StreamFixture): Promise<void> {
     far.stream?.finish();
   });
   await fixture.until("the end", () => near.ends > 0);
-  expectThat(near.text === "opened chunk ended", `the dialer heard ${near.text}`);
+  expectThat(near.text === "opened chunk ended", `the dialer received ${near.text}`);
   expectBytes("the greeting", near.bytes, pattern(700));
 }
 
@@ -135,7 +135,7 @@ async function writeBeforeOpened(fixture: StreamFixture): Promise<void> {
   near.stream?.finish();
   await fixture.until("the end at the acceptor", () => b.recorder.accepted[0]?.ends === 1);
   expectBytes("what was written", (b.recorder.accepted[0] as StreamRecorder).bytes, pattern(400));
-  expectThat(near.heard[0] === "opened", `the dialer heard ${near.text}`);
+  expectThat(near.heard[0] === "opened", `the dialer received ${near.text}`);
 }
 
 async function writableFollows(fixture: StreamFixture): Promise<void> {

@@ -109,7 +109,7 @@ const broken: readonly [
   ],
   [
     "one of 1400 bytes arrives",
-    /1400 bytes .* not within/,
+    /1400 bytes .* timed out after/,
     class extends Sound {
       override send(to: Address, bytes: Uint8Array): void {
         super.send(to, bytes.subarray(0, 512));
@@ -128,7 +128,7 @@ const broken: readonly [
   ],
   [
     "the sender may reuse its bytes",
-    /at send: not within/,
+    /at send: timed out after/,
     class extends Sound {
       override send(to: Address, bytes: Uint8Array): void {
         queueMicrotask(() => super.send(to, bytes));
@@ -232,7 +232,7 @@ const broken: readonly [
   ],
   [
     "an acceptor may speak first",
-    /the dialer heard chunk/,
+    /the dialer received chunk/,
     class extends Sound {
       protected override near(listener: StreamListener): StreamListener {
         return hearing(listener, { opened: () => setImmediate(() => listener.opened()) });
@@ -274,7 +274,7 @@ const broken: readonly [
   ],
   [
     "writable follows",
-    /writable: not within/,
+    /writable: timed out after/,
     class extends Sound {
       protected override near(listener: StreamListener): StreamListener {
         return hearing(listener, { writable() {} });
@@ -343,7 +343,7 @@ const broken: readonly [
   ],
   [
     "abort silences us and fails the other side once",
-    /failed:reset failed:reset|opposite/,
+    /failed:reset failed:reset|its peer received/,
     class extends Sound {
       protected override near(listener: StreamListener): StreamListener {
         return hearing(listener, {
@@ -366,7 +366,7 @@ const broken: readonly [
   ],
   [
     "abort before opened: silence",
-    /heard after abort/,
+    /received after abort/,
     class extends Sound {
       protected override outgoing(stream: TransportStream): TransportStream {
         return doing(stream, { abort: () => setImmediate(() => stream.abort()) });
@@ -405,7 +405,7 @@ const broken: readonly [
   ],
   [
     "before bind and after close, open is inert",
-    /heard failed/,
+    /received failed/,
     class extends Sound {
       #closed = false;
       override open(to: Address, listener: StreamListener): TransportStream {
@@ -431,7 +431,7 @@ const broken: readonly [
   ],
   [
     "both: one address takes datagrams and streams",
-    /the datagram's sender is another/,
+    /the datagram has the wrong sender address/,
     class extends Sound {
       protected override hear(from: Address, bytes: Uint8Array): void {
         super.hear(from.replace(/\d$/, "x") as Address, bytes);

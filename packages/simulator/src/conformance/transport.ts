@@ -24,21 +24,23 @@ import type {
 
 export type { TransportCase, TransportSubject } from "./transport-fixture.ts";
 
-/** The rules of the half that carries datagrams. */
+/** Returns the conformance tests for the datagram half of a transport. */
 export function datagramConformance(
   subject: TransportSubject<DatagramTransport>,
 ): readonly TransportCase[] {
   return datagramCases(subject);
 }
 
-/** The rules of the half that carries streams. */
+/** Returns the conformance tests for the stream half of a transport. */
 export function streamConformance(
   subject: TransportSubject<StreamTransport>,
 ): readonly TransportCase[] {
   return streamCases(subject);
 }
 
-/** All rules: those of both halves, and what they are together. */
+/**
+ * Returns all conformance tests for a transport: for datagrams, for streams, and for both together.
+ */
 export function transportConformance(
   subject: TransportSubject<Transport>,
 ): readonly TransportCase[] {

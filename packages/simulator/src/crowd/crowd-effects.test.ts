@@ -68,7 +68,7 @@ test.each(["gossip", "offer", "dial", "write", "writePart", "finish", "abort"] a
   "the effect %s is refused, with a hint to `World`",
   (name) => {
     expect(() => crowdOf().act((effects) => (effects[name] as () => void)())).toThrow(
-      `a tenant that asks for ${name} is hosted by a World, not by a Crowd`,
+      `a Crowd does not support the effect ${name}; run this protocol in a World`,
     );
   },
 );

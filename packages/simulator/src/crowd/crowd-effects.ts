@@ -135,5 +135,5 @@ export class CrowdEffects implements TenantEffects {
 
 /** A crowd has no streams of bytes, and no packets with room for news. */
 function unavailable(effect: string): never {
-  invariant(false, `a tenant that asks for ${effect} is hosted by a World, not by a Crowd`);
+  invariant(false, `a Crowd does not support the effect ${effect}; run this protocol in a World`);
 }

@@ -9,29 +9,29 @@
 import type { PeerId, Peers, PeerSampler, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
- * A machine that can act for any node of a crowd, one at a time. It keeps the same data of all
- * nodes side by side, so switching to another node is cheap. A million objects would cost more than
- * the work itself.
+ * A state machine that acts for every node of a crowd, one node at a time. It stores the data of
+ * all nodes in shared arrays, so switching nodes is cheap. A million separate objects would cost
+ * more than the simulation itself.
  */
 export interface CrowdMachine extends Tenant {
   /** Switches to this node. */
   at(node: PeerId): void;
   /**
-   * Announces the nodes whose turns come next. The machine can read some data of each now, so that
-   * the memory is loaded for several at once. This must have no effect.
+   * Announces the nodes that run next, so that the machine can prefetch their data from memory.
+   * This method must have no visible effect.
    */
   fetch?(nodes: Uint32Array, from: number, to: number): void;
   /**
-   * From now on, messages take no time, none is lost and none is observed. So the machine can do at
-   * once what a request and its answer do to two nodes. The result must be the same.
-   * @param reaches whether a node is alive; if so, the two messages are counted
+   * Announces that messages are now instantaneous, reliable and unobserved. The machine may then
+   * apply a request and its response to both nodes directly, provided that the result is the same.
+   * @param reaches returns whether a node is alive, and counts the two messages if it is
    */
   exchangeDirectly?(reaches: (peer: PeerId) => boolean): void;
 }
 
-/** What the maker of machines receives. */
+/** The argument of the option `machines`. */
 export interface CrowdMachineContext {
   readonly peers: Peers;
-  /** Samples all live nodes except for the present one. */
+  /** Samples all live nodes except the current node. */
   readonly oracle: PeerSampler;
 }

@@ -25,17 +25,24 @@ import type { CrowdPeers } from "./crowd-peers.ts";
 
 /** Options of the network of a `Crowd`. */
 export interface CrowdNetworkOptions {
-  /** Ms that a message takes: the same for all, or uniform in a range. @default 1 */
+  /**
+   * The latency of a message in milliseconds: a constant, or a range from which it is drawn
+   * uniformly.
+   * @default 1
+   */
   readonly latencyMs?: number | readonly [least: number, most: number];
   /** Probability that a message sent outside of links is lost, in `0..1`. @default 0 */
   readonly loss?: number;
   /**
-   * When the peers of a dead node notice: each at once by its link, or each when it next sends on
-   * the link.
+   * When the peers of a dead node notice the broken link: immediately, or when they next send on
+   * it.
    * @default "atOnce"
    */
   readonly brokenLinks?: "atOnce" | "whenUsed";
-  /** Additional ms until they notice: the timeouts of real hosts. @default 0 */
+  /**
+   * The additional milliseconds until the peers notice, which models the timeouts of real hosts.
+   * @default 0
+   */
   readonly brokenAfterMs?: number;
   /** Called for every message when it is sent. */
   readonly onMessage?: (from: PeerId, to: PeerId, message: Message) => void;
@@ -82,7 +89,7 @@ export class CrowdNetwork implements ArrivalTarget {
     const { latencyMs = 1, loss = 0, brokenLinks = "atOnce", brokenAfterMs = 0 } = options;
     const [least, most] = typeof latencyMs === "number" ? [latencyMs, latencyMs] : latencyMs;
     if (!(least >= 0 && most >= least && most < Infinity)) {
-      throw optionError("latencyMs", "ms >= 0, or a range of two with the lesser first", latencyMs);
+      throw optionError("latencyMs", "milliseconds >= 0, or a range [min, max]", latencyMs);
     }
     if (!(loss >= 0 && loss <= 1)) throw optionError("loss", "a probability in 0..1", loss);
     if (!(brokenAfterMs >= 0 && brokenAfterMs < Infinity)) {

@@ -46,7 +46,7 @@ import { CrowdOracle, LiveNodes } from "./crowd-oracle.ts";
 import { CrowdPeers, MAX_CROWD } from "./crowd-peers.ts";
 import { CrowdTenants } from "./crowd-tenants.ts";
 
-/** What the maker of a node's tenants receives. */
+/** The argument of the option `tenants`. */
 export interface CrowdContext {
   readonly self: PeerId;
   readonly name: string;
@@ -59,22 +59,25 @@ export interface CrowdContext {
 
 /** Options of `Crowd`. */
 export interface CrowdOptions extends CrowdNetworkOptions {
-  /** Whole number in `0..2**32-1`. */
+  /** The random seed, a whole number in `0..2**32-1`. */
   readonly seed: number;
-  /** Nodes at the beginning, in `1..MAX_CROWD`. */
+  /** The initial number of nodes, in `1..MAX_CROWD`. */
   readonly size: number;
-  /** Makes the tenants of one node, the same kinds in the same order for all; called again at a restart. */
+  /**
+   * Creates the protocols of one node, and is called again at each restart. Every node must have
+   * the same kinds of protocols in the same order.
+   */
   readonly tenants?: (context: CrowdContext) => readonly Tenant[];
-  /** In place of `tenants`: makes the machines that stand for all nodes. */
+  /** Creates state machines that each act for all nodes. Replaces `tenants`. */
   readonly machines?: (context: CrowdMachineContext) => readonly CrowdMachine[];
-  /** Called for every event of every node. A crowd stores none. */
+  /** Called for every event of every node. A crowd does not store events. */
   readonly onEvent?: (node: PeerId, event: NodeEvent) => void;
 }
 
 const CROWD_OPTIONS = optionNames<CrowdOptions>({
   seed: "a whole number in 0..4294967295",
   size: "a whole number",
-  latencyMs: "ms, or [least, most]",
+  latencyMs: "milliseconds, or [min, max]",
   loss: "a number in 0..1",
   brokenLinks: "atOnce or whenUsed",
   brokenAfterMs: "ms",
@@ -134,7 +137,7 @@ export class Crowd {
 
     const { tenants, machines } = options;
     if ((tenants === undefined) === (machines === undefined)) {
-      throw optionError("tenants", "either these or machines", tenants);
+      throw optionError("tenants", "either tenants or machines", tenants);
     }
     this.#options = options;
     const oracle = new CrowdOracle(this.#live, NO_PEER);
@@ -159,7 +162,7 @@ export class Crowd {
     return this.#network.counts;
   }
 
-  /** Counters of drops by tenants, by reason. */
+  /** The number of messages that the protocols dropped, by reason. */
   get drops(): Readonly<Record<string, number>> {
     return this.#effects.drops;
   }
@@ -174,12 +177,15 @@ export class Crowd {
     return this.#live.all;
   }
 
-  /** Whether a node runs. */
+  /** Whether a node is running. */
   isAlive(node: PeerId): boolean {
     return this.#live.has(node);
   }
 
-  /** The tenant at this index of a node's list. For a dead node, its last state. */
+  /**
+   * Returns the protocol at this index in a node's list. For a dead node, the protocol has its last
+   * state.
+   */
   tenant(node: PeerId, index: number): Tenant {
     const tenant = this.#tenants.at(node, index);
     invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
@@ -193,21 +199,21 @@ export class Crowd {
     return node;
   }
 
-  /** Ends a node. Messages under way to it are lost. */
+  /** Kills a node. Messages in flight to it are lost. */
   kill(node: PeerId): void {
-    if (!this.isAlive(node)) throw optionError("node", "a node that lives", node);
+    if (!this.isAlive(node)) throw optionError("node", "a live node", node);
     this.#live.delete(node);
     this.#tenants.clearDeadlines(node);
     this.#network.kill(node);
   }
 
-  /** Starts a killed node again, without its earlier state. */
+  /** Restarts a killed node with empty state. */
   restart(node: PeerId): void {
-    if (this.isAlive(node)) throw optionError("node", "a node that is dead", node);
+    if (this.isAlive(node)) throw optionError("node", "a dead node", node);
     this.#start(node);
   }
 
-  /** Sends a command to the node's tenant with this name. */
+  /** Sends a command to the node's protocol with this name. */
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);
     if (!this.isAlive(node) || index < 0) {
@@ -216,13 +222,14 @@ export class Crowd {
     this.#deliver(node, index, { type: "command", command });
   }
 
-  /** Lets `ms` pass. */
+  /** Advances virtual time by `ms`. */
   run(ms: number): void {
     this.runUntil(() => false, ms);
   }
 
   /**
-   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   * Advances virtual time until `predicate` returns true, or for at most `maxMs`. The predicate is
+   * checked after every event.
    */
   runUntil(predicate: () => boolean, maxMs: number): boolean {
     if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
@@ -238,9 +245,9 @@ export class Crowd {
   }
 
   /**
-   * One synchronous round, `ms` after the last one. Each live node that is due has one turn, and
-   * all its effects happen before the next turn. The order is new and random each time, because
-   * with a fixed one a node's place would decide how often it is contacted.
+   * Runs one synchronous round, `ms` after the previous round. Each live node that is due runs
+   * once, and all its effects happen before the next node runs. The order is shuffled in each
+   * round, because a fixed order would bias how often each node is contacted.
    */
   round(ms: number): void {
     if (this.#round === undefined) this.#beginRounds();
@@ -288,7 +295,7 @@ export class Crowd {
   #deliverWaiting(): void {
     const waiting = this.#round as Arrival[];
     for (let i = 0; i < this.#waiting; i++) {
-      invariant(i < MAX_CAUSED_INPUTS, "tenants answer each other without end");
+      invariant(i < MAX_CAUSED_INPUTS, "tenants answer each other in an endless loop");
       this.#events++;
       (waiting[i] as Arrival).arrive(this.#network);
     }
@@ -357,7 +364,7 @@ export class Crowd {
     tenants.due(node, tenant, first.deadline);
     const pending = this.#pending;
     for (let i = 0; i < pending.length; i++) {
-      invariant(i < MAX_CAUSED_INPUTS, "tenants signal each other without end");
+      invariant(i < MAX_CAUSED_INPUTS, "tenants signal each other in an endless loop");
       const next = pending[i] as { tenant: number; input: TenantInput };
       effects.tenant = next.tenant;
       const other = tenants.at(node, next.tenant) as Tenant;

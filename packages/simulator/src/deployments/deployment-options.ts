@@ -10,8 +10,9 @@ import { msOf } from "../programs/times.ts";
 /** Options of `VirtualDeployment`. */
 export interface DeploymentOptions {
   /**
-   * How instances end. `"close"` calls `node.close()` and waits for it. `"sigterm"` does the same, but kills the process
-   * at the end of `grace`. `"sigkill"` kills the process at once.
+   * How instances are stopped. `"close"` calls `node.close()` and waits for it. `"sigterm"` does
+   * the same, but kills the process when `grace` expires. `"sigkill"` kills the process
+   * immediately.
    * @default "close"
    */
   readonly end?: "close" | "sigterm" | "sigkill";
@@ -23,14 +24,17 @@ export interface DeploymentOptions {
    */
   readonly start?: "together" | "slowly";
   /**
-   * What discovery lists. `"prompt"`: the running instances. `"late"`: those that ran 4 s ago. `"stale"`: also those
-   * that exited in the last 30 s. `"failing"`: lookups reject or hang during the first 10 s of each instance.
-   * @default "prompt"; if `node` has a `database`, its registry, which reports no exits
+   * What the discovery provider lists. `"prompt"` lists the running instances, `"late"` the
+   * instances that were running 4 s ago, and `"stale"` also the instances that exited in the last
+   * 30 s. With `"failing"`, lookups reject or hang during the first 10 s of each instance.
+   * @default "prompt"; if `node` has a `database`, the database's registry, which reports no
+   *   exits
    */
   readonly discovery?: "prompt" | "late" | "stale" | "failing";
   /**
-   * Whether discovery reports the exit of an instance, as Kubernetes and the registry of one machine do, but DNS does
-   * not. An instance that the asker cannot reach is never reported, so a lost host is an isolated one.
+   * Whether the discovery provider reports that an instance has exited. Kubernetes and the registry
+   * of one machine report exits, but DNS does not. An exit is never reported across a partition, so
+   * isolate an instance to simulate a lost host.
    * @default true
    */
   readonly reportsExits?: boolean;
@@ -42,7 +46,11 @@ export interface DeploymentOptions {
 
 /** Options of `roll`. */
 export interface RollOptions {
-  /** Whether new instances are ready before old instances end. Otherwise the old instances end first. @default true */
+  /**
+   * Whether new instances become ready before old instances are stopped. If false, the old
+   * instances are stopped first.
+   * @default true
+   */
   readonly surge?: boolean;
   /** How many instances each step replaces. @default a quarter, rounded up */
   readonly batch?: number;

@@ -11,7 +11,10 @@ import type { NodeOptions } from "../../../hearsay/src/api/index.ts";
 import type { Program, VirtualCluster, VirtualPlatform } from "../programs/index.ts";
 import type { DeploymentSettings } from "./deployment-options.ts";
 
-/** The life of one process of a deployment. Times are those of `cluster.now()`, and `Infinity` until they are reached. */
+/**
+ * The lifetime of one process in a deployment. Times are values of `cluster.now()`, and are
+ * `Infinity` until the event happens.
+ */
 export interface VirtualInstance {
   /** The name of its node. */
   readonly name: string;
@@ -19,7 +22,7 @@ export interface VirtualInstance {
   readonly startedAt: number;
   /** When its program resolved. */
   readonly readyAt: number;
-  /** When the deployment began to end it. */
+  /** When the deployment began to stop the process. */
   readonly stoppingAt: number;
   readonly exitedAt: number;
   /** Whether it was killed before its node had closed. */

@@ -49,20 +49,24 @@ export class VirtualDeployment {
     this.#usesDatabase = options.node?.database !== undefined && options.discovery === undefined;
   }
 
-  /** The nodes that a load balancer would use: those that are ready and are not being ended, the oldest first. */
+  /**
+   * The nodes that a load balancer would use, oldest first: those that are ready and are not
+   * shutting down.
+   */
   get nodes(): HearsayNode[] {
     const serving = this.#running.filter(({ readyAt }) => readyAt !== Infinity);
     return serving.map(({ name }) => this.#cluster.node(name));
   }
 
-  /** All instances that have started so far, also those that have exited, the oldest first. */
+  /** All instances that have started so far, oldest first, including those that have exited. */
   get instances(): readonly VirtualInstance[] {
     return this.#instances;
   }
 
   /**
-   * Starts instances, or ends the newest at once, until `count` are running.
-   * @throws HearsayError `ERR_TIMEOUT` if an instance is not ready within five minutes, as do the other methods
+   * Starts instances, or stops the newest instances, until `count` are running.
+   * @throws HearsayError `ERR_TIMEOUT` if an instance is not ready within five minutes. The other
+   *   methods have the same limit.
    */
   scale(count: number): Promise<void> {
     return this.#operate(async (old) => {
@@ -84,7 +88,10 @@ export class VirtualDeployment {
     });
   }
 
-  /** Kubernetes' strategy `Recreate`: ends all instances, and starts new instances when the last has exited. */
+  /**
+   * Kubernetes' `Recreate` strategy: stops all instances, and starts new instances when the last
+   * old instance has exited.
+   */
   recreate(): Promise<void> {
     return this.#operate(async (old) => {
       await this.#stop(old);
@@ -92,7 +99,10 @@ export class VirtualDeployment {
     });
   }
 
-  /** A power cut: kills all instances at once, whatever the option `end` says, and starts new instances. */
+  /**
+   * A power failure: kills all instances at once, regardless of the option `end`, and starts new
+   * instances.
+   */
   killAll(): Promise<void> {
     return this.#operate(async (old) => {
       await this.#stop(old, { ...this.#settings, end: "sigkill" });
@@ -100,7 +110,10 @@ export class VirtualDeployment {
     });
   }
 
-  /** Starts a second set of instances, and ends the first set at once when all new instances are ready. */
+  /**
+   * Starts a second set of instances, and stops the whole first set when all new instances are
+   * ready.
+   */
   blueGreen(): Promise<void> {
     return this.#operate(async (old) => {
       await this.#add(old.length);
@@ -109,8 +122,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * A node drain: ends `count` random instances at once, by default half of them, rounded up. Their replacements start
-   * at the same time.
+   * A node drain: stops `count` random instances at once, by default half of the instances, rounded
+   * up. Their replacements start at the same time.
    */
   drain(count?: number): Promise<void> {
     return this.#operate(async (old) => {
@@ -122,8 +135,8 @@ export class VirtualDeployment {
   }
 
   /**
-   * Ends one random instance `times` times, and restarts it at the same address. Each restarted process but the last
-   * ends within 3 s, ready or not.
+   * Stops one random instance and restarts it at the same address, `times` times. Every restarted
+   * process except the last is stopped within 3 s, even if it is not ready.
    */
   crashLoop(times = 4): Promise<void> {
     return this.#operate(async (old) => {
@@ -146,7 +159,10 @@ export class VirtualDeployment {
     return this.#operate((old) => this.#spread(old, (instance) => this.#restart(instance)));
   }
 
-  /** `pm2 reload`: replaces one instance at a time. An old instance ends when its replacement is ready, or after 3 s. */
+  /**
+   * `pm2 reload`: replaces one instance at a time. An old instance is stopped when its replacement
+   * is ready, or after 3 s.
+   */
   reload(): Promise<void> {
     return this.#operate(async (old) => {
       for (const instance of old) {

@@ -43,7 +43,7 @@ import type { World } from "../world/world.ts";
 /** Checks the guarantees of a map. */
 export interface MapChecker extends PartChecker {
   started(node: string): void;
-  /** What is wrong with an event of a node. */
+  /** Checks an event of a node, and describes the violation, if any. */
   event(node: string, event: NodeEvent): string | undefined;
   /** What is wrong with the maps of live nodes after the faults. */
   differences(live: readonly string[]): string[];
@@ -119,14 +119,14 @@ export class SharedMaps {
       const amount = Number(value);
       if (Number.isSafeInteger(amount))
         return this.#mutate(node, { type: "add", amount, awaited: undefined });
-      throw new HearsayError("ERR_STATE", `a counter counts by whole numbers, not by ${value}`);
+      throw new HearsayError("ERR_STATE", `a counter changes only by whole numbers, got ${value}`);
     }
     this.#mutate(node, { type: "set", key, value: encodeUtf8(value), awaited: undefined });
   }
 
   delete(node: string, key: string): void {
     if (this.#kind.label === "counter") {
-      throw new HearsayError("ERR_STATE", "there is nothing to delete in a counter");
+      throw new HearsayError("ERR_STATE", "a counter has no keys to delete");
     }
     this.#mutate(node, { type: "delete", key, awaited: undefined });
   }

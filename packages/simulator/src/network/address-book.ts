@@ -32,10 +32,14 @@ export class AddressBook<T extends AddressOwner> {
     const owner = this.#owners.get(address);
     if (owner === undefined) return "free";
     if (!owner.alive && owner.address === address) return "takenOver";
-    throw new HearsayError("ERR_ADDRESS_IN_USE", `a node lives at ${address} already`, {
-      option: "address",
-      received: address,
-    });
+    throw new HearsayError(
+      "ERR_ADDRESS_IN_USE",
+      `the address ${address} is already in use by another node`,
+      {
+        option: "address",
+        received: address,
+      },
+    );
   }
 
   enter(address: Address, owner: T): void {

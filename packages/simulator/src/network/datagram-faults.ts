@@ -14,7 +14,7 @@ import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import { IndexedRandom } from "../time/indexed-random.ts";
 import type { NetworkCounters } from "./network-counts.ts";
 
-/** A datagram that can be sent again. */
+/** A datagram that can be replayed. */
 export interface OldDatagram {
   readonly index: number;
   readonly from: Address;
@@ -70,12 +70,12 @@ export class DatagramFaults {
     if (this.#shares.replay === 0) this.#old.length = 0;
   }
 
-  /** Whether the datagram with this number is damaged. */
+  /** Whether the datagram with this number is corrupted. */
   corrupts(number: number): boolean {
     return this.#random.corrupt.unit(number) < this.#shares.corrupt;
   }
 
-  /** Changes some of its bytes. */
+  /** Changes some bytes of a datagram. */
   flip(bytes: Uint8Array, number: number): void {
     if (bytes.length === 0) return;
     this.#counts.corrupted++;
@@ -86,19 +86,19 @@ export class DatagramFaults {
     }
   }
 
-  /** Whether it arrives twice. */
+  /** Whether the datagram with this number arrives twice. */
   duplicates(number: number): boolean {
     return this.#random.duplicate.unit(number) < this.#shares.duplicate;
   }
 
-  /** An old datagram to be sent again beside the one with this number. */
+  /** Returns an old datagram to replay together with the datagram that has this number. */
   replays(number: number): OldDatagram | undefined {
     const random = this.#random.replay;
     if (this.#old.length === 0 || random.unit(number) >= this.#shares.replay) return undefined;
     return this.#old[random.below(this.#old.length, number, WHICH)];
   }
 
-  /** Stores the datagram with this number for a replay, perhaps. */
+  /** Randomly decides whether to store the datagram with this number for a later replay. */
   remember(number: number, datagram: () => OldDatagram): void {
     if (this.#shares.replay === 0) return;
     if (this.#old.length < REPLAY_DATAGRAMS) {

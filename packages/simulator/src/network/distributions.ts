@@ -13,14 +13,14 @@
  */
 import { exp, ln, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** Ms from one host to another: a constant, a range, or a distribution. */
+/** The one-way delay between two hosts in milliseconds: a constant, a range, or a distribution. */
 export type Latency =
   | number
   | readonly [least: number, most: number]
   | {
       readonly type: "exponential";
       readonly meanMs: number;
-      /** The smallest value; part of the mean. @default 0 */
+      /** The minimum value, which is included in the mean. @default 0 */
       readonly leastMs?: number | undefined;
     }
   | {
@@ -35,11 +35,14 @@ const DEFAULT_SIGMA = 0.5;
 /** The 99th percentile is then a thousand times the median. */
 const MAX_SIGMA = 3;
 const EXPECTED =
-  "ms >= 0, a range of two with the lesser first, or an exponential or lognormal distribution";
+  "milliseconds >= 0, a range [min, max], or an exponential or lognormal distribution";
 
 /** A distribution of delays or sizes. */
 export interface Distribution {
-  /** The quantile: the share `unit` of all values is below it. `unit` is in `[0, 1)`. */
+  /**
+   * Returns the quantile: the value below which the fraction `unit` of all values lies. `unit` is
+   * in `[0, 1)`.
+   */
   at(unit: number): number;
 }
 

@@ -32,7 +32,7 @@ export class LinkQueues {
    */
   limit(ways: readonly Way[], bitsPerSecond: number | undefined): void {
     if (bitsPerSecond !== undefined && !(bitsPerSecond > 0 && bitsPerSecond < Infinity)) {
-      throw optionError("bandwidth", "bits a second, more than 0", bitsPerSecond);
+      throw optionError("bandwidth", "a positive number of bits per second", bitsPerSecond);
     }
     for (const way of ways) {
       if (way[0] === way[1] || bitsPerSecond === undefined) this.#bytesPerMs.deleteWithin(way);

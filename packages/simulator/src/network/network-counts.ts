@@ -7,21 +7,21 @@
 export interface NetworkCounts {
   readonly datagrams: number;
   readonly datagramBytes: number;
-  /** Datagrams lost by chance. */
+  /** Datagrams that were lost at random. */
   readonly lost: number;
-  /** Datagrams that a partition or a cut stopped. */
+  /** Datagrams that were dropped by a partition or a cut link. */
   readonly cut: number;
-  /** Datagrams that were blocked, and parts of streams that wait because TCP is blocked. */
+  /** Datagrams that were blocked, and stream segments that wait because TCP is blocked. */
   readonly blocked: number;
   /** Datagrams larger than the MTU. */
   readonly oversized: number;
-  /** Datagrams and parts of streams that waited because their way was clogged. */
+  /** Datagrams and stream segments that waited because their link was clogged. */
   readonly clogged: number;
-  /** Datagrams that were lost because the queue of a slow link or a clogged way was full. */
+  /** Datagrams that were dropped because the queue of a slow or clogged link was full. */
   readonly overflowed: number;
-  /** Datagrams and parts of streams that waited for a slow link. */
+  /** Datagrams and stream segments that waited for a slow link. */
   readonly queued: number;
-  /** Datagrams and parts of streams that jitter delayed. */
+  /** Datagrams and stream segments that were delayed by jitter. */
   readonly jittered: number;
   /** Datagrams that arrived twice. */
   readonly duplicated: number;
@@ -29,15 +29,15 @@ export interface NetworkCounts {
   readonly replayed: number;
   /** Datagrams with flipped bytes. */
   readonly corrupted: number;
-  /** Datagrams and dials that arrived from another address than that of their sender. */
+  /** Datagrams and connection attempts whose source address was translated. */
   readonly rewritten: number;
-  /** Parts of streams that had to be sent more than once. */
+  /** Stream segments that had to be retransmitted. */
   readonly retransmitted: number;
-  /** Parts of streams that waited because nothing got through. */
+  /** Stream segments that waited because the link was down. */
   readonly held: number;
 }
 
-/** The counters themselves. */
+/** The mutable implementation of the network counters. */
 export class NetworkCounters implements NetworkCounts {
   datagrams = 0;
   datagramBytes = 0;

@@ -7,14 +7,22 @@ import type { OptionNames } from "../option-names.ts";
 import type { Latency } from "./distributions.ts";
 
 export interface NetworkOptions {
-  /** Ms from one host to another: a constant, a range, or a distribution. @default 1 */
+  /**
+   * The one-way delay between two hosts in milliseconds: a constant, a range, or a distribution.
+   * @default 1
+   */
   readonly latencyMs?: Latency;
   /**
-   * The same for each pair of hosts: from (row), to (column), in the order in which they are added.
+   * The latency for each pair of hosts. Rows are senders and columns are receivers, in the order in
+   * which the hosts are added.
    * @default latencyMs
    */
   readonly latencyMatrixMs?: readonly (readonly Latency[])[];
-  /** Additional ms, uniform from 0. With more, more datagrams overtake each other. @default 0 */
+  /**
+   * The maximum additional delay in milliseconds, drawn uniformly from 0. More jitter reorders more
+   * datagrams.
+   * @default 0
+   */
   readonly jitterMs?: number;
   /** Probability that a datagram is lost, in `0..1`. @default 0 */
   readonly loss?: number;

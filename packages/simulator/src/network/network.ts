@@ -93,14 +93,14 @@ export class Network {
     return { ...this.#counts };
   }
 
-  /** Number of the datagram that was sent last. */
+  /** The sequence number of the last datagram that was sent. */
   get datagrams(): number {
     return this.#counts.datagrams;
   }
 
   /**
-   * Sets it for these ways. Without ways, it applies everywhere, and replaces settings for single
-   * ways.
+   * Sets the latency of these links. If no links are given, sets it everywhere and replaces the
+   * settings of individual links.
    * @throws HearsayError `ERR_OPTION`
    */
   setLatency(latencyMs: Latency, ways: readonly Way[] = EVERY_WAY): void {
@@ -112,7 +112,10 @@ export class Network {
     this.#updateIsPlain();
   }
 
-  /** As `setLatency`. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Sets the probability of packet loss, for links as in `setLatency`.
+   * @throws HearsayError `ERR_OPTION`
+   */
   setLoss(loss: number, ways: readonly Way[] = EVERY_WAY): void {
     if (!(loss >= 0 && loss <= 1)) throw optionError("loss", "a probability in 0..1", loss);
     if (ways === EVERY_WAY) {
@@ -130,7 +133,8 @@ export class Network {
   }
 
   /**
-   * Bits per second for each direction of these ways; `undefined` removes the limit.
+   * Sets the bandwidth of these links in bits per second for each direction. `undefined` removes
+   * the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   setBandwidth(bitsPerSecond: number | undefined, ways: readonly Way[] = EVERY_WAY): void {
@@ -139,8 +143,8 @@ export class Network {
   }
 
   /**
-   * Bytes of the largest datagram that gets through, without the headers of IP and UDP; `undefined`
-   * removes the limit.
+   * Sets the size of the largest datagram that is delivered, in bytes without IP and UDP headers.
+   * `undefined` removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   setMtu(bytes: number | undefined, ways: readonly Way[] = EVERY_WAY): void {
@@ -154,7 +158,7 @@ export class Network {
     this.#updateIsPlain();
   }
 
-  /** Ends all faults, and restores the first latency. */
+  /** Clears all faults, and restores the initial latency. */
   calm(): void {
     this.#obstacles.reach.repair();
     this.#obstacles.unclog(EVERY_WAY);
@@ -170,17 +174,17 @@ export class Network {
     this.mischief.set("corrupt", 0);
   }
 
-  /** Whether packets from one host to another wait in a clog. */
+  /** Whether packets from one host to another are held in a clogged link. */
   isClogged(from: number, to: number): boolean {
     return this.#obstacles.clogs(from, to);
   }
 
-  /** Whether parts of streams get from `from` to `to` now. */
+  /** Whether stream segments currently get from `from` to `to`. */
   carriesStreams(from: number, to: number): boolean {
     return this.#isPlain || this.#obstacles.lets("tcp", from, to);
   }
 
-  /** Sends a datagram: its latency in ms, `LOST` or `CLOGGED`. */
+  /** Sends a datagram. Returns its latency in milliseconds, `LOST` or `CLOGGED`. */
   datagram(from: number, to: number, bytes: number): number {
     const counts = this.#counts;
     counts.datagrams++;
@@ -194,8 +198,8 @@ export class Network {
   }
 
   /**
-   * Latency of a datagram that is sent again, or that has waited; `LOST` if it does not get
-   * through. `aspect` distinguishes several random decisions about one datagram.
+   * Returns the latency of a datagram that is resent or was held, or `LOST` if it is not delivered.
+   * `aspect` distinguishes several random decisions about one datagram.
    */
   again(from: number, to: number, number: number, aspect: number): number {
     if (!this.#obstacles.lets("udp", from, to)) return LOST;
@@ -203,8 +207,8 @@ export class Network {
   }
 
   /**
-   * Sends a part of a stream on an open way. Returns its latency in ms, with the time for lost
-   * attempts.
+   * Sends a stream segment on an open link. Returns its latency in milliseconds, including
+   * retransmissions.
    */
   segment(from: number, to: number, bytes: number, isHandshake: boolean): number {
     this.#segments++;
@@ -225,7 +229,7 @@ export class Network {
     return latency + queued + this.#jitter(this.#segments, OF_STREAMS);
   }
 
-  /** Counts a part of a stream that waits because nothing gets through. */
+  /** Counts a stream segment that waits because the link is down. */
   hold(from: number, to: number): void {
     this.#counts.held++;
     if (!this.#obstacles.reach.reaches(from, to)) return;
@@ -233,12 +237,12 @@ export class Network {
     else if (this.#obstacles.clogs(from, to)) this.#counts.clogged++;
   }
 
-  /** Counts a datagram that is lost because its clogged way is full. */
+  /** Counts a datagram that is dropped because the queue of its clogged link is full. */
   overflow(): void {
     this.#counts.overflowed++;
   }
 
-  /** Counts a datagram or dial that arrives from another address than that of its sender. */
+  /** Counts a datagram or connection attempt whose source address was translated. */
   rewrite(): void {
     this.#counts.rewritten++;
   }

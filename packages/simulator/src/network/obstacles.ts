@@ -33,7 +33,7 @@ export class Obstacles {
     for (const way of ways) this.#blocked[protocol].set(way, true);
   }
 
-  /** Ends the blocks of these ways, and of all ways within them. */
+  /** Unblocks these links, and all links that they include. */
   unblock(protocol: Protocol, ways: readonly Way[]): void {
     for (const way of ways) this.#blocked[protocol].deleteWithin(way);
   }
@@ -42,18 +42,19 @@ export class Obstacles {
     for (const way of ways) this.#clogged.set(way, true);
   }
 
-  /** Ends the clogs of these ways, and of all ways within them. */
+  /** Unclogs these links, and all links that they include. */
   unclog(ways: readonly Way[]): void {
     for (const way of ways) this.#clogged.deleteWithin(way);
   }
 
-  /** Ends a clog of exactly these ways. */
+  /** Removes the clog that covers exactly these links. */
   endClog(ways: readonly Way[]): void {
     for (const way of ways) this.#clogged.delete(way);
   }
 
   /**
-   * Sets the largest datagram for these ways and all within them; `undefined` removes the limit.
+   * Sets the maximum datagram size for these links and all links that they include. `undefined`
+   * removes the limit.
    */
   narrow(bytes: number | undefined, ways: readonly Way[]): void {
     for (const way of ways) {
@@ -62,7 +63,7 @@ export class Obstacles {
     }
   }
 
-  /** Whether a datagram of so many bytes is too large for this way. */
+  /** Whether a datagram of this size is too large for this link. */
   cutsOff(from: number, to: number, bytes: number): boolean {
     return from !== to && bytes > (this.#mtu.get(from, to) ?? Infinity);
   }
@@ -75,7 +76,7 @@ export class Obstacles {
     return from !== to && this.#clogged.get(from, to) === true;
   }
 
-  /** Whether something of this protocol gets through at once. */
+  /** Whether traffic of this protocol passes without being blocked or held. */
   lets(protocol: Protocol, from: number, to: number): boolean {
     if (!this.reach.reaches(from, to)) return false;
     return !this.blocks(protocol, from, to) && !this.clogs(from, to);

@@ -5,9 +5,12 @@
 
 export type Place =
   | { readonly kind: "everywhere" }
-  /** Everything that these nodes send and receive. */
+  /** All links to and from these nodes. */
   | { readonly kind: "nodes"; readonly names: readonly string[] }
-  /** From each of some nodes to each of others: `a b -> c`. With `both` also back: `a b <-> c`. */
+  /**
+   * The links from one group of nodes to another: `a b -> c`. With `both`, also the reverse
+   * direction: `a b <-> c`.
+   */
   | {
       readonly kind: "way";
       readonly from: readonly string[];
@@ -21,17 +24,17 @@ export type Protocol = "udp" | "tcp";
 /** All links between all nodes. */
 export const EVERYWHERE: Place = { kind: "everywhere" };
 
-/** From each of some nodes to each of others. */
+/** The links from one group of nodes to another, in that direction only. */
 export function way(from: readonly string[], to: readonly string[]): Place {
   return { kind: "way", from, to, both: false };
 }
 
-/** Between each of some nodes and each of others. */
+/** The links between two groups of nodes, in both directions. */
 export function between(names: readonly string[], others: readonly string[]): Place {
   return { kind: "way", from: names, to: others, both: true };
 }
 
-/** Everything that these nodes send and receive. */
+/** All links to and from these nodes. */
 export function around(...names: readonly string[]): Place {
   return { kind: "nodes", names };
 }

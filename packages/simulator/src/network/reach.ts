@@ -25,7 +25,7 @@ export class Reach {
     return this.#places.size === 0 && this.#cuts.size === 0;
   }
 
-  /** Sets the shape, group by group. It replaces an earlier one. */
+  /** Sets the topology from groups of hosts, and replaces any earlier topology. */
   shape(shape: Shape, groups: readonly (readonly number[])[]): void {
     this.#places = new Map(groups.flatMap((hosts, place) => hosts.map((host) => [host, place])));
     this.#count = groups.length;
@@ -36,12 +36,12 @@ export class Reach {
     for (const way of ways) this.#cuts.set(way, true);
   }
 
-  /** Ends the cuts of these ways. */
+  /** Restores these cut links. */
   mend(ways: readonly Way[]): void {
     for (const way of ways) this.#cuts.deleteWithin(way);
   }
 
-  /** Ends the shape and all cuts. */
+  /** Removes the topology and restores all cut links. */
   repair(): void {
     this.#places.clear();
     this.#cuts.clear();

@@ -17,12 +17,14 @@ import type { Network } from "./network.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
 import { wayKey } from "./ways.ts";
 
-/** How packets travel. */
+/** How packets are transported. */
 export type WireMode = "bytes" | "objects";
 
 /** The envelope of a node's packets. */
 export interface PacketEnvelope extends Envelope {
-  /** Whether the node's program drops packets with a checksum, as memberlist's protocol before version 5 does. */
+  /**
+   * Whether the node drops packets with a checksum, as memberlist does before protocol version 5.
+   */
   readonly refusesChecksums?: boolean;
 }
 

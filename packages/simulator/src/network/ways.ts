@@ -9,7 +9,7 @@
 /** Stands for any host. */
 export const ANY_HOST = -1;
 
-/** One way, from a host to a host, or to any. */
+/** One direction of a link, from a host to another host or to any host. */
 export type Way = readonly [from: number, to: number];
 
 /** 2²⁴: more than the hosts that have an address in 10.0.0.0/8. */

@@ -88,14 +88,14 @@ export class Runs {
   #step(): void {
     const { now, nextAt } = this.#timeline;
     for (const run of this.#runs) {
-      if (nextAt === Infinity) this.#end(run, stalled(run, now, ", and nothing is left to happen"));
+      if (nextAt === Infinity) this.#end(run, stalled(run, now, ", and no events are left"));
       else if (nextAt > run.endsAt) this.#end(run, stalled(run, run.endsAt));
     }
     if (this.#runs.size === 0) return;
     this.#atOnce = nextAt > now ? 0 : this.#atOnce + 1;
     if (nextAt > now) this.#maxAtOnce = MAX_AT_ONCE + CAUSED_BY_EACH * this.#timeline.pending;
     if (this.#atOnce > this.#maxAtOnce) {
-      const message = `time stands still at ${now} ms: over ${MAX_AT_ONCE} callbacks were due at once; a loop waits for 0 ms`;
+      const message = `virtual time is stuck at ${now} ms: more than ${MAX_AT_ONCE} callbacks were due at once. Look for a loop that waits for 0 ms`;
       throw new HearsayError("ERR_STALLED", message);
     }
     this.#timeline.step();
@@ -110,7 +110,7 @@ export class Runs {
 function stalled(run: Run, at: number, why = ""): HearsayError {
   const waited = Math.round(at - run.startedAt);
   const message =
-    `the program still waits after ${waited} ms of virtual time${why}. ` +
+    `the program is still waiting after ${waited} ms of virtual time${why}. ` +
     "Await only what happens in the virtual cluster, or allow more time with { within }";
   return new HearsayError("ERR_STALLED", message);
 }

@@ -9,7 +9,7 @@ import { durationOf } from "../scenario/scenario-words.ts";
 export function msOf(time: number | string, option = "time"): number {
   const ms = typeof time === "string" ? durationOf(time) : time;
   if (ms !== undefined && ms >= 0 && ms < Infinity) return ms;
-  throw optionError(option, 'ms, or a text such as "500ms", "30s", "5m" or "1h"', time);
+  throw optionError(option, 'milliseconds, or a string such as "500ms", "30s", "5m" or "1h"', time);
 }
 
 /** The same with a sign: `"-1h"`. @throws HearsayError `ERR_OPTION` */

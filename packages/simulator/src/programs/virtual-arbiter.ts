@@ -21,11 +21,14 @@ export class VirtualArbiter {
   isReadOnly = false;
   /** Whether swaps take effect, and then fail. */
   losesAnswers = false;
-  /** Ms that a call takes on its way there, and again on its way back. A call that its node has given up still arrives. */
+  /**
+   * The one-way delay of a call and of its reply, in milliseconds. A call still arrives if its node
+   * has stopped waiting for it.
+   */
   delayMs = 1;
   /** Names of the nodes whose calls never arrive. */
   readonly cutOff: Set<string> = new Set();
-  /** Calls that have arrived. */
+  /** The number of calls that have arrived. */
   calls = 0;
   readonly #cluster: VirtualCluster;
   readonly #records = new Map<string, ArbiterRecord>();
@@ -35,7 +38,10 @@ export class VirtualArbiter {
     this.#cluster = cluster;
   }
 
-  /** The arbiter as one process sees it: a paused process gets its answers late, and a killed one never. */
+  /**
+   * Returns the arbiter for one process. A paused process receives its replies late, and a killed
+   * process receives none.
+   */
   client(node: { readonly name: string }, platform: VirtualPlatform): Arbiter {
     const call = <T>(act: () => T, isSwap: boolean): Promise<T> => {
       return new Promise((resolve, reject) => {
@@ -56,7 +62,7 @@ export class VirtualArbiter {
     };
   }
 
-  /** What it has under a name now. */
+  /** Returns the current record with this name. */
   record(name: string): ArbiterRecord | undefined {
     return this.#records.get(name);
   }
@@ -66,7 +72,7 @@ export class VirtualArbiter {
     this.#records.delete(name);
   }
 
-  /** Ends the faults. */
+  /** Clears all faults. */
   mend(): void {
     this.isDown = false;
     this.isReadOnly = false;

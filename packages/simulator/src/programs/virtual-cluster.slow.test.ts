@@ -370,7 +370,7 @@ describe("time", () => {
     const never = (): Promise<void> => new Promise(() => {});
     await expect(cluster.run(never)).rejects.toMatchObject({
       code: "ERR_STALLED",
-      message: expect.stringContaining("nothing is left to happen"),
+      message: expect.stringContaining("no events are left"),
     });
     await cluster.launch({ name: "a" });
     await expect(cluster.run(never, { within: "30s" })).rejects.toMatchObject({
@@ -379,7 +379,7 @@ describe("time", () => {
     });
     await expect(cluster.until(() => false, { within: "1s" })).rejects.toMatchObject({
       code: "ERR_TIMEOUT",
-      message: "not within 1s: () => false",
+      message: "the condition was not met within 1s: () => false",
     });
     // It goes on all the same.
     await cluster.sleep("1s");
@@ -392,7 +392,7 @@ describe("time", () => {
     await cluster.launch({ name: "a", tenants: () => [stuck] });
     await expect(cluster.sleep("1s")).rejects.toMatchObject({
       code: "ERR_STALLED",
-      message: expect.stringContaining("time stands still"),
+      message: expect.stringContaining("virtual time is stuck"),
     });
   });
 
@@ -478,7 +478,7 @@ test("an aggregate is right where answers take longer than a cycle, and states i
 
 test("a time in place of a program, and a condition that is no plain function, are refused", async () => {
   const cluster = new VirtualCluster();
-  expect(() => cluster.run("5s" as never)).toThrow("`sleep` lets time pass");
+  expect(() => cluster.run("5s" as never)).toThrow("to advance time, use sleep()");
   for (const condition of [false, async () => false]) {
     await expect(cluster.until(condition as never)).rejects.toMatchObject({ code: "ERR_OPTION" });
   }

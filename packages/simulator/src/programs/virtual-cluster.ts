@@ -48,20 +48,25 @@ import { VirtualPlatform } from "./virtual-platform.ts";
 
 /** Options of `VirtualCluster`. */
 export interface VirtualClusterOptions {
-  /** Whole number in `0..2**32-1`. The same seed and the same program give the same run. @default 1 */
+  /**
+   * The random seed, a whole number in `0..2**32-1`. The same seed and the same program give the
+   * same run.
+   * @default 1
+   */
   readonly seed?: number;
-  /** Latency, loss and other properties of the network. @default 1 ms from node to node, nothing is lost */
+  /** Latency, loss and other properties of the network. @default a latency of 1 ms and no loss */
   readonly network?: NetworkOptions;
-  /** Ms since 1970 that wall clocks show at the beginning. @default 1700000000000 */
+  /** The initial wall-clock time, in milliseconds since 1970. @default 1700000000000 */
   readonly wallMs?: number;
   /**
-   * Makes each node on its virtual platform, such as one of another release of hearsay.
+   * Creates each node on its virtual platform. Use it to run nodes of another release of hearsay.
    * @default a node of this release
    */
   readonly makeNode?: MakeNode;
   /**
-   * Whether the global timers, `Date`, `performance.now` and `Math.random` belong to the machine that calls them, until
-   * `close()`. Code outside all machines keeps the real ones. Needs Node.js.
+   * Whether each virtual machine has its own global timers, `Date`, `performance.now` and
+   * `Math.random`, until `close()`. Code that runs outside the machines keeps the real globals.
+   * Needs Node.js.
    * @default false
    */
   readonly globals?: boolean;
@@ -71,24 +76,24 @@ export const VIRTUAL_CLUSTER_OPTIONS: OptionNames<VirtualClusterOptions> =
   optionNames<VirtualClusterOptions>({
     seed: "a whole number in 0..4294967295",
     network: "an object",
-    wallMs: "ms since 1970",
+    wallMs: "milliseconds since 1970",
     makeNode: "a function",
     globals: "true or false",
   });
 
 /**
- * Makes a node from its options, and from the platform on which it will run. Returns `undefined`
- * for a node of this release.
+ * Creates a node from its options and the platform on which it will run. Return `undefined` to use
+ * a node of this release.
  */
 export type MakeNode = (options: NodeOptions, ports: Ports) => HearsayNode | undefined;
 
 /** A node, or its name. */
 export type NodeOrName = string | { readonly name: string };
 
-/** Code of an application which runs beside a node. It runs again after each restart of the node. */
+/** The application code that runs with a node. It runs again after each restart of the node. */
 export type Program = (node: HearsayNode, platform: VirtualPlatform) => unknown;
 
-/** Options of a node whose name the cluster sets. */
+/** Node options without `name`, which the cluster sets. */
 export type CommonOptions = Omit<NodeOptions, "name">;
 
 /** Options of `run` and `until`. */
@@ -97,7 +102,9 @@ export interface WaitOptions {
   readonly within?: number | string;
 }
 
-const WAIT_OPTIONS = optionNames<WaitOptions>({ within: 'ms, or a string such as "30s"' });
+const WAIT_OPTIONS = optionNames<WaitOptions>({
+  within: 'milliseconds, or a string such as "30s"',
+});
 
 /** How the latest process of a machine was started. */
 type Launch =
@@ -159,11 +166,13 @@ export class VirtualCluster {
   }
 
   /**
-   * Creates a node on a virtual machine that has the node's name. `start` opens virtual sockets. After `stop` or `kill`,
-   * the next node of this name gets the same machine, with its address, clocks and disk. Seeds may be names of nodes. A
-   * `discovery` that is a string, such as `"auto"`, lists all running nodes, and reports killed processes to the nodes
-   * that can reach their machines.
-   * @throws HearsayError `ERR_STATE` while a node of this name runs, and whatever `createNode` throws
+   * Creates a node on a virtual machine with the same name, without starting it. After `stop` or
+   * `kill`, the next node with this name reuses the machine's address, clocks and disk. Seeds may
+   * be names of nodes. Any string as `discovery`, such as `"auto"`, selects a virtual provider that
+   * lists all running nodes and reports killed processes to the nodes that can reach their
+   * machines.
+   * @throws HearsayError `ERR_STATE` if a node with this name is running, and any error of
+   *   `createNode`
    */
   createNode<Metadata = unknown>(options: NodeOptions<Metadata>): HearsayNode<Metadata> {
     const resolved = this.#resolve(options);
@@ -171,7 +180,10 @@ export class VirtualCluster {
     return this.#nodeOn(hosted, options as NodeOptions, resolved) as HearsayNode<Metadata>;
   }
 
-  /** Creates and starts a node, and runs a program beside it. If the program throws, the test's `run` rejects. */
+  /**
+   * Creates and starts a node, and runs `program` with it. If the program throws, the test's `run`
+   * rejects.
+   */
   async launch(options: NodeOptions, program?: Program): Promise<HearsayNode> {
     const node = this.createNode(options);
     const hosted = this.#hostedOf(node);
@@ -185,10 +197,12 @@ export class VirtualCluster {
   }
 
   /**
-   * Starts a process on the machine `name`, which calls `main` as soon as time passes. There, `createNode()` and
-   * `sharedNode()` of `hearsay` return virtual nodes, which by default have the machine's name and find each other.
-   * If `main` throws, the test's `run` rejects.
-   * @throws HearsayError `ERR_STATE` without the option `globals`, or while a node runs on this machine
+   * Starts a process on the machine `name`. The process calls `main` as soon as virtual time
+   * advances. Inside `main`, `createNode()` and `sharedNode()` return virtual nodes, which by
+   * default are named after their machine and discover each other. If `main` throws, the test's
+   * `run` rejects.
+   * @throws HearsayError `ERR_STATE` without the option `globals`, or if a node is running on
+   *   this machine
    */
   spawn(name: string, main: () => unknown): void {
     if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
@@ -212,8 +226,9 @@ export class VirtualCluster {
   }
 
   /**
-   * Launches a node for each name, and waits until all nodes see each other.
-   * @param options the same for all, or a function of the name @default without `discovery` or `database`, the first three nodes are the seeds of all
+   * Launches a node for each name, and waits until all nodes see each other. Without `discovery` or
+   * `database`, the first three nodes are the seeds.
+   * @param options the options of every node, or a function that returns the options for a name
    */
   form<const Names extends readonly string[]>(
     names: Names,
@@ -234,60 +249,68 @@ export class VirtualCluster {
   }
 
   /**
-   * Runs a program. Whenever the program waits, time passes.
-   * @throws HearsayError `ERR_STALLED` if the program waits for something that does not happen within 10 virtual
-   *   minutes, or within the time that is given
+   * Runs `program`, and advances virtual time whenever the program waits.
+   * @throws HearsayError `ERR_STALLED` if the program has not finished after 10 virtual minutes,
+   *   or after `options.within`
    */
   run<T>(program: () => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
     if (typeof program !== "function") {
-      throw optionError("program", "a function; `sleep` lets time pass", program);
+      throw optionError("program", "a function (to advance time, use sleep())", program);
     }
     return this.#runs.run(program, msOf(withinOf(options, RUN_WITHIN), "within"));
   }
 
-  /** Lets time pass: ms, or a time such as `"30s"`. */
+  /** Advances virtual time by a number of milliseconds, or by a duration such as `"30s"`. */
   sleep(time: number | string): Promise<void> {
     return this.#runs.run(() => this.#test.sleep(time), msOf(time) + POLL_MS);
   }
 
   /**
-   * Lets time pass until a condition holds.
-   * @throws HearsayError `ERR_TIMEOUT` if it does not within a minute, or within the time that is given
+   * Advances virtual time until `condition` returns true.
+   * @throws HearsayError `ERR_TIMEOUT` if the condition is still false after one virtual minute,
+   *   or after `options.within`
    */
   async until(condition: () => boolean, options: WaitOptions = {}): Promise<void> {
     const within = withinOf(options, UNTIL_WITHIN);
     const end = this.now() + msOf(within, "within");
     while (!isMet(condition)) {
       if (this.now() >= end) {
-        throw new HearsayError("ERR_TIMEOUT", `not within ${String(within)}: ${String(condition)}`);
+        throw new HearsayError(
+          "ERR_TIMEOUT",
+          `the condition was not met within ${String(within)}: ${String(condition)}`,
+        );
       }
       await this.sleep(POLL_MS);
     }
   }
 
-  /** Calls back later; the returned function cancels that. No fault changes this timer. */
+  /**
+   * Schedules a callback in virtual time, and returns a function that cancels it. Faults do not
+   * affect this timer.
+   */
   setTimeout(callback: () => void, time: number | string): () => void {
     return this.#test.setTimeout(callback, time);
   }
 
-  /** Virtual ms since the beginning. */
+  /** The virtual milliseconds since the cluster was created. */
   now(): number {
     return this.#test.now();
   }
 
-  /** Ms since 1970, by a correct clock. */
+  /** The virtual wall-clock time in milliseconds since 1970, unaffected by clock faults. */
   wallMs(): number {
     return this.#test.wallMs();
   }
 
-  /** A number in `[0, 1)`, the same for the same seed. */
+  /** Returns a random number in `[0, 1)`. The same seed gives the same sequence. */
   random(): number {
     return this.#test.random();
   }
 
   /**
-   * The node of this name that runs, or ran last.
-   * @throws HearsayError `ERR_OPTION` for an unknown name; `ERR_STATE` until a spawned program has created its node
+   * Returns the running node with this name, or the last node that had the name.
+   * @throws HearsayError `ERR_OPTION` for an unknown name; `ERR_STATE` if a spawned program has
+   *   not created its node yet
    */
   node(name: string): HearsayNode {
     const { latest } = this.#hostedOf(name);
@@ -296,15 +319,16 @@ export class VirtualCluster {
     throw new HearsayError("ERR_STATE", message);
   }
 
-  /** All nodes that run. */
+  /** All running nodes. */
   get nodes(): HearsayNode[] {
     const running = [...this.#hosted.values()].filter(({ host }) => host.alive);
     return running.flatMap(({ latest }) => latest?.node ?? []);
   }
 
   /**
-   * Ends a node's process as `kill -9` does. The other nodes detect that by timeouts, unless their discovery reports it. Open promises of the node reject with
-   * `ERR_STATE`, and its program does not go on.
+   * Kills a node's process, as `kill -9` does. The node's pending promises reject with `ERR_STATE`,
+   * and its program stops. The other nodes detect the crash by timeouts, unless their discovery
+   * provider reports it.
    */
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);
@@ -313,9 +337,9 @@ export class VirtualCluster {
   }
 
   /**
-   * Starts a node again with the same options, program and disk. If it runs, it is killed first. After `spawn`, this waits
-   * until the program has created its node.
-   * @returns the new node; the old one stays stopped
+   * Restarts a node with the same options, program and disk. A running node is killed first. For a
+   * process from `spawn`, waits until the program has created its node.
+   * @returns the new node; the old node stays stopped
    */
   async restart(target: NodeOrName): Promise<HearsayNode> {
     const hosted = this.#hostedOf(target);
@@ -329,7 +353,7 @@ export class VirtualCluster {
     return this.node(name);
   }
 
-  /** Stops a node's process as SIGSTOP does, until `resume` or for a time. */
+  /** Pauses a node's process, as SIGSTOP does, for the given time or until `resume`. */
   pause(target: NodeOrName, time?: number | string): void {
     const host = this.#hostedOf(target).host;
     const { loop } = host;
@@ -338,66 +362,84 @@ export class VirtualCluster {
     if (time !== undefined) this.setTimeout(() => loop.resume(), time);
   }
 
-  /** As SIGCONT. */
+  /** Resumes a paused process, as SIGCONT does. */
   resume(target: NodeOrName): void {
     const host = this.#hostedOf(target).host;
     this.#story.log("test", `resume ${host.name}`);
     host.resume();
   }
 
-  /** Makes each callback of a node's process take so long, as on an overloaded machine; 0 ends that. */
+  /**
+   * Makes each callback in a node's process take the given time, as on an overloaded machine. 0
+   * restores the normal speed.
+   */
   slow(target: NodeOrName, time: number | string): void {
     this.#hostedOf(target).host.loop.slow(msOf(time));
   }
 
-  /** Sets a node's wall clock forward, or back: `"-1h"`. */
+  /** Moves a node's wall clock forward or back, for example by `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
     const { name, clock } = this.#hostedOf(target).host;
     this.#story.log("test", `clock ${name} ${time}`);
     clock.jump(signedMsOf(time));
   }
 
-  /** Makes a node's clocks fast by a share such as 0.01, or slow if it is negative. */
+  /**
+   * Makes a node's clocks run fast by a fraction such as 0.01. A negative fraction makes them run
+   * slow.
+   */
   drift(target: NodeOrName, share: number): void {
     this.#hostedOf(target).host.drift(share);
   }
 
-  /** The disk of a node's machine, with its faults. */
+  /** Returns the virtual disk of a node's machine, on which you can inject faults. */
   disk(target: NodeOrName): VirtualDisk {
     return this.#hostedOf(target).disk;
   }
 
-  /** Cuts groups of nodes off from each other. A node in no group reaches all. */
+  /**
+   * Partitions the network so that the groups cannot reach each other. A node that is in no group
+   * can still reach every node.
+   */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
     const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
     this.#story.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
   }
 
-  /** Ends partitions and cuts. Streams then deliver what they have held back. */
+  /** Heals partitions and restores cut links. TCP streams then deliver their buffered data. */
   repair(): void {
     this.#story.log("test", "repair");
     this.links.repair();
   }
 
-  /** Ends all faults of the network, the disks and the clocks' pace, and resumes paused nodes. Killed nodes stay down. */
+  /**
+   * Clears all network faults, disk faults and clock drift, and resumes paused nodes. Killed nodes
+   * stay down.
+   */
   calm(): void {
     this.#story.log("test", "calm");
     this.#fleet.calm();
     for (const { disk } of this.#hosted.values()) disk.mend();
   }
 
-  /** All faults of the network: one-way cuts, loss, latency, bandwidth and others, by the names of nodes. */
+  /**
+   * Injects network faults between named nodes: one-way cuts, loss, latency, bandwidth limits and
+   * others.
+   */
   get links(): WorldLinks {
     return this.#fleet.links;
   }
 
-  /** The history of members and faults, a line each. Print it when a test fails. */
+  /** The log of faults and membership events, one per line. Print it when a test fails. */
   get story(): string {
     return this.#story.text;
   }
 
-  /** A checksum of all that nodes have received, and when. Two runs of one seed have the same. */
+  /**
+   * A checksum of everything that the nodes have received, and when. Two runs with the same seed
+   * have the same fingerprint.
+   */
   get fingerprint(): string {
     return this.#story.fingerprint;
   }
@@ -430,7 +472,11 @@ export class VirtualCluster {
       isPlatforms ? { ...own, discovery: this.#registry.providerFor(machine) } : own,
     );
     if (resolved.transport !== undefined) {
-      throw optionError("transport", "none: a virtual cluster brings its own", resolved.transport);
+      throw optionError(
+        "transport",
+        "no transport, because a virtual cluster provides its own",
+        resolved.transport,
+      );
     }
     return resolved as ResolvedNodeOptions;
   }

@@ -36,7 +36,7 @@ export type DatabaseCall =
 
 /** The contents of a `VirtualDatabase` at one moment. */
 export interface DatabaseBackup {
-  /** Ms since 1970. */
+  /** When the backup was taken, in milliseconds since 1970. */
   readonly takenAt: number;
 }
 
@@ -53,7 +53,7 @@ const WRITES: ReadonlySet<DatabaseCall> = new Set(["arbiter.swap", "rows.write",
 const PAUSE_POLL_MS = 50;
 
 export class VirtualDatabase implements Database {
-  /** Names it in messages. */
+  /** The name of the database in error messages. */
   readonly name: string = "the virtual database";
   /** Whether calls fail without an effect. */
   isDown = false;
@@ -65,11 +65,11 @@ export class VirtualDatabase implements Database {
   readonly cutOff: Set<string> = new Set();
   /** Whether writes, swaps and claims of ticks commit, and then fail. */
   losesAnswers = false;
-  /** Ms that a call takes on its way there, and again on its way back. */
+  /** The one-way delay of a call and of its reply, in milliseconds. */
   delayMs = 1;
   /**
-   * Ms from the start of a write, swap or claim to its commit. After you lower it, later
-   * transactions commit before earlier ones.
+   * The milliseconds from the start of a write, swap or claim to its commit. After you lower this
+   * delay, later transactions commit before earlier transactions.
    */
   commitDelayMs = 0;
   /** How many calls of each method have arrived. */
@@ -99,20 +99,27 @@ export class VirtualDatabase implements Database {
     cluster.adopt(this, (machine) => this.client(machine));
   }
 
-  /** The services for the test itself. A node with the option `database` gets the `client` of its machine instead. */
+  /**
+   * Connects the test itself to the database. A node with the option `database` uses the `client`
+   * of its machine instead.
+   */
   connect(cluster: string | undefined): DatabaseServices {
     return this.#services(cluster, undefined);
   }
 
   /**
-   * The database as the processes of one machine see it, for a test that wraps it. A paused process gets its replies
-   * late, and a killed process never, although its write may commit. The machine need not exist yet.
+   * Returns the database for the processes of one machine, so that a test can wrap it. A paused
+   * process receives its replies late. A killed process receives none, although its write may
+   * commit. The machine need not exist yet.
    */
   client(machine: string): Database {
     return { name: this.name, connect: (cluster) => this.#services(cluster, machine) };
   }
 
-  /** The committed row of a key, which may be a deletion. `cluster` is the option of the nodes. */
+  /**
+   * Returns the committed row of a key, which may be a deletion. `cluster` is the nodes' option
+   * `cluster`.
+   */
   row(map: string, key: string, cluster?: string): DatabaseRow | undefined {
     return copyOf(this.#tablesOf(cluster).row({ map, key }));
   }
@@ -136,7 +143,7 @@ export class VirtualDatabase implements Database {
     this.#restores++;
   }
 
-  /** Ends the faults. Transactions that have begun keep their delay. */
+  /** Clears all faults. Transactions that have already begun keep their commit delay. */
   mend(): void {
     this.isDown = false;
     this.isPaused = false;

@@ -23,11 +23,11 @@ interface DiskUser {
 }
 
 export class VirtualDisk {
-  /** Whether writes fail because there is no room. */
+  /** Whether writes fail with `ENOSPC`. */
   isFull = false;
-  /** Whether reads and writes fail because of missing rights. */
+  /** Whether reads and writes fail with `EACCES`. */
   isDenied = false;
-  /** Ms that each access takes. */
+  /** The milliseconds that each access takes. */
   delayMs = 1;
   readonly #files = new Map<string, Uint8Array>();
   /** The content of each file before its last write; `undefined` if there was no file. */
@@ -42,7 +42,7 @@ export class VirtualDisk {
     this.#rng = rng;
   }
 
-  /** The paths of all files: the directory, then the name of the map. */
+  /** The paths of all files. A path consists of the directory and the name of the map. */
   get files(): string[] {
     return [...this.#files.keys()];
   }
@@ -71,19 +71,22 @@ export class VirtualDisk {
     }
   }
 
-  /** All files as they are, for `replace`. */
+  /** Returns a copy of all files, for `replace`. */
   copy(): ReadonlyMap<string, Uint8Array> {
     return new Map(this.#files);
   }
 
-  /** Replaces all files by those of a copy, of this disk or of another one. @param files @default none, as on a new disk */
+  /**
+   * Replaces all files with a copy of this disk or of another disk.
+   * @param files @default no files, as on a new disk
+   */
   replace(files: ReadonlyMap<string, Uint8Array> = new Map()): void {
     this.#files.clear();
     this.#former.clear();
     for (const [path, bytes] of files) this.#files.set(path, bytes);
   }
 
-  /** Ends the faults. Damaged files stay damaged. */
+  /** Clears all faults. Damaged files stay damaged. */
   mend(): void {
     this.isFull = false;
     this.isDenied = false;

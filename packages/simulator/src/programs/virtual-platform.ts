@@ -16,23 +16,27 @@ export class VirtualPlatform {
     this.#rng = rng;
   }
 
-  /** Monotonic ms, as `performance.now()`: they count from the start of the process. */
+  /** The monotonic milliseconds since the process started, like `performance.now()`. */
   now(): number {
     return this.#loop.now();
   }
 
-  /** Ms since 1970 by the clock of the machine, as `Date.now()`. */
+  /** The milliseconds since 1970 on the machine's wall clock, like `Date.now()`. */
   wallMs(): number {
     return this.#loop.wallMs();
   }
 
-  /** A number in `[0, 1)`, as `Math.random()`; the same for the same seed. */
+  /**
+   * Returns a random number in `[0, 1)`, like `Math.random()`. The same seed gives the same
+   * sequence.
+   */
   random(): number {
     return this.#rng.unit();
   }
 
   /**
-   * Calls back after ms or a time such as `"30s"`; never sooner than after 1 ms. The returned function cancels that.
+   * Schedules a callback after a number of milliseconds or a duration such as `"30s"`, and returns
+   * a function that cancels it. The minimum delay is 1 ms.
    * @throws HearsayError `ERR_OPTION`
    */
   setTimeout(callback: () => void, time: number | string): () => void {
@@ -40,7 +44,7 @@ export class VirtualPlatform {
     return this.#loop.wake(later(this.#loop.now(), Math.max(1, msOf(time))), callback);
   }
 
-  /** Resolves after a time. After the end of the process it never does. */
+  /** Resolves after the given time. Never resolves if the process exits first. */
   sleep(time: number | string): Promise<void> {
     return new Promise((resolve) => void this.setTimeout(resolve, time));
   }

@@ -49,9 +49,9 @@ export class VirtualTransport implements Transport, Guest {
   }
 
   async bind(listener: TransportListener): Promise<Address> {
-    const state = this.#around.loop.isEnded ? "of a process that has ended" : this.#state;
+    const state = this.#around.loop.isEnded ? "part of a process that has exited" : this.#state;
     if (state !== "fresh") {
-      throw new HearsayError("ERR_STATE", `this transport is ${state}: make a new one`);
+      throw new HearsayError("ERR_STATE", `this transport is ${state}: create a new transport`);
     }
     const address = this.#around.assign();
     this.#around.host.attach(this, address);
@@ -64,7 +64,7 @@ export class VirtualTransport implements Transport, Guest {
     const { host, loop, udp, tcpOnly } = this.#around;
     if (this.#state !== "bound" || tcpOnly || loop.isEnded) return;
     if (bytes.length <= MAX_DATAGRAM_BYTES) return udp.sendBytes(host, to, new Uint8Array(bytes));
-    const message = `a datagram to ${to} of ${bytes.length} bytes: ${MAX_DATAGRAM_BYTES} is the limit`;
+    const message = `the datagram to ${to} has ${bytes.length} bytes, but the limit is ${MAX_DATAGRAM_BYTES}`;
     const error = new HearsayError("ERR_SEND", message);
     loop.afterIo(() => this.#listener?.trouble(error));
   }

@@ -4,11 +4,11 @@
  */
 import { durationText, shareText } from "./scenario-print.ts";
 
-/** `"a b"`, `"n1..n8"`, or a list. */
+/** Names of nodes: `"a b"`, `"n1..n8"`, or an array. */
 export type Names = string | readonly string[];
-/** Ms, or `"2s"`. */
+/** A duration: a number of milliseconds, or a string such as `"2s"`. */
 export type Time = number | string;
-/** In `0..1`, or `"5%"`. */
+/** A fraction: a number in `0..1`, or a string such as `"5%"`. */
 export type Share = number | string;
 
 export function namesText(names: Names): string {

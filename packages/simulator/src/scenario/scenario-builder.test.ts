@@ -172,7 +172,7 @@ counts
 
 test("what is impossible is refused where it is written", () => {
   expect(() => scenario().cluster("a").loss(1.5)).toThrow(
-    "line 2: loss: expected a share of 0%..100%, got 150%",
+    "line 2: loss: expected a percentage in 0%..100%, got 150%",
   );
   expect(() => scenario().play()).toThrow("begin with a cluster");
   expect(() => scenario().cluster("a").kill("b").play()).toThrow('line 2: no node is named "b"');

@@ -29,7 +29,7 @@ import type { ScenarioOptions } from "./scenario-runner.ts";
 import { blocksOf, formatScenario, ScenarioError } from "./scenario-text.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 
-/** Options of `cluster`. Names that are not listed here are options of membership. */
+/** Options of `cluster`. Any option that is not listed here is a membership option. */
 export interface ClusterSettings {
   readonly seed?: number;
   readonly latency?: Latency;
@@ -43,14 +43,14 @@ const RESTART_OPTIONS = optionNames({ at: "an address", memory: "true, false, ol
 
 /** The result of a scenario. */
 export interface ScenarioStory {
-  /** The scenario with its results below the commands, as in a file. */
+  /** The scenario with each result below its command, as in a scenario file. */
   readonly text: string;
   /** Only the results. */
   readonly said: readonly string[];
   readonly cluster: Cluster;
 }
 
-/** Begins a scenario; its first command is `cluster`. */
+/** Creates a scenario. Its first command must be `cluster`. */
 export function scenario(): Scenario {
   return new Scenario();
 }
@@ -72,7 +72,10 @@ export class Scenario {
     return this;
   }
 
-  /** A command as a line of a file. @throws ScenarioError */
+  /**
+   * Adds a command, written as a line of a scenario file.
+   * @throws ScenarioError
+   */
   command(text: string): this {
     const number = this.#lines.length + 1;
     const command = parseCommand({ number, text });
@@ -93,7 +96,8 @@ export class Scenario {
   }
 
   /**
-   * Adds nodes that have not joined. One of them can have an address, or the name of another node.
+   * Adds nodes that have not joined yet. A single node can be given an address, or the name of
+   * another node.
    */
   add(names: Names, options: { readonly at?: Address | string; readonly as?: string } = {}): this {
     ADD_OPTIONS.resolve(options);
@@ -101,7 +105,7 @@ export class Scenario {
     return this.#append("add", namesText(names), as && `as ${as}`, at && `at ${at}`);
   }
 
-  /** Makes nodes join others. */
+  /** Makes nodes join other nodes. */
   join(names: Names, via: Names): this {
     return this.#append("join", namesText(names), "via", namesText(via));
   }
@@ -122,7 +126,7 @@ export class Scenario {
     return this.#append("kill", namesText(names));
   }
 
-  /** Starts killed nodes again, with the memory of their application or without. */
+  /** Restarts killed nodes, with or without the data that their application stored. */
   restart(
     names: Names,
     options: { readonly at?: Address | string; readonly memory?: boolean | "old" | "torn" } = {},
@@ -134,64 +138,64 @@ export class Scenario {
   }
 
   /**
-   * A step of a key rotation, or all keys that the nodes have from now on: `keys("a b", "install",
-   * "k2")`.
+   * Performs one step of a key rotation, such as `keys("a b", "install", "k2")`, or replaces all
+   * keys of the nodes.
    */
   keys(names: Names, act: "install" | "use" | "remove" | "only", keys: Names): this {
     return this.#append("keys", namesText(names), act, namesText(keys) || "none");
   }
 
-  /** Sets the label; `""` is none. */
+  /** Sets the label. `""` removes it. */
   label(names: Names, label: string): this {
     return this.#append("label", namesText(names), label || "none");
   }
 
-  /** Sets the version of memberlist's protocol that the nodes have from their next start on. */
+  /** Sets the version of memberlist's protocol that the nodes use from their next start. */
   version(names: Names, protocol: number): this {
     return this.#append("version", namesText(names), String(protocol));
   }
 
-  /** Pauses nodes until `resume`, or for a time. */
+  /** Pauses nodes for the given time, or until `resume`. */
   pause(names: Names, time?: Time): this {
     return this.#append("pause", namesText(names), forTime(time));
   }
 
-  /** Ends a pause. */
+  /** Resumes paused nodes. */
   resume(names: Names): this {
     return this.#append("resume", namesText(names));
   }
 
-  /** Makes each input take this long; 0 ends that. */
+  /** Makes the nodes take this long to handle each input. 0 restores the normal speed. */
   slow(names: Names, time: Time): this {
     return this.#append("slow", namesText(names), timeText(time));
   }
 
-  /** Moves the wall clock, by ms or as in `"+1h"`. */
+  /** Moves the wall clock by a number of milliseconds, or by a duration such as `"+1h"`. */
   clock(names: Names, jump: Time): this {
     return this.#append("clock", namesText(names), jumpText(jump));
   }
 
-  /** Makes the clocks of nodes run fast by this share. */
+  /** Makes the clocks of nodes run fast by this fraction. */
   drift(names: Names, fast: Share): this {
     return this.#append("drift", namesText(names), shareWord(fast));
   }
 
-  /** Puts nodes behind an address translation. */
+  /** Puts nodes behind NAT. */
   nat(names: Names, at?: Address | string): this {
     return this.#append("nat", namesText(names), at && `at ${at}`);
   }
 
-  /** Ends the address translation. */
+  /** Removes the NAT. */
   natOff(names: Names): this {
     return this.#append("nat", namesText(names), "off");
   }
 
-  /** Cuts the network into groups. */
+  /** Partitions the network into groups. */
   partition(...groups: readonly Names[]): this {
     return this.#append("partition", groups.map(namesText).join(" | "));
   }
 
-  /** Arranges groups in a line: each reaches only its neighbours. */
+  /** Arranges groups in a line, so that each group reaches only its neighbours. */
   bridge(...groups: readonly Names[]): this {
     return this.#append("bridge", groups.map(namesText).join(" | "));
   }
@@ -201,22 +205,22 @@ export class Scenario {
     return this.#append("ring", namesText(names));
   }
 
-  /** Cuts nodes off from all others. */
+  /** Partitions these nodes from all other nodes. */
   isolate(names: Names): this {
     return this.#append("isolate", namesText(names));
   }
 
-  /** Cuts a way: `"a -> b"` or `"a <-> b"`. */
+  /** Cuts a link in one direction (`"a -> b"`) or both (`"a <-> b"`). */
   cut(way: string): this {
     return this.#append("cut", way);
   }
 
-  /** Ends all cuts, or those of one place. */
+  /** Restores all cut links, or only the given links. */
   repair(place?: string): this {
     return this.#append("repair", place);
   }
 
-  /** Loses this share of the datagrams. */
+  /** Drops this fraction of the datagrams. */
   loss(lost: Share, place?: string): this {
     return this.#append("loss", place, shareWord(lost));
   }
@@ -226,42 +230,45 @@ export class Scenario {
     return this.#append("latency", place, latencyWords(latency));
   }
 
-  /** Adds up to this much to the delay of each datagram, so that they overtake each other. */
+  /** Adds a random delay of up to this time to each datagram, which reorders datagrams. */
   jitter(time: Time): this {
     return this.#append("jitter", timeText(time));
   }
 
-  /** Bits per second, or `"1mbit"`; `"off"` removes the limit. */
+  /**
+   * Limits the bandwidth to a number of bits per second, or a rate such as `"1mbit"`. `"off"`
+   * removes the limit.
+   */
   bandwidth(bits: number | string, place?: string): this {
     return this.#append("bandwidth", place, typeof bits === "string" ? bits : bandwidthText(bits));
   }
 
-  /** Bytes of the largest datagram; `"off"` removes the limit. */
+  /** Limits the size of datagrams, in bytes. `"off"` removes the limit. */
   mtu(bytes: number | "off", place?: string): this {
     return this.#append("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
   }
 
-  /** Delivers this share of the datagrams twice. */
+  /** Delivers this fraction of the datagrams twice. */
   duplicate(twice: Share): this {
     return this.#append("duplicate", shareWord(twice));
   }
 
-  /** Delivers this share of the datagrams again later. */
+  /** Delivers this fraction of the datagrams again later. */
   replay(again: Share): this {
     return this.#append("replay", shareWord(again));
   }
 
-  /** Damages this share of the datagrams. */
+  /** Corrupts this fraction of the datagrams. */
   corrupt(damaged: Share): this {
     return this.#append("corrupt", shareWord(damaged));
   }
 
-  /** Makes everything wait until `unclog`, or for a time. */
+  /** Holds all packets for the given time, or until `unclog`. */
   clog(place?: string, time?: Time): this {
     return this.#append("clog", place, forTime(time));
   }
 
-  /** Ends a clog: everything that waits continues. */
+  /** Releases the packets that `clog` is holding. */
   unclog(place?: string): this {
     return this.#append("unclog", place);
   }
@@ -271,7 +278,7 @@ export class Scenario {
     return this.#append("block", protocol, place);
   }
 
-  /** Ends such a block. */
+  /** Undoes `block`. */
   unblock(protocol?: Protocol, place?: string): this {
     return this.#append("unblock", protocol, place);
   }
@@ -281,17 +288,17 @@ export class Scenario {
     return this.#append("renew");
   }
 
-  /** Ends all faults. */
+  /** Clears all faults. */
   calm(): this {
     return this.#append("calm");
   }
 
-  /** Lets time pass. */
+  /** Advances virtual time. */
   run(time: Time): this {
     return this.#append("run", timeText(time));
   }
 
-  /** Lets time pass until all nodes see the same members. */
+  /** Advances virtual time until all nodes see the same members. */
   runUntilAgreed(most: Time, among?: Names): this {
     return this.#append(
       "run until agreed",
@@ -315,17 +322,17 @@ export class Scenario {
     return this.#append("counts");
   }
 
-  /** Each node publishes on a topic of the cluster: `topics=randomLinks`. */
+  /** Makes each node publish on a topic. Needs a cluster setting such as `topics=randomLinks`. */
   publish(names: Names): this {
     return this.#append("publish", namesText(names));
   }
 
-  /** Each node sets or deletes a key of its state: `state=on`. */
+  /** Makes each node set or delete a key of its state. Needs the cluster setting `state=on`. */
   tell(names: Names): this {
     return this.#append("tell", namesText(names));
   }
 
-  /** Sets keys of the shared map: `maps=on`. */
+  /** Sets keys of the shared map. Needs the cluster setting `maps=on`. */
   set(name: string, entries: Readonly<Record<string, string | number>>): this {
     const settings = Object.entries(entries).map(([key, value]) => `${key}=${value}`);
     return this.#append("set", name, settings);
@@ -336,7 +343,7 @@ export class Scenario {
     return this.#append("delete", name, namesText(keys));
   }
 
-  /** Checks that the nodes have each other's publications. */
+  /** Checks that the nodes have received each other's messages. */
   topics(): this {
     return this.#append("topics");
   }
@@ -346,22 +353,28 @@ export class Scenario {
     return this.#append("maps");
   }
 
-  /** Checks that all live nodes read the same state of each node. */
+  /** Checks that all live nodes read the same state for each node. */
   state(): this {
     return this.#append("state");
   }
 
-  /** Checks the second failure detector: `detector=phi`. */
+  /** Checks the second failure detector. Needs a cluster setting such as `detector=phi`. */
   judgements(): this {
     return this.#append("judgements");
   }
 
-  /** Checks that all live nodes have the right aggregate: `aggregates=on`. */
+  /**
+   * Checks that all live nodes have the correct aggregate. Needs the cluster setting
+   * `aggregates=on`.
+   */
   aggregates(): this {
     return this.#append("aggregates");
   }
 
-  /** Runs the scenario. @throws ScenarioError for a command that cannot be carried out */
+  /**
+   * Runs the scenario.
+   * @throws ScenarioError for a command that cannot be executed
+   */
   play(options: ScenarioOptions = {}): ScenarioStory {
     const runner = new ScenarioRunner(options);
     const blocks = blocksOf(this.#lines);

@@ -47,7 +47,7 @@ export interface ClusterCommand {
   readonly detector?: DetectorName;
   /** Whether nodes have an aggregate. */
   readonly aggregates?: boolean;
-  /** Options of membership, as written. */
+  /** The membership options, as written in the scenario. */
   readonly options: ReadonlyMap<string, string>;
 }
 
@@ -67,7 +67,7 @@ export type NodeCommand =
       readonly names: readonly string[];
       /** Only for a single node. */
       readonly at?: Address | undefined;
-      /** The node's name in the cluster, if another node has the same. */
+      /** The node's member name, if it shares that name with another node. */
       readonly as?: string | undefined;
     }
   | {
@@ -79,23 +79,23 @@ export type NodeCommand =
       readonly memory: Memory;
     }
   | { readonly type: "join"; readonly names: readonly string[]; readonly via: readonly string[] }
-  /** Steps of a key rotation: read one more key, encrypt with it, remove a key. */
+  /** The steps of a key rotation: accept another key, encrypt with that key, and remove a key. */
   | {
       readonly type: "keys";
       readonly act: "install" | "use" | "remove";
       readonly names: readonly string[];
       readonly keys: readonly [key: string];
     }
-  /** Exactly these keys, of which the first encrypts; or none. */
+  /** Replaces all keys. The first key encrypts, and an empty list disables encryption. */
   | {
       readonly type: "keys";
       readonly act: "only";
       readonly names: readonly string[];
       readonly keys: readonly string[];
     }
-  /** Another label, or none. */
+  /** Sets or removes the label. */
   | { readonly type: "label"; readonly names: readonly string[]; readonly label: string }
-  /** From its next start on, a node has memberlist's protocol up to this version. */
+  /** Sets the highest version of memberlist's protocol that a node supports from its next start. */
   | { readonly type: "version"; readonly names: readonly string[]; readonly protocol: number }
   | { readonly type: "tags"; readonly name: string; readonly tags: ReadonlyMap<string, string> }
   | {
@@ -104,16 +104,16 @@ export type NodeCommand =
       /** @default until `resume` */
       readonly forMs?: number | undefined;
     }
-  /** Each input takes `ms`; 0 ends that. */
+  /** Each input takes `ms`. 0 restores the normal speed. */
   | { readonly type: "slow"; readonly names: readonly string[]; readonly ms: number }
   /** The wall clock jumps by `ms`, which can be negative. */
   | { readonly type: "clock"; readonly names: readonly string[]; readonly ms: number }
-  /** The monotonic clock is fast by this share, or slow if it is negative. */
+  /** The monotonic clock runs fast by this fraction, or slow if the fraction is negative. */
   | { readonly type: "drift"; readonly names: readonly string[]; readonly share: number }
   | {
       readonly type: "nat";
       readonly names: readonly string[];
-      /** Others see the node at this address. @default one of 203.0.113.0/24 */
+      /** The address at which other nodes see this node. @default an address in 203.0.113.0/24 */
       readonly at?: Address | undefined;
       readonly on: boolean;
     };
@@ -124,10 +124,16 @@ export type ShapeCommand =
    * `partition`: no group reaches another; `bridge`: a group reaches its neighbours in the list.
    */
   | { readonly type: "partition" | "bridge"; readonly groups: readonly (readonly string[])[] }
-  /** `ring`: each node reaches only its two neighbours. `isolate`: no node reaches these. */
+  /**
+   * `ring`: each node reaches only its two neighbours. `isolate`: no other node reaches these
+   * nodes.
+   */
   | { readonly type: "ring" | "isolate"; readonly names: readonly string[] }
   | { readonly type: "cut"; readonly place: Place }
-  /** Everywhere: ends the shape and all cuts; otherwise the cuts of this place. */
+  /**
+   * Restores the cut links of this place. If the place is the whole network, also removes
+   * partitions, bridges and rings.
+   */
   | { readonly type: "repair"; readonly place: Place };
 
 /** Faults of datagrams and streams under way. */
@@ -143,7 +149,7 @@ export type LinkCommand =
     }
   | {
       readonly type: "mtu";
-      /** Of the largest datagram; `undefined`: no limit. */
+      /** The size of the largest datagram, or `undefined` for no limit. */
       readonly bytes: number | undefined;
       readonly place: Place;
     }
@@ -156,7 +162,7 @@ export type LinkCommand =
     }
   | { readonly type: "unclog"; readonly place: Place }
   | { readonly type: "block"; readonly protocol: Protocol; readonly place: Place }
-  /** Without a protocol: both. */
+  /** Without a protocol, applies to both UDP and TCP. */
   | {
       readonly type: "unblock";
       readonly protocol?: Protocol | undefined;
@@ -164,7 +170,7 @@ export type LinkCommand =
     }
   /** Saves and restores all running nodes. */
   | { readonly type: "renew" }
-  /** Ends all faults except for crashes. */
+  /** Clears all faults, but does not restart crashed nodes. */
   | { readonly type: "calm" };
 
 /** A command of a scenario that lets time pass. */
@@ -181,7 +187,7 @@ export type TimeCommand =
 export type LookCommand =
   | { readonly type: "members"; readonly name: string }
   | { readonly type: "agree" | "counts" }
-  /** Checks that all nodes that were there all the time have the same publications. */
+  /** Checks that all nodes that ran the whole time have received the same messages. */
   | { readonly type: "topics" }
   /** Checks that the maps of all live nodes are equal, and that no write is lost. */
   | { readonly type: "maps" }
@@ -189,5 +195,5 @@ export type LookCommand =
   | { readonly type: "state" }
   /** Checks the second failure detector of all live nodes. */
   | { readonly type: "judgements" }
-  /** Checks that all live nodes have the right aggregate. */
+  /** Checks that all live nodes have the correct aggregate. */
   | { readonly type: "aggregates" };

@@ -97,7 +97,7 @@ export function parseCommand(line: ScenarioLine): ScenarioCommand {
       return { type: verb };
     case "crowd":
       throw words.error(
-        "a crowd is a scenario of its own, from its first line on; run it with hearsay sim run",
+        "crowd must be the first command of its own scenario; run that scenario with hearsay sim run",
       );
     default: {
       const command = nodeCommand(words) ?? linkCommand(words);

@@ -34,17 +34,20 @@ import type { WorldEvent, WorldOptions, WorldSend } from "../world/world-options
 /** A `WireMode`, or `sealed`: bytes that are encrypted, even if the scenario has no key. */
 export type StoryWire = WireMode | "sealed";
 
-/** Options of a scenario's run. */
+/** Options for running a scenario. */
 export interface ScenarioOptions {
-  /** How packets travel, unless the scenario encrypts them. @default "bytes" */
+  /** How packets are transported, unless the scenario encrypts them. @default "bytes" */
   readonly wire?: StoryWire;
   /** Envelopes of packets and streams, as in `WorldOptions`. */
   readonly envelopes?: (node: string) => NodeEnvelopes;
-  /** As in `WorldOptions`. If it is set, each node has a peer table of its own. */
+  /** As in `WorldOptions`. With a trace, each node has its own peer table. */
   readonly trace?: TraceOptions;
-  /** One table of peers for all nodes, or one for each. */
+  /** Whether all nodes share one peer table, or each node has its own. */
   readonly peers?: Exclude<WorldOptions["peers"], undefined>;
-  /** Watches everything from before the first node starts. @default no observer */
+  /**
+   * An observer that sees everything, starting before the first node starts.
+   * @default no observer
+   */
   readonly watch?: ScenarioWatch;
 }
 
@@ -56,19 +59,19 @@ const SCENARIO_OPTIONS = optionNames<ScenarioOptions>({
   watch: "an object",
 });
 
-/** An observer, such as `Watch`. An error that it throws ends the scenario. */
+/** An observer, such as `Watch`. If it throws, the scenario stops. */
 export interface ScenarioWatch {
   began(cluster: Cluster): void;
   started(node: string): void;
   event(event: WorldEvent): void;
   step(node: string, input: NodeInput["type"]): void;
-  /** Called for everything that nodes send on their own. */
+  /** Called for every packet and connection that a node initiates. */
   sent?(sent: WorldSend): void;
-  /** Adds checkers for what nodes have beside membership. */
+  /** Adds checkers for the protocols that the nodes run in addition to membership. */
   carries?(checkers: readonly PartChecker[]): void;
-  /** Reports a broken guarantee: the node, a sentence, and the checker. */
+  /** Reports a violated guarantee, with the node, a description and the checker. */
   broken?(node: string, message: string, checker: string): void;
-  /** Called after a wait until all nodes, or these, agreed. */
+  /** Called after the scenario has waited for all nodes, or the given nodes, to agree. */
   waited(agreed: boolean, ms: number, among: readonly string[] | undefined): void;
 }
 
@@ -100,13 +103,13 @@ export class ScenarioRunner {
     return this.#cluster;
   }
 
-  /** When the scenario began, by the clock of the world. */
+  /** When the scenario began, in the world's virtual time. */
   get startedAt(): number {
     return this.#startedAt;
   }
 
   /**
-   * Carries out one line. Returns the events of the nodes, then the result of the command.
+   * Executes one line. Returns the events of the nodes, followed by the result of the command.
    * @throws ScenarioError
    */
   run(line: ScenarioLine): string[] {
@@ -114,7 +117,7 @@ export class ScenarioRunner {
   }
 
   /**
-   * Carries out one command. An error names `line`.
+   * Executes one command. `line` is the line number for error messages.
    * @throws ScenarioError
    */
   obey(command: ScenarioCommand, line: number): string[] {
@@ -174,7 +177,7 @@ export class ScenarioRunner {
     watch?.began(cluster);
     cluster.form(names);
     if (!cluster.runUntilAgreed(FORMATION_MS)) {
-      const message = `the nodes have not found each other within ${FORMATION_MS}ms`;
+      const message = `the nodes did not form a cluster within ${FORMATION_MS}ms`;
       throw new HearsayError("ERR_STATE", message);
     }
     this.#cluster = cluster;

@@ -16,10 +16,10 @@
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 
-/** A command does not exist, or its cluster cannot do it. */
+/** Thrown when a scenario has an unknown command, or a command that its cluster cannot execute. */
 export class ScenarioError extends HearsayError {
   override readonly name = "ScenarioError";
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
 
   constructor(line: number, message: string, cause?: unknown) {
@@ -30,7 +30,7 @@ export class ScenarioError extends HearsayError {
 
 /** One line above a `----`. */
 export interface ScenarioLine {
-  /** Counted from 1. */
+  /** The line number, counted from 1. */
   readonly number: number;
   readonly text: string;
 }

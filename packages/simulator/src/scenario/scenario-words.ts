@@ -94,7 +94,7 @@ export class Words {
     this.expect(texts.length > 1, usage);
     const groups = texts.map((text) => this.names(text.trim().split(" ")));
     const names = groups.flat();
-    this.expect(new Set(names).size === names.length, "each name in one group alone");
+    this.expect(new Set(names).size === names.length, "each name in only one group");
     return groups;
   }
 
@@ -141,7 +141,7 @@ export class Words {
 
   share(text = ""): number {
     const share = percent(text);
-    if (!(share <= 1)) throw this.error(`expected a share of 0%..100%, got ${text}`);
+    if (!(share <= 1)) throw this.error(`expected a percentage in 0%..100%, got ${text}`);
     return share;
   }
 
@@ -151,7 +151,7 @@ export class Words {
     const share = percent(rest ?? "");
     if (!(share <= most)) {
       const limit = `${100 * most}%`;
-      throw this.error(`expected a share of -${limit}..${limit}, got ${text}`);
+      throw this.error(`expected a percentage in -${limit}..${limit}, got ${text}`);
     }
     return sign === "-" ? -share : share;
   }
@@ -217,7 +217,7 @@ export class Words {
     if (most === undefined)
       throw this.error(`expected a latency such as 5ms or 1..10ms, got ${text}`);
     const range = [Number(least ?? most), Number(most)] as const;
-    this.expect(range[0] <= range[1], "a range with the lesser time first");
+    this.expect(range[0] <= range[1], "a range with the shorter time first");
     return range;
   }
 

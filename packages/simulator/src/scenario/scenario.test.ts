@@ -36,10 +36,13 @@ test.each([
   ["cluster a\n\nkill a\nkill a", "line 4: node a: expected it to be running, but it is down"],
   ["cluster a preset=huge", "line 1: preset: expected one of lan, wan, local, tiny"],
   ["cluster a\nmembers b", 'line 2: no node is named "b"'],
-  ["cluster a\npublish a", "line 2: the nodes have no topics: cluster a b topics=randomLinks"],
-  ["cluster a\ntell a", "line 2: the nodes have no state: cluster a b state=on"],
-  ["cluster a\nset a x=1", "line 2: the nodes share no map: cluster a b maps=on"],
-  ["cluster a\ndelete a x", "line 2: the nodes share no map: cluster a b maps=on"],
+  [
+    "cluster a\npublish a",
+    "line 2: the nodes have no topics; enable them as in: cluster a b topics=randomLinks",
+  ],
+  ["cluster a\ntell a", "line 2: the nodes have no state; enable it as in: cluster a b state=on"],
+  ["cluster a\nset a x=1", "line 2: the nodes share no map; enable it as in: cluster a b maps=on"],
+  ["cluster a\ndelete a x", "line 2: the nodes share no map; enable it as in: cluster a b maps=on"],
   ["cluster a maps=on\nset b x=1", 'line 2: no node is named "b"'],
   ["cluster a maps=on\ndelete b x", 'line 2: no node is named "b"'],
 ])("%j is refused", (text, message) => {

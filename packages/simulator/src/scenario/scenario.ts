@@ -7,8 +7,9 @@ import type { LineRunner, ScenarioOptions } from "./scenario-runner.ts";
 import { formatScenario, parseScenario } from "./scenario-text.ts";
 
 /**
- * The scenario with its actual results below each `----`: equal to `text` if nothing has changed.
- * @throws ScenarioError for a command that cannot be read or carried out
+ * Runs a scenario, and returns its text with the actual results below each `----`. The returned
+ * text equals `text` if all results are as expected.
+ * @throws ScenarioError for a command that cannot be parsed or executed
  */
 export function runScenario(text: string, options: ScenarioOptions = {}): string {
   return runScenarioWith(text, new ScenarioRunner(options));

@@ -35,7 +35,7 @@ interface StoryPart {
   began?(world: World): void;
   /** Called when a run of a node begins. `kept` is what its application had stored. */
   started?(node: string, kept: Uint8Array | undefined): void;
-  /** What is wrong with an event of a node. */
+  /** Checks an event of a node, and describes the violation, if any. */
   event?(event: WorldEvent): string | undefined;
   left?(node: string): void;
   /** What is wrong after the faults, in sentences. */
@@ -45,11 +45,11 @@ interface StoryPart {
 }
 
 const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
-  topics: "the nodes have no topics: cluster a b topics=randomLinks",
-  maps: "the nodes share no map: cluster a b maps=on",
-  state: "the nodes have no state: cluster a b state=on",
-  judgements: "the nodes have no detectors: cluster a b detector=gems",
-  aggregates: "the nodes have no aggregate: cluster a b aggregates=on",
+  topics: "the nodes have no topics; enable them as in: cluster a b topics=randomLinks",
+  maps: "the nodes share no map; enable it as in: cluster a b maps=on",
+  state: "the nodes have no state; enable it as in: cluster a b state=on",
+  judgements: "the nodes have no detectors; enable them as in: cluster a b detector=gems",
+  aggregates: "the nodes have no aggregate; enable it as in: cluster a b aggregates=on",
 };
 
 export class StoryParts {

@@ -39,9 +39,11 @@ import type { OnEncrypted } from "./watched-ciphers.ts";
 
 /** The keys of one node, by name, and its label. */
 export interface HeldSecrets {
-  /** With none, the node does not encrypt, and reads only plain packets. */
+  /**
+   * The node's keys. Without keys, the node does not encrypt, and accepts only unencrypted packets.
+   */
   readonly keys: ReadonlySet<string>;
-  /** Empty for none. */
+  /** The node's label, or an empty string. */
   readonly label: string;
 }
 

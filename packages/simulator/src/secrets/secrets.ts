@@ -19,9 +19,9 @@ export type { HeldSecrets } from "./node-secrets.ts";
 
 /** Counters of changes to keys and labels. */
 export interface SecretCounts {
-  /** Changes of a node's keys. */
+  /** The number of changes to a node's keys. */
   readonly rekeyed: number;
-  /** Changes of a node's label. */
+  /** The number of changes to a node's label. */
   readonly relabelled: number;
 }
 
@@ -78,12 +78,12 @@ export class Secrets {
     return this.#of(node);
   }
 
-  /** The node starts with a program that has this version of memberlist's protocol. */
+  /** Records that the node has started with this version of memberlist's protocol. */
   started(node: string, protocol: number): void {
     this.#of(node).setProtocol(protocol);
   }
 
-  /** Adds a key for reading. */
+  /** Adds a key for decryption. */
   install(node: string, key: string): void {
     this.#change(node, (held) => held.install(key));
   }
@@ -93,20 +93,23 @@ export class Secrets {
     this.#change(node, (held) => held.use(key));
   }
 
-  /** Removes a key. @throws HearsayError `ERR_KEY` for the key that encrypts */
+  /**
+   * Removes a key.
+   * @throws HearsayError `ERR_KEY` if the node encrypts with this key
+   */
   remove(node: string, key: string): void {
     this.#change(node, (held) => held.remove(key));
   }
 
   /**
-   * Sets exactly these keys; the first encrypts. Without keys, the node does not encrypt, and reads
-   * only plain packets.
+   * Replaces all keys. The first key encrypts. Without keys, the node does not encrypt, and accepts
+   * only unencrypted packets.
    */
   only(node: string, keys: readonly string[]): void {
     this.#change(node, (held) => held.only(keys));
   }
 
-  /** Sets the label; an empty text is none. */
+  /** Sets the label. An empty string removes it. */
   label(node: string, label: string): void {
     this.#demand();
     this.#of(node).relabel(checkLabel(label));
@@ -122,7 +125,7 @@ export class Secrets {
   #demand(): void {
     if (this.isOn) return;
     const expected = "a cluster with a key or a label, such as cluster a b key=k1";
-    throw optionError("key", expected, "one without");
+    throw optionError("key", expected, "a cluster with neither");
   }
 
   #of(node: string): NodeSecrets {

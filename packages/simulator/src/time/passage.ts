@@ -11,9 +11,11 @@
 /** Virtual time that has passed in a simulation since its last report. */
 export interface Passage {
   readonly ms: number;
-  /** Synchronous rounds of a crowd, also parts of one. Their `ms` are 0. */
+  /** The synchronous rounds of a crowd, including partial rounds. Rounds add nothing to `ms`. */
   readonly rounds: number;
-  /** Virtual ms that the present `World.run` has still to do; 0 if the end is not known. */
+  /**
+   * The virtual milliseconds that remain in the current `World.run`, or 0 if the end is unknown.
+   */
   readonly aheadMs: number;
 }
 

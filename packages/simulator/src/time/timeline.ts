@@ -7,7 +7,7 @@ import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import { EventQueue } from "./event-queue.ts";
 import { PassageReporter } from "./passage.ts";
 
-/** An event. */
+/** A scheduled event. */
 export interface Due {
   due(): void;
 }
@@ -31,17 +31,17 @@ export class Timeline {
     return this.#queue.nextAt as Instant;
   }
 
-  /** Adds an event at `at`, or now if that has passed. */
+  /** Schedules an event at the time `at`, or immediately if that time has passed. */
   schedule(at: Instant, due: Due): void {
     this.#queue.push(at < this.#now ? this.#now : at, due);
   }
 
-  /** Adds an event in `ms` from now. */
+  /** Schedules an event `ms` from now. */
   after(ms: number, due: Due): void {
     this.#queue.push(later(this.#now, ms), due);
   }
 
-  /** Moves to the next event and runs it; false if there is none. */
+  /** Advances to the next event and runs it. Returns false if there is no event. */
   step(): boolean {
     const at = this.nextAt;
     const next = this.#queue.pop();
@@ -52,7 +52,7 @@ export class Timeline {
     return true;
   }
 
-  /** Runs all events until `end`, and moves there. */
+  /** Runs all events up to `end`, and advances to that time. */
   run(end: Instant): void {
     const queue = this.#queue;
     for (let at = queue.nextAt; at <= end && at < NEVER; at = queue.nextAt) {
@@ -64,7 +64,7 @@ export class Timeline {
     this.rest(end);
   }
 
-  /** Moves to `at`. There must be no event before that. */
+  /** Advances to `at`. No event may be due before that time. */
   rest(at: Instant): void {
     if (at > this.#now) this.#now = at;
   }

@@ -63,7 +63,7 @@ export class DeadlineTimer implements Due {
     this.#timeouts = this.#timeoutsAt === now ? this.#timeouts + 1 : 0;
     this.#timeoutsAt = now;
     if (this.#timeouts >= MAX_TIMEOUTS_AT_ONCE) {
-      invariant(false, `${name}: the deadline does not move`);
+      invariant(false, `${name}: the deadline does not advance after a timeout`);
     }
     loop.take(() => this.#machine.timeout());
   }

@@ -19,27 +19,27 @@ import type { Due, Timeline } from "../time/timeline.ts";
 import type { HostClock } from "./host-clock.ts";
 import type { NodeCounters } from "./node-counts.ts";
 
-/** What an event loop needs of its fleet. */
+/** What an event loop needs from the simulation. */
 export interface LoopSurroundings {
   readonly timeline: Timeline;
   readonly counts: NodeCounters;
-  /** Ms since 1970, by a correct wall clock. */
+  /** The wall-clock time in milliseconds since 1970, unaffected by clock faults. */
   epochMs(): number;
   /** Called before a callback runs. */
   readonly ran: (() => void) | undefined;
 }
 
 export interface LoopOptions {
-  /** What the monotonic clock of the process shows at its start. @default 0 */
+  /** The initial value of the process's monotonic clock. @default 0 */
   readonly startsAt?: number;
   /** Size of the receive buffer. @default 212992 */
   readonly bufferBytes?: number | undefined;
   /**
-   * Set by a process without promises. Its waiting callbacks run in one step of the timeline, and
-   * this is called after the last.
+   * Set by a process that uses no promises. Its queued callbacks then run in one step of the
+   * timeline, and this function is called after the last callback.
    */
   readonly onDrained?: () => void;
-  /** Runs each callback in the context of the process. @default it is called directly */
+  /** Runs each callback in the context of the process. @default callbacks are called directly */
   readonly enter?: ((task: () => void) => void) | undefined;
 }
 
@@ -85,7 +85,7 @@ export class EventLoop implements Clock {
     return this.#state === "paused";
   }
 
-  /** Whether a callback can run at once. */
+  /** Whether a callback can run immediately. */
   get isIdle(): boolean {
     if (this.#state !== "running" || this.#busyUntil > this.#around.timeline.now) return false;
     return this.#onDrained !== undefined || this.#lateTimers.length + this.#waiting.length === 0;
@@ -117,7 +117,10 @@ export class EventLoop implements Clock {
     };
   }
 
-  /** Data that is due at the same time as a timer was received before it. */
+  /**
+   * Runs a callback after pending I/O: data that is due at the same time as a timer is delivered
+   * first.
+   */
   afterIo(callback: () => void): void {
     if (this.isEnded) return void this.#wakeAfterEnd(this.now(), callback);
     this.#around.timeline.after(0, { due: () => this.take(callback) });
@@ -125,7 +128,7 @@ export class EventLoop implements Clock {
 
   // Called by the host.
 
-  /** Runs a callback, now or after those that wait. */
+  /** Runs a callback immediately, or after the callbacks that are already queued. */
   take(task: Task): void {
     if (this.isEnded) return;
     if (this.isIdle) return this.#run(task);
@@ -133,7 +136,7 @@ export class EventLoop implements Clock {
     this.enqueue(task);
   }
 
-  /** The same for a datagram; false if the socket's buffer is full. */
+  /** Like `take`, for a datagram. Returns false if the socket's buffer is full. */
   takeDatagram(bytes: number, task: Task): boolean {
     if (this.isEnded) return true;
     if (this.isIdle) {
@@ -148,17 +151,17 @@ export class EventLoop implements Clock {
     return true;
   }
 
-  /** Adds a callback to those that wait. The loop must not be idle. */
+  /** Queues a callback. The loop must not be idle. */
   enqueue(task: Task): void {
     this.#waiting.push({ task, charge: 0 });
   }
 
-  /** As SIGSTOP. */
+  /** Pauses the process, as SIGSTOP does. */
   pause(): void {
     if (this.#state === "running") this.#state = "paused";
   }
 
-  /** As SIGCONT. */
+  /** Resumes a paused process, as SIGCONT does. */
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
@@ -166,17 +169,17 @@ export class EventLoop implements Clock {
     else this.#runAll();
   }
 
-  /** Makes each callback take `ms` from now on; 0 ends that. */
+  /** Makes each callback take `ms` from now on. 0 restores the normal speed. */
   slow(ms: number): void {
     this.#workMs = ms;
   }
 
-  /** The clock runs at another rate, so timers are due at other times. */
+  /** Reschedules the timers after the rate of the clock has changed. */
   rearm(): void {
     for (const timer of this.#timers) this.#schedule(timer);
   }
 
-  /** Ends the process. No callback runs any more. */
+  /** Terminates the process. No further callbacks run. */
   end(): void {
     this.#state = "ended";
     for (const timer of this.#timers) timer.release();
@@ -187,7 +190,7 @@ export class EventLoop implements Clock {
     this.#busyUntil = this.#around.timeline.now;
   }
 
-  /** Uses an ended loop for the next process, which is as slow as the last one. */
+  /** Reuses a terminated loop for the next process, which inherits the setting of `slow`. */
   reuse(): void {
     this.#state = "running";
   }
@@ -308,7 +311,10 @@ class LoopTimer implements Due {
     this.#loop.ring(this);
   }
 
-  /** It stays on the timeline until it is due, and must not keep a process that has ended in memory. */
+  /**
+   * Drops the timer's references. The timer stays on the timeline until it is due, and must not
+   * keep an exited process in memory.
+   */
   release(): void {
     this.callback = noop;
   }

@@ -91,7 +91,7 @@ export class Fleet implements HostSurroundings {
     return addressOfIndex(this.#byName.size);
   }
 
-  /** Ms since 1970, by a correct wall clock. */
+  /** The wall-clock time in milliseconds since 1970, unaffected by clock faults. */
   epochMs(): number {
     return this.originMs + this.timeline.now;
   }

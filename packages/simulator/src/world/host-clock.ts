@@ -21,12 +21,12 @@ export class HostClock {
   #isTrue = true;
   #wallMs = 0;
 
-  /** Ms by which the wall clock is ahead of the world's. */
+  /** The milliseconds by which this wall clock is ahead of the world's wall clock. */
   get wallMs(): number {
     return this.#wallMs;
   }
 
-  /** What the monotonic clock shows at this time of the world. */
+  /** Returns the value of the monotonic clock at this time of the world. */
   read(at: Instant): Instant {
     return this.#isTrue ? at : this.#skewed(at);
   }
@@ -35,7 +35,7 @@ export class HostClock {
     return (this.#shown + (at - this.#since) * this.#rate) as Instant;
   }
 
-  /** The first time of the world at which the clock shows `instant` or more. */
+  /** Returns the earliest time of the world at which the clock reaches `instant`. */
   whenShown(instant: Instant): Instant {
     return this.#isTrue || instant === NEVER ? instant : this.#whenSkewed(instant);
   }
@@ -48,7 +48,10 @@ export class HostClock {
     return at as Instant;
   }
 
-  /** Makes the clock fast by this share from `at` on, or slow if it is negative. */
+  /**
+   * Makes the clock run fast by this fraction from the time `at`, or slow if the fraction is
+   * negative.
+   */
   drift(share: number, at: Instant): void {
     this.#shown = this.read(at);
     this.#since = at;

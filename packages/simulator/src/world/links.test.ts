@@ -319,7 +319,9 @@ test("behind a NAT a node is seen at another address, which reaches it", () => {
   toys.world.rewrite("a");
   toys.tell("a", "b", 3);
   expect(toys.after(10)).toEqual(["1010 b note 3 from 10.0.0.1:7946"]);
-  expect(() => toys.world.rewrite("a", toys.world.addressOf("b"))).toThrow(/lives at/);
+  expect(() => toys.world.rewrite("a", toys.world.addressOf("b"))).toThrow(
+    /already in use by another node/,
+  );
 });
 
 test("switching one fault shifts the decisions of no other", () => {

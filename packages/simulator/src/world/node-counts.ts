@@ -8,19 +8,19 @@ import type { Memory } from "./node-spec.ts";
 export interface NodeCounts {
   readonly crashes: number;
   readonly restarts: number;
-  /** Restarts with the application's memory. */
+  /** Restarts with the application's stored data. */
   readonly remembered: number;
-  /** Restarts with an old memory, and with a damaged one. */
+  /** Restarts with outdated stored data, and with damaged stored data. */
   readonly oldMemories: number;
   readonly tornMemories: number;
   /** Restarts at another address. */
   readonly moved: number;
-  /** Nodes that took the address of a dead one. */
+  /** Nodes that took over the address of a dead node. */
   readonly takenOver: number;
   readonly pauses: number;
   /** Inputs that waited for a paused or busy process. */
   readonly waited: number;
-  /** Inputs of slow processes. */
+  /** Inputs that slow processes handled. */
   readonly slowed: number;
   /** Jumps of wall clocks. */
   readonly jumps: number;
@@ -34,7 +34,7 @@ export interface NodeCounts {
   readonly refused: number;
 }
 
-/** The counters themselves. */
+/** The mutable implementation of the node counters. */
 export class NodeCounters implements NodeCounts {
   crashes = 0;
   restarts = 0;
@@ -52,7 +52,10 @@ export class NodeCounters implements NodeCounts {
   renewed = 0;
   refused = 0;
 
-  /** Counts the start of a process: a restart, a move, its memory, a clock that has jumped. */
+  /**
+   * Counts the start of a process, including whether it is a restart, changed its address, had
+   * stored data, or followed a clock jump.
+   */
   start(again: boolean, moved: boolean, memory: Memory, jumped: boolean): void {
     if (jumped) this.startsAfterJump++;
     if (again) this.restarts++;

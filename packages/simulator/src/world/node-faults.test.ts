@@ -192,12 +192,14 @@ test("whoever looks at all that is sent sees each packet and each dial of a node
 test("the address of a node that is down can be taken by another, until that is down", () => {
   const toys = new ToyWorld("a b");
   const home = toys.world.addressOf("b");
-  expect(() => toys.world.add("c", { ...TOY, address: home })).toThrow(/lives at/);
+  expect(() => toys.world.add("c", { ...TOY, address: home })).toThrow(
+    /already in use by another node/,
+  );
   toys.world.crash("b");
   toys.world.add("c", { ...TOY, address: home });
   toys.do("a", { type: "tell", to: home, n: 1 });
   expect(toys.after(10)).toEqual(["0 c starts", "10 c note 1 from 10.0.0.1:7946"]);
-  expect(() => toys.world.restart("b")).toThrow(/lives at/);
+  expect(() => toys.world.restart("b")).toThrow(/already in use by another node/);
   toys.world.restart("b", parseAddress("10.9.9.9:7946"));
   toys.world.crash("c");
   toys.world.crash("b");

@@ -13,28 +13,30 @@ import type { Address, Instant, Tenant } from "../../../hearsay/src/core/kernel/
 import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
 
-/** What the maker of tenants receives at every start of the node. */
+/** The argument of `NodeSpec.tenants`, passed at every start of the node. */
 export interface NodeContext {
-  /** The node's name in the cluster. */
+  /** The node's member name. */
   readonly name: string;
   readonly address: Address;
   readonly peers: PeerTable;
-  /** Seconds since 1970 at this start, by the wall clock. It is the first incarnation. */
+  /**
+   * The wall-clock time of this start, in seconds since 1970. It is the node's first incarnation.
+   */
   readonly epoch: number;
   /** @deprecated Use `epoch`, as in the `TenantContext` of nodes on sockets. */
   readonly epochSeconds: number;
   /**
-   * What the node's monotonic clock shows, as in `TenantContext`. Times count from here, not from
-   * 0.
+   * The value of the node's monotonic clock, as in `TenantContext`. The node's times count from
+   * this value, not from 0.
    */
   readonly now: Instant;
-  /** The result of `NodeSpec.remember` before the crash, at a restart with memory. */
+  /** After a restart with memory, the value that `NodeSpec.remember` returned at the crash. */
   readonly memory?: unknown;
 }
 
 /**
- * What the application finds after a restart: nothing, everything, the data of its first crash, or
- * a damaged file.
+ * The stored data that the application finds after a restart: nothing, everything, the data from
+ * its first crash, or a damaged file.
  */
 export type Memory = "none" | "whole" | "old" | "torn";
 
@@ -46,21 +48,26 @@ export interface NodeEnvelopes {
 
 /** Describes a node for a world. */
 export interface NodeSpec {
-  /** Makes the tenants; called at every start, so that nothing survives a crash. */
+  /** Creates the node's protocols. Called at every start, so that no state survives a crash. */
   readonly tenants: (context: NodeContext) => readonly Tenant[];
   /**
-   * Returns what the application has stored. Called at every crash; `tenants` gets the result at a
-   * restart with memory. @default the node cannot be restarted with memory
+   * Returns the data that the application has stored. Called at every crash, and `tenants` receives
+   * the result after a restart with memory.
+   * @default the node cannot be restarted with memory
    */
   readonly remember?: (machine: NodeMachine) => unknown;
   /** Returns what remains of this data if its write was interrupted. @default nothing */
   readonly tear?: (memory: unknown) => unknown;
-  /** The node's name in the cluster, which two nodes can share. @default its name in the world */
+  /** The node's member name, which two nodes can share. @default its name in the world */
   readonly name?: string;
-  /** The node's address. @default the next free one of 10.0.0.1:7946, 10.0.0.2:7946, … */
+  /** The node's address. @default the next free address of 10.0.0.1:7946, 10.0.0.2:7946, … */
   readonly address?: Address;
   readonly config?: Partial<CompositionConfig>;
-  /** Bytes that can wait for a paused process, as Linux counts them. @default 212992 */
+  /**
+   * The size of the socket buffer that holds datagrams for a paused process, in bytes as Linux
+   * counts them.
+   * @default 212992
+   */
   readonly socketBufferBytes?: number;
 }
 
@@ -74,12 +81,15 @@ export const NODE_SPEC_OPTIONS: OptionNames<NodeSpec> = optionNames<NodeSpec>({
   socketBufferBytes: "a whole number",
 });
 
-/** What a host has dropped before its machine could count it, since the last start. */
+/**
+ * The packets that a host has dropped since its last start, before they reached the node's state
+ * machine.
+ */
 export interface HostCounts {
   /** Datagrams that were dropped because the socket's buffer was full. */
   readonly bufferDrops: number;
   /** Datagrams and streams that could not be decrypted. */
   readonly envelopeDrops: number;
-  /** The same, by reason. */
+  /** `envelopeDrops`, broken down by reason. */
   readonly envelopeDropReasons: Readonly<Record<string, number>>;
 }

@@ -32,9 +32,12 @@ import { optionNames } from "../option-names.ts";
 export interface TraceOptions {
   /** Receives whole lines of text. */
   readonly write: (text: string) => void;
-  /** Whether outputs are stored in full, not only their lengths and hashes. @default false */
+  /**
+   * Whether outputs are recorded in full. Otherwise only their lengths and hashes are recorded.
+   * @default false
+   */
   readonly payloads?: boolean;
-  /** Facts for readers. @default none */
+  /** Metadata for readers of the trace. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
 

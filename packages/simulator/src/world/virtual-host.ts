@@ -118,7 +118,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     this.#around.counts.crashes++;
   }
 
-  /** As SIGSTOP. */
+  /** Pauses the process, as SIGSTOP does. */
   pause(): void {
     this.#around.counts.pauses++;
     this.#pauses++;
@@ -126,7 +126,7 @@ export class VirtualHost implements UdpHost, TcpHost {
     this.#loop.pause();
   }
 
-  /** As SIGCONT. */
+  /** Resumes a paused process, as SIGCONT does. */
   resume(): void {
     if (!this.#loop.isPaused) return;
     this.#guest?.onResume?.(this.now - this.#pausedAt);

@@ -20,12 +20,12 @@ import type { Shape } from "../network/reach.ts";
 import { ANY_HOST } from "../network/ways.ts";
 import type { Way } from "../network/ways.ts";
 
-/** What the links need of their world. */
+/** What the links need from their world. */
 export interface LinkSurroundings {
   /** @throws HearsayError if there is no such node */
   indexOf(name: string): number;
   after(ms: number, act: () => void): void;
-  /** Called when something may get through again. */
+  /** Called when a link may have become usable again. */
   freed(): void;
 }
 
@@ -42,23 +42,26 @@ export class WorldLinks {
   }
 
   /**
-   * Sets the latency: a number of ms, a range `[least, most]`, `{ type: "exponential", meanMs,
-   * leastMs }`, or `{ type: "lognormal", medianMs, sigma }`. @throws HearsayError `ERR_OPTION`
+   * Sets the latency: a number of milliseconds, a range `[min, max]`,
+   * `{ type: "exponential", meanMs, leastMs }`, or `{ type: "lognormal", medianMs, sigma }`.
+   * @throws HearsayError `ERR_OPTION`
    */
   setLatency(latencyMs: Latency, place: Place = EVERYWHERE): void {
     this.#network.setLatency(latencyMs, this.#ways(place));
   }
 
   /**
-   * Share of datagrams that are lost. Streams deliver lost data later. @throws HearsayError
-   * `ERR_OPTION`
+   * Sets the fraction of datagrams that are lost. Streams retransmit lost data, which arrives
+   * later.
+   * @throws HearsayError `ERR_OPTION`
    */
   setLoss(loss: number, place: Place = EVERYWHERE): void {
     this.#network.setLoss(loss, this.#ways(place));
   }
 
   /**
-   * Bits per second for each direction, with a queue of 64 KiB; `undefined` removes the limit.
+   * Limits the bandwidth, in bits per second for each direction, with a queue of 64 KiB.
+   * `undefined` removes the limit.
    * @throws HearsayError `ERR_OPTION`
    */
   setBandwidth(bitsPerSecond: number | undefined, place: Place = EVERYWHERE): void {
@@ -66,55 +69,67 @@ export class WorldLinks {
   }
 
   /**
-   * Larger datagrams are lost without a message; `undefined` removes the limit. @throws
-   * HearsayError `ERR_OPTION`
+   * Limits the size of datagrams. Larger datagrams are dropped silently. `undefined` removes the
+   * limit.
+   * @throws HearsayError `ERR_OPTION`
    */
   setMtu(bytes: number | undefined, place: Place = EVERYWHERE): void {
     this.#network.setMtu(bytes, this.#ways(place));
   }
 
   /**
-   * Additional ms, uniform from 0, so that datagrams overtake each other. @throws HearsayError
-   * `ERR_OPTION`
+   * Adds a random delay between 0 and this many milliseconds to each datagram, which reorders
+   * datagrams.
+   * @throws HearsayError `ERR_OPTION`
    */
   setJitter(ms: number): void {
     this.#network.setJitter(ms);
   }
 
-  /** Share of datagrams that arrive twice. @throws HearsayError `ERR_OPTION` */
+  /**
+   * Sets the fraction of datagrams that arrive twice.
+   * @throws HearsayError `ERR_OPTION`
+   */
   setDuplication(share: number): void {
     this.#network.mischief.set("duplicate", share);
   }
 
   /**
-   * Share of datagrams after which one of the last 256 arrives again. @throws HearsayError
-   * `ERR_OPTION`
+   * Sets the fraction of datagrams that are followed by a replay of one of the last 256 datagrams.
+   * @throws HearsayError `ERR_OPTION`
    */
   setReplay(share: number): void {
     this.#network.mischief.set("replay", share);
   }
 
   /**
-   * Share of datagrams with one to four changed bytes. The checksum of UDP is off. @throws
-   * HearsayError `ERR_OPTION`
+   * Sets the fraction of datagrams in which one to four bytes are changed. The UDP checksum does
+   * not catch these changes.
+   * @throws HearsayError `ERR_OPTION`
    */
   setCorruption(share: number): void {
     this.#network.mischief.set("corrupt", share);
   }
 
-  /** Groups cannot reach each other. A node in no group reaches all. Replaces an earlier shape. */
+  /**
+   * Partitions the network so that the groups cannot reach each other. A node that is in no group
+   * can still reach every node. Replaces an earlier `partition`, `bridge` or `ring`.
+   */
   partition(groups: readonly (readonly string[])[]): void {
     this.#shape("partition", groups);
   }
 
-  /** A group reaches only itself and its neighbours in the list. Replaces an earlier shape. */
+  /**
+   * Lets each group reach only itself and its neighbours in the list. Replaces an earlier
+   * `partition`, `bridge` or `ring`.
+   */
   bridge(groups: readonly (readonly string[])[]): void {
     this.#shape("bridge", groups);
   }
 
   /**
-   * Each node reaches only its two neighbours in the list; the last one is next to the first.
-   * Replaces an earlier shape.
+   * Lets each node reach only its two neighbours in the list, where the last node is next to the
+   * first. Replaces an earlier `partition`, `bridge` or `ring`.
    */
   ring(names: readonly string[]): void {
     if (names.length < 3) throw optionError("names", "three nodes or more", names.join(" "));
@@ -124,18 +139,21 @@ export class WorldLinks {
     );
   }
 
-  /** Cuts these nodes off from all others. */
+  /** Partitions these nodes from all other nodes. */
   isolate(names: readonly string[]): void {
     this.cut(around(...names));
   }
 
-  /** Nothing gets through here any more. */
+  /** Cuts these links, so that they deliver nothing. */
   cut(place: Place): void {
     const ways = this.#ways(place);
     this.#network.obstruct(({ reach }) => reach.cut(ways));
   }
 
-  /** Ends cuts; without a place, also the shape. Waiting data of streams is then sent. */
+  /**
+   * Restores the given links. Without an argument, restores all links and also undoes `partition`,
+   * `bridge` and `ring`. Streams then send their buffered data.
+   */
   repair(place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free(({ reach }) => {
@@ -145,8 +163,8 @@ export class WorldLinks {
   }
 
   /**
-   * Packets wait here, up to 1000 in each direction, until `unclog` or for `forMs`. Then they
-   * arrive together.
+   * Holds up to 1000 packets in each direction of these links, for `forMs` or until `unclog`. The
+   * packets then arrive together.
    */
   clog(place: Place = EVERYWHERE, forMs?: number): void {
     const ways = this.#ways(place);
@@ -161,7 +179,7 @@ export class WorldLinks {
     });
   }
 
-  /** Ends clogs: everything that waits continues. */
+  /** Releases the packets that `clog` is holding. */
   unclog(place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free((obstacles) => obstacles.unclog(ways));
@@ -173,7 +191,7 @@ export class WorldLinks {
     this.#network.obstruct((obstacles) => obstacles.block(protocol, ways));
   }
 
-  /** Ends such blocks; without a protocol, for both. */
+  /** Undoes `block` for one protocol, or for both if no protocol is given. */
   unblock(protocol?: Protocol, place: Place = EVERYWHERE): void {
     const ways = this.#ways(place);
     this.#free((obstacles) => {
@@ -182,13 +200,13 @@ export class WorldLinks {
     });
   }
 
-  /** Whether streams pass between two nodes now, in both directions. */
+  /** Whether streams currently work between two nodes, in both directions. */
   connects(one: string, other: string): boolean {
     const [a, b] = [this.#around.indexOf(one), this.#around.indexOf(other)];
     return this.#network.carriesStreams(a, b) && this.#network.carriesStreams(b, a);
   }
 
-  /** Ends all faults, and restores the first latency. */
+  /** Clears all faults, and restores the initial latency. */
   calm(): void {
     this.#network.calm();
     this.#around.freed();

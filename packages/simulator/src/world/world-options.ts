@@ -12,35 +12,43 @@ import type { TraceOptions } from "./trace.ts";
 import type { WireMode } from "../network/udp.ts";
 
 export interface WorldOptions {
-  /** Whole number in `0..2**32-1`, from which all random numbers come. */
+  /** The random seed, a whole number in `0..2**32-1`. All random numbers derive from it. */
   readonly seed: number;
   /** Latency, loss and limits of the network. */
   readonly network?: NetworkOptions;
-  /** How packets travel. @default "bytes" */
+  /** How packets are transported. @default "bytes" */
   readonly wire?: WireMode;
-  /** One peer table for all nodes, or one for each, as on sockets. @default "shared" */
+  /**
+   * Whether all nodes share one peer table, or each node has its own, as on real sockets.
+   * @default "shared"
+   */
   readonly peers?: "shared" | "each";
-  /** Called for every event, while its node is at work. To react to it, use `World.after`. */
+  /**
+   * Called for every event, while the node is still handling its input. To react to the event, use
+   * `World.after`.
+   */
   readonly onEvent?: (event: WorldEvent) => void;
   /**
-   * Whether `World.events` stores the events. In a large world they take most of the memory.
+   * Whether `World.events` stores the events. In a large world, the events take most of the memory.
    * @default true
    */
   readonly keepEvents?: boolean;
   /** Called after a node has handled an input, with the input's type. */
   readonly onStep?: (node: string, input: NodeInput["type"]) => void;
-  /** Called for everything that a node sends on its own, during a step. */
+  /** Called during a step, for every packet and connection that a node initiates. */
   readonly onSend?: (sent: WorldSend) => void;
   /**
-   * Writes every input of every node and its effects; packets are then always encoded. With `peers:
-   * "each"`, every node can be run again. @default nothing
+   * Records every input of every node, and its effects. Packets are then always encoded. With
+   * `peers: "each"`, every node can be replayed.
+   * @default no trace
    */
   readonly trace?: TraceOptions;
-  /** Wall-clock seconds when the world begins. @default 1700000000 */
+  /** The initial wall-clock time, in seconds since 1970. @default 1700000000 */
   readonly epochSeconds?: number;
   /**
-   * Envelopes of a node's packets and streams; called once for each node. In `objects` mode only
-   * their sizes are counted. Nonces must come from a counter, or runs differ.
+   * Returns the envelopes for a node's packets and streams. Called once for each node. In `objects`
+   * mode, only their sizes are counted. Nonces must come from a counter, or runs are not
+   * reproducible.
    * @default a checksum for packets, nothing for streams
    */
   readonly envelopes?: (node: string) => NodeEnvelopes;
@@ -60,7 +68,7 @@ export const WORLD_OPTIONS: OptionNames<WorldOptions> = optionNames<WorldOptions
   envelopes: "a function",
 });
 
-/** A packet without its envelope, or the dial of a stream. */
+/** A packet without its envelope, or an attempt to open a stream. */
 export interface WorldSend {
   readonly node: string;
   readonly to: Address;

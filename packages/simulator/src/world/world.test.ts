@@ -211,7 +211,7 @@ test("a deadline that does not move is a bug that is told", () => {
     handle(): void {},
   };
   world.add("a", { tenants: () => [stuck] });
-  expect(() => world.run(10)).toThrow("BUG: a: the deadline does not move");
+  expect(() => world.run(10)).toThrow("BUG: a: the deadline does not advance after a timeout");
 });
 
 test("random bytes are counted, not heard", () => {

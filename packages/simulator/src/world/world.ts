@@ -83,19 +83,19 @@ export class World {
     };
   }
 
-  /** Virtual ms since the world began. */
+  /** The virtual milliseconds since the world was created. */
   get now(): Instant {
     return this.#timeline.now;
   }
 
-  /** Number of inputs of all machines. */
+  /** The number of inputs that all nodes have handled. */
   get steps(): number {
     return this.#steps;
   }
 
   /**
-   * Number of inputs of a node, over all its runs. While it stays the same, nothing in the node has
-   * changed.
+   * The number of inputs that a node has handled, across restarts. The node's state changes only
+   * when this number changes.
    */
   inputsOf(name: string): number {
     return this.#node(name).inputs;
@@ -118,31 +118,34 @@ export class World {
   }
 
   /**
-   * Sends a command to a tenant of a node. @throws HearsayError `ERR_STATE` if the node is down
+   * Sends a command to one of a node's protocols.
+   * @throws HearsayError `ERR_STATE` if the node is down
    */
   command(name: string, tenant: string, command: Command): void {
     this.#node(name).command(tenant, command);
   }
 
-  /** Ends a node's process as `kill -9` does. Its streams are reset. */
+  /** Kills a node's process, as `kill -9` does. Its streams are reset. */
   crash(name: string): void {
     this.#node(name).kill();
   }
 
   /**
-   * Starts a crashed node again, as a new process, at another address if one is given. `memory`
-   * says what its application finds on its disk: `"none"`, `"whole"`, `"old"` or `"torn"`.
-   * @throws HearsayError `ERR_STATE` if it runs, or stores nothing; `ERR_ADDRESS_IN_USE`
+   * Restarts a crashed node as a new process, at a new address if one is given. `memory` selects
+   * what the application finds on its disk: `"none"`, `"whole"`, `"old"` or `"torn"`.
+   * @throws HearsayError `ERR_STATE` if the node is running, or if `memory` is given but the node
+   *   stores nothing; `ERR_ADDRESS_IN_USE`
    */
   restart(name: string, address?: Address, memory: Memory = "none"): void {
     this.#node(name).start(address, memory);
   }
 
   /**
-   * Saves every running node and continues with restored ones. This must change nothing: use it to
-   * test `save` and `restore` of your own tenants.
-   * @param through changes the data on the way, such as through a file @default nothing
-   * @throws HearsayError `ERR_STATE` if a tenant cannot be saved
+   * Saves every running node, and continues with restored copies. The run must not change as a
+   * result, so use this method to test `save` and `restore` of your own protocols.
+   * @param through transforms the saved data, for example by writing and reading a file @default
+   *   no transformation
+   * @throws HearsayError `ERR_STATE` if a protocol cannot be saved
    */
   renew(through: <T extends Saved>(saved: T) => T = (saved) => saved): void {
     const shared = this.#peers === undefined ? undefined : new PeerTable();
@@ -159,14 +162,14 @@ export class World {
     this.#peers = shared;
   }
 
-  /** What the wall clock of a node shows, in ms since 1970; never less than 0. */
+  /** The time on a node's wall clock, in milliseconds since 1970. It is never negative. */
   wallMsOf(name: string): number {
     return Math.max(0, this.#fleet.epochMs() + this.#fleet.get(name).clock.wallMs);
   }
 
   /**
-   * Moves the wall clock of a node. Its application sees that at once, its machine at the next
-   * start.
+   * Moves a node's wall clock. The application sees the change immediately, and the node's state
+   * machine sees it at the next start.
    */
   jumpClock(name: string, ms: number): void {
     if (!Number.isFinite(ms)) throw optionError("ms", "a time", ms);
@@ -174,27 +177,30 @@ export class World {
     this.#fleet.counts.jumps++;
   }
 
-  /** Makes a node's monotonic clock fast by a share of up to 0.5, or slow if it is negative. */
+  /**
+   * Makes a node's monotonic clock run fast by a fraction of up to 0.5, or slow if the fraction is
+   * negative.
+   */
   drift(name: string, share: number): void {
     this.#fleet.get(name).drift(share);
   }
 
   /**
-   * Makes others see a node at another address, as behind NAT. It is then reachable at both.
-   * Without an address, this ends.
+   * Makes other nodes see a node at a different address, as behind NAT. The node is then reachable
+   * at both addresses. Omit the address to remove the NAT.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`
    */
   rewrite(name: string, seenAs?: Address): void {
     this.#fleet.rewrite(this.#fleet.get(name), seenAs);
   }
 
-  /** An outside address for a node: 203.0.113.1:7946 and so on. */
+  /** Returns an external address for a node: 203.0.113.1:7946 and so on. */
   outsideOf(name: string): Address {
     const { index } = this.#fleet.get(name);
     return parseAddress(`203.0.${113 + Math.floor(index / 254)}.${1 + (index % 254)}:7946`);
   }
 
-  /** The address at which others see a node. */
+  /** The address at which other nodes see a node. */
   seenAs(name: string): Address {
     return this.#fleet.get(name).seenAs;
   }
@@ -204,14 +210,14 @@ export class World {
     this.#fleet.originMs = 1000 * (seconds - Math.floor(this.now / 1000));
   }
 
-  /** Calls `act` in `ms`; with 0, after the present event. */
+  /** Calls `act` after `ms`. With 0, calls it after the current event. */
   after(ms: number, act: () => void): void {
     this.#timeline.schedule(later(this.now, ms), { due: act });
   }
 
   /**
-   * Stops a node's process as SIGSTOP does, until `resume` or for `forMs`. Inputs wait, as far as
-   * the socket's buffer has room.
+   * Pauses a node's process, as SIGSTOP does, for `forMs` or until `resume`. Inputs are queued
+   * until the socket's buffer is full.
    */
   pause(name: string, forMs?: number): void {
     const node = this.#node(name);
@@ -226,13 +232,17 @@ export class World {
   }
 
   /**
-   * Continues a paused process, as SIGCONT does: first the waiting inputs, then the late timer.
+   * Resumes a paused process, as SIGCONT does. The process handles its queued inputs first, and
+   * then its overdue timer.
    */
   resume(name: string): void {
     this.#node(name).resume();
   }
 
-  /** Makes each input of a node take `ms`, as on an overloaded machine; 0 ends that. */
+  /**
+   * Makes a node take `ms` to handle each input, as on an overloaded machine. 0 restores the normal
+   * speed.
+   */
   slow(name: string, ms: number): void {
     if (!(ms >= 0 && ms < Infinity)) throw optionError("ms", "a time of 0 or more", ms);
     this.#fleet.get(name).loop.slow(ms);
@@ -243,7 +253,7 @@ export class World {
     this.links.partition(groups);
   }
 
-  /** Cuts the way from `from` to `to`, but not back. */
+  /** Cuts the link from `from` to `to`, in that direction only. */
   cut(from: string, to: string): void {
     this.links.cut(way([from], [to]));
   }
@@ -253,7 +263,7 @@ export class World {
     this.links.repair();
   }
 
-  /** Ends all faults of the network and the nodes, except for crashes. */
+  /** Clears all network and node faults, but does not restart crashed nodes. */
   calm(): void {
     this.#fleet.calm();
   }
@@ -263,19 +273,20 @@ export class World {
     this.#fleet.udp.inject(from, this.#fleet.get(to).address, bytes);
   }
 
-  /** Runs the next event; false if there is none. */
+  /** Runs the next event. Returns false if there is no event. */
   step(): boolean {
     return this.#timeline.step();
   }
 
-  /** Lets `ms` of virtual time pass. */
+  /** Advances virtual time by `ms`. */
   run(ms: number): void {
     if (!(ms >= 0)) throw optionError("ms", "a time of 0 or more", ms);
     this.#timeline.run(later(this.now, ms));
   }
 
   /**
-   * Lets time pass until `predicate` holds, checked after every event, or until `maxMs` are over.
+   * Advances virtual time until `predicate` returns true, or for at most `maxMs`. The predicate is
+   * checked after every event.
    */
   runUntil(predicate: () => boolean, maxMs: number): boolean {
     if (!(maxMs >= 0)) throw optionError("ms", "a time of 0 or more", maxMs);
@@ -289,7 +300,7 @@ export class World {
     return false;
   }
 
-  /** Whether the node's process runs. It can be paused. */
+  /** Whether the node's process is running. A paused process counts as running. */
   isAlive(name: string): boolean {
     return this.#fleet.get(name).alive;
   }
@@ -299,22 +310,25 @@ export class World {
     return this.#fleet.get(name).loop.isPaused;
   }
 
-  /** The address of a node, or its last one. */
+  /** The current address of a node, or its last address if the node is down. */
   addressOf(name: string): Address {
     return this.#fleet.get(name).address;
   }
 
-  /** The machine of a node. @throws HearsayError `ERR_STATE` if the node is down */
+  /**
+   * The state machine of a node.
+   * @throws HearsayError `ERR_STATE` if the node is down
+   */
   machine(name: string): NodeMachine {
     return this.#node(name).machine;
   }
 
-  /** Senders that a node has refused recently, and its pauses. */
+  /** The senders that a node has rejected recently, and the node's pauses. */
   troubles(name: string): RecentTroubles {
     return this.#node(name).troubles;
   }
 
-  /** What a node's monotonic clock shows. */
+  /** The value of a node's monotonic clock. */
   clockOf(name: string): Instant {
     return this.#fleet.get(name).now;
   }

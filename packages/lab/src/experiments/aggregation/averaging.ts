@@ -28,7 +28,7 @@ const OPTIONS = {
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds in random order, or each node at its own times",
+    "synchronous rounds in random order, or an independent timer on each node",
   ),
   selector: word(
     "each",
@@ -38,13 +38,15 @@ const OPTIONS = {
   start: word(
     "uniform",
     ["uniform", "peak"],
-    "first values: random from 0 to 1, or n at one node and 0 at all others",
+    "initial values: random from 0 to 1, or n at one node and 0 at all others",
   ),
   linkFailure: share(0, "probability that an exchange does not happen"),
-  counters: whole(1, "instances of COUNT; 0 does not count, and is faster", { most: 32 }),
+  counters: whole(1, "concurrent instances of COUNT; 0 disables counting, which is faster", {
+    most: 32,
+  }),
   quantiles: flag(false, "also compute quantiles"),
   cycleMs: whole(1000, "length of a cycle, ms", { least: 1, most: 600_000 }),
-  replyMs: whole(50, "longest wait for an answer, ms", { least: 1, most: 600_000 }),
+  replyMs: whole(50, "timeout for an answer, ms", { least: 1, most: 600_000 }),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
@@ -274,15 +276,15 @@ export const AVERAGING = experiment(OPTIONS, {
   name: "averaging",
   story: "pairs of nodes average their values, cycle by cycle",
   lesson:
-    "Each exchange keeps the sum of two values and makes them equal. So the variance falls by the same factor in every cycle, however many nodes there are: a straight line on this axis.",
+    "Each exchange makes two values equal and preserves their sum. The variance therefore falls by the same factor in every cycle, regardless of the number of nodes, which gives a straight line on this axis.",
   measures: {
-    factor: "variance between nodes after a cycle, relative to the one before, geometric mean",
-    drift: "change of the mean of all nodes, relative",
-    count: "number of nodes, as nodes have estimated it, mean",
-    countOff: "error of the worst estimate, relative",
+    factor: "variance between nodes after a cycle, relative to the previous cycle, geometric mean",
+    drift: "relative change of the mean of all nodes",
+    count: "mean estimate of the number of nodes",
+    countOff: "relative error of the worst estimate",
     sent: "messages per node and cycle",
     cycle: "cycle",
-    variance: "variance between nodes, relative to the first one",
+    variance: "variance between nodes, relative to the initial variance",
   },
   plots: [
     {

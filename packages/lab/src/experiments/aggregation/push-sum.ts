@@ -20,9 +20,9 @@ const OPTIONS = {
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds, or each node at its own times",
+    "synchronous rounds, or an independent timer on each node",
   ),
-  of: word("mean", ["mean", "sum"], "weight 1 at all nodes, or at one only"),
+  of: word("mean", ["mean", "sum"], "weight 1 at all nodes, or at only one node"),
   cycleMs: whole(1000, "length of a round, ms", { least: 1, most: 600_000 }),
   ...NETWORK_OPTIONS,
 } satisfies Record<string, OptionSpec>;
@@ -100,15 +100,15 @@ export const PUSH_SUM = experiment(OPTIONS, {
   name: "push-sum",
   story: "in each round, every node sends half of its sum to a peer",
   lesson:
-    "No node waits for an answer: each gives half of its sum and of its weight away, so both stay the same over all nodes. Every estimate comes to the mean, and each round halves the variance: a straight line on this axis.",
+    "No node waits for an answer. Each node sends half of its sum and half of its weight to a peer, so the totals over all nodes stay the same. Every estimate converges to the mean, and each round halves the variance, which gives a straight line on this axis.",
   measures: {
     factor:
-      "variance of the estimates after a round, relative to the one before, over up to 40 rounds",
+      "variance of the estimates after a round, relative to the previous round, over up to 40 rounds",
     tenth: "rounds until all estimates are within a tenth; -1 for never",
     thousandth: "rounds until all estimates are within a thousandth",
     millionth: "rounds until all estimates are within a millionth",
-    sumDrift: "change of the sum over all nodes, relative",
-    weightDrift: "change of the sum of weights, relative",
+    sumDrift: "relative change of the sum over all nodes",
+    weightDrift: "relative change of the sum of weights",
     cycle: "round",
     variance: "mean square of the relative errors",
   },

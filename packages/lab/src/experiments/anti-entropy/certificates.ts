@@ -29,7 +29,7 @@ const OPTIONS = {
   settleCycles: whole(25, "cycles after its return", { least: 1, most: 1e6 }),
   reinstate: flag(false, "write the key again before the old copy returns"),
   cycleMs: whole(1000, "length of a cycle, ms", { least: 1, most: 600_000 }),
-  newsFanout: whole(0, "peers to which a node sends a change at once", {
+  newsFanout: whole(0, "peers to which a node sends a change immediately", {
     least: 0,
     most: 1_000_000,
   }),
@@ -99,8 +99,8 @@ export const CERTIFICATES = experiment(OPTIONS, {
   story: "a key is deleted while one node is away with an old copy, and then returns",
   measures: {
     had: "nodes with the key before the deletion",
-    hidden: "nodes with the key while the one is away",
-    dormant: "nodes with a dormant certificate at its return",
+    hidden: "nodes with the key while the node with the old copy is away",
+    dormant: "nodes with a dormant certificate when that node returns",
     back: "nodes with the old copy at the end",
     reinstated: "nodes with the value that was written after the deletion",
     active: "nodes with an active certificate at the end",

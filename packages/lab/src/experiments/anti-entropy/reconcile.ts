@@ -19,7 +19,7 @@ const OPTIONS = {
   difference: word(
     "missing",
     ["missing", "either", "changed"],
-    "kind of difference: keys missing at the second replica, at either one, or written again at either",
+    "kind of difference: keys that are missing at the second replica, missing at either replica, or overwritten at either replica",
   ),
   age: word(
     "fresh",
@@ -28,7 +28,7 @@ const OPTIONS = {
   ),
   valueBytes: whole(8, "size of a value, bytes", { least: 1, most: 65_000 }),
   maxBytes: whole(262_144, "largest message, bytes", { least: 1024, most: 16_000_000 }),
-  rounds: whole(20, "most conversations", { least: 1, most: 10_000 }),
+  rounds: whole(20, "maximum number of conversations", { least: 1, most: 10_000 }),
   ...STRATEGY_OPTIONS,
 } satisfies Record<string, OptionSpec>;
 
@@ -135,15 +135,15 @@ class TwoReplicas {
 
 const SETS = experiment(OPTIONS, {
   name: "reconcile",
-  story: "two replicas of many keys compare themselves until they are equal",
+  story: "two replicas with many keys reconcile until they are equal",
   lesson:
-    "Two replicas compare sums of ranges, and divide only those that differ. So the cost follows the number of differences, not that of keys.",
+    "Two replicas compare checksums of key ranges, and split only the ranges that differ. The cost therefore depends on the number of differences, not on the number of keys.",
   measures: {
-    rounds: "conversations until they are equal",
-    same: "1 if they are equal at the end, else 0",
+    rounds: "conversations until the replicas are equal",
+    same: "1 if the replicas are equal at the end, else 0",
     messages: "number of messages",
     found:
-      "messages until all differences are found: up to the last with a sum or a list of versions",
+      "messages until all differences are found, up to the last message with a checksum or a list of versions",
     bytes: "bytes of all messages",
     bytesEach: "bytes per differing key",
     sums: "sums of ranges, or stamps of vectors, sent",

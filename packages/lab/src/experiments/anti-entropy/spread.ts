@@ -18,18 +18,18 @@ const OPTIONS = {
   n: whole(100, "nodes", { least: 2, most: 1_000_000 }),
   changes: whole(10, "keys that are written, each at a random node", { least: 1, most: 100_000 }),
   keys: whole(0, "keys that all nodes have at the start", { least: 0, most: 100_000 }),
-  cycles: whole(200, "most cycles", { least: 1, most: 100_000 }),
+  cycles: whole(200, "maximum number of cycles", { least: 1, most: 100_000 }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds in random order, or each node at its own times",
+    "synchronous rounds in random order, or an independent timer on each node",
   ),
   cycleMs: whole(1000, "time between two comparisons of a node, ms", { least: 1, most: 600_000 }),
-  newsFanout: whole(0, "peers to which a node sends a change at once", {
+  newsFanout: whole(0, "peers to which a node sends a change immediately", {
     least: 0,
     most: 1_000_000,
   }),
-  newsHops: whole(8, "how often a change is passed on", { least: 0, most: 64 }),
+  newsHops: whole(8, "how often a change is forwarded", { least: 0, most: 64 }),
   ...STRATEGY_OPTIONS,
   ...PLACE_OPTIONS,
   ...NETWORK_OPTIONS,
@@ -84,13 +84,14 @@ function run(parameters: Parameters, seed: number): Sample {
 }
 
 const PUSH_AND_PULL =
-  "Push spreads a change fast at first, but its last nodes wait until another node chooses them: a straight line on the logarithmic axis. With pull, a node that lacks something asks, so the end is faster and faster. Both together are best: compare --direction push,pull,pushPull.";
+  "Push spreads a change quickly at first, but the last nodes must wait until another node chooses them, which gives a straight line on the logarithmic axis. With pull, a node that lacks a change asks for it, so the last phase keeps accelerating. Push and pull together are best: compare --direction push,pull,pushPull.";
 const NEAR_AND_FAR =
-  "Nodes that mostly choose near peers keep their messages off the links between distant parts. If they hardly ever choose a far one, a change arrives late. An exponent of about 2 keeps both low on a line: compare --exponent 0,1,2,3.";
+  "Nodes that prefer nearby peers keep their messages off the long-distance links. If they almost never choose a distant peer, changes arrive late. On a line, an exponent of about 2 keeps both the traffic and the delay low: compare --exponent 0,1,2,3.";
 
 export const SPREAD = experiment(OPTIONS, {
   name: "spread",
-  story: "some of many replicas change, until all have all changes",
+  story:
+    "some of many replicas are changed, and the run continues until every replica has every change",
   measures: {
     lastCycles: "cycles until all replicas have all changes; -1 for never",
     residue: "share of changes that are missing at the end, over all nodes",

@@ -12,7 +12,7 @@ export const STRATEGY_OPTIONS = {
   direction: word("pushPull", ["push", "pull", "pushPull"], "which side gets the differences"),
   fanOut: whole(16, "merkle: children of a node, a power of two", { least: 2, most: 256 }),
   branching: whole(16, "ranges: parts into which a range is split", { least: 2, most: 256 }),
-  listed: whole(32, "ranges: entries up to which a range is sent as a list", {
+  listed: whole(32, "ranges: maximum number of entries in a range that is sent as a list", {
     least: 1,
     most: 4096,
   }),

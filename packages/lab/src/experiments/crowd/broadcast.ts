@@ -24,8 +24,8 @@ import { reportProgress } from "../../workers/parts.ts";
 const COMMON_OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 16_000_000 }),
   broadcasts: whole(20, "broadcasts, one in each cycle", { least: 1 }),
-  unmeasured: whole(0, "broadcasts before the measured ones, to build the tree"),
-  senders: word("one", ["one", "any"], "the publisher: always the same node, or any"),
+  unmeasured: whole(0, "broadcasts that build the tree before the measurement"),
+  senders: word("one", ["one", "any"], "the publisher: always the same node, or a random node"),
   payloadBytes: whole(8, "size of a payload, bytes"),
   pauseMs: number(0, "time between the crashes and the broadcast, ms"),
   spreadMs: number(1000, "time for a broadcast to spread, ms"),
@@ -53,19 +53,19 @@ interface Broadcaster<T extends OptionTable> {
 }
 
 const MEASURES = {
-  reliability: "share of the living nodes that a broadcast reached",
-  payloads: "copies of the payload sent to living nodes, per broadcast",
+  reliability: "share of the live nodes that a broadcast reached",
+  payloads: "copies of the payload sent to live nodes, per broadcast",
   control: "other messages of the protocol, per broadcast",
   rmr: "relative message redundancy: copies per node reached, beyond the first",
   sentRmr: "relative message redundancy, with copies sent to dead nodes",
   lastHops: "last delivery hop: links to the farthest node",
-  lastMs: "time until the last node had it, ms",
+  lastMs: "time until the last node received the broadcast, ms",
   wire: "messages of the overlay itself, per node and cycle",
   broadcast: "number of the broadcast",
-  reached: "share of the living nodes that it reached",
-  redundancy: "its relative message redundancy",
+  reached: "share of the live nodes that the broadcast reached",
+  redundancy: "relative message redundancy of the broadcast",
   hop: "links crossed",
-  within: "share of the living nodes reached within this number of links",
+  within: "share of the live nodes reached within this number of links",
   parent: "number of a node's parent in the tree, or -1",
 } as const;
 

@@ -107,7 +107,7 @@ test("a table shows a measure in each row, and a curve beside its formula", asyn
   expect(out).toMatch(/\nreliability +6 +1 /u);
   expect(out).toMatch(/\nHOP +WITHIN +RANDOM GRAPH\n0 +0\.0167 +0\.0167/u);
   expect(out).toContain(
-    "Reliability: share of the living nodes that it reached, by number of the broadcast: always 1",
+    "Reliability: share of the live nodes that the broadcast reached, by number of the broadcast: always 1",
   );
 });
 

@@ -19,16 +19,19 @@ export const NETWORK_OPTIONS = {
   brokenLinks: word(
     "atOnce",
     ["atOnce", "whenUsed"],
-    "when links to a dead node break: by themselves, or when something is sent on them",
+    "when links to a dead node break: immediately, or when something is sent on them",
   ),
-  brokenAfterMs: number(0, "time until the other side notices a broken link, beside latency, ms"),
+  brokenAfterMs: number(
+    0,
+    "time until the other side notices a broken link, in addition to the latency, ms",
+  ),
 } satisfies Record<string, OptionSpec>;
 
 export type NetworkParameters = ParametersOf<typeof NETWORK_OPTIONS>;
 
 export const FAILURE_OPTIONS = {
   killShare: share(0, "share of all nodes that crash at the same time"),
-  killAt: whole(0, "broadcast before which they crash"),
+  killAt: whole(0, "number of the broadcast before which those nodes crash"),
   killEach: whole(0, "nodes that crash before each of the first killFor broadcasts"),
   killFor: whole(1_000_000, "number of broadcasts before which killEach nodes crash"),
 } satisfies Record<string, OptionSpec>;

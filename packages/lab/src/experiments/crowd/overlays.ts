@@ -26,21 +26,30 @@ import { FIXED_LINKS, FixedLinks, topologyOf } from "./graphs.ts";
 const D = HYPARVIEW_DEFAULTS;
 
 export const HYPARVIEW_OPTIONS = {
-  activeSize: whole(D.activeSize, "links that a node keeps"),
-  passiveSize: whole(D.passiveSize, "spares: peers that it knows, without a link"),
-  activeWalk: whole(D.activeWalk, "hops of a join's walk (ARWL)"),
-  passiveWalk: whole(D.passiveWalk, "hops left when the walk adds the newcomer as a spare (PRWL)"),
-  shuffleActive: whole(D.shuffleActive, "neighbours in a shuffle (ka)"),
-  shufflePassive: whole(D.shufflePassive, "spares in a shuffle (kp)"),
+  activeSize: whole(D.activeSize, "size of the active view: links that a node keeps"),
+  passiveSize: whole(
+    D.passiveSize,
+    "size of the passive view: peers that a node knows without a link",
+  ),
+  activeWalk: whole(D.activeWalk, "hops of a join's random walk (ARWL)"),
+  passiveWalk: whole(
+    D.passiveWalk,
+    "hops left when the walk adds the new node to a passive view (PRWL)",
+  ),
+  shuffleActive: whole(D.shuffleActive, "active peers in a shuffle (ka)"),
+  shufflePassive: whole(D.shufflePassive, "passive peers in a shuffle (kp)"),
   shuffleIntervalMs: number(D.shuffleIntervalMs, "time between two shuffles, one cycle, ms"),
   neighbourTimeoutMs: number(D.neighbourTimeoutMs, "time for a peer to become a neighbour, ms"),
-  keepAliveMs: number(D.keepAliveMs, "time between beats on a link, ms; 0 for none"),
-  swapMs: number(D.swapMs, "time after which a neighbour is replaced by a spare, ms; 0 for never"),
+  keepAliveMs: number(D.keepAliveMs, "time between heartbeats on a link, ms; 0 for none"),
+  swapMs: number(
+    D.swapMs,
+    "time after which a neighbour is replaced by a passive peer, ms; 0 for never",
+  ),
 } satisfies Record<keyof HyParViewConfig, OptionSpec>;
 
 export const JOIN_OPTIONS = {
   joinEveryMs: number(20, "time between two joins, ms"),
-  joinThrough: word("first", ["first", "any"], "the node through which a newcomer joins"),
+  joinThrough: word("first", ["first", "any"], "the node through which a new node joins"),
   settleCycles: whole(50, "cycles before the measurement"),
 } satisfies Record<string, OptionSpec>;
 
@@ -48,7 +57,7 @@ const R = RANDOM_LINKS_DEFAULTS;
 
 const RANDOM_LINKS_OPTIONS = {
   spareLinks: whole(R.spareLinks, "random links of a node, beyond ln n"),
-  maxWanted: whole(R.maxWanted, "most random links that a node looks for"),
+  maxWanted: whole(R.maxWanted, "maximum number of random links that a node looks for"),
   retryMs: number(R.retryMs, "time until a node without peers to ask tries again, ms"),
   renewMs: number(R.renewMs, "time after which a random link is replaced, ms; 0 for never"),
 } satisfies Record<keyof Omit<RandomLinksConfig, "neighbourTimeoutMs">, OptionSpec>;

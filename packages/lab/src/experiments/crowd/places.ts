@@ -30,11 +30,11 @@ export const PLACE_OPTIONS = {
   choice: word(
     "neighbours",
     ["neighbours", "distance", "rank"],
-    "peers of a node in a graph: its neighbours; or all, near ones more often, by their distance or by their rank in distance",
+    "peers of a node in a graph: its neighbours, or all nodes with a preference for nearby nodes by distance or by rank",
   ),
   exponent: number(
     2,
-    "how much nearer ones are preferred: weight = distance^-exponent; 0 is not at all",
+    "how strongly nearby nodes are preferred: weight = distance^-exponent; 0 for no preference",
     {
       most: 100,
     },

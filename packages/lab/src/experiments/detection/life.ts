@@ -28,10 +28,10 @@ const CLUSTER_OPTIONS = {
 
 const LIFE_OPTIONS = {
   ...CLUSTER_OPTIONS,
-  seconds: number(60, "seconds at rest, and then with crashes and returns"),
+  seconds: number(60, "seconds of steady state, and then seconds with crashes and restarts"),
   churnSeconds: number(
     5,
-    "seconds between two crashes; after each, the node that crashed before returns",
+    "seconds between two crashes; after each crash, the previously crashed node returns",
   ),
   crashes: whole(4, "crashes", { least: 1 }),
   together: whole(1, "crashes at about the same time", { least: 1 }),
@@ -92,8 +92,7 @@ const MEASURED = [
 
 export const DETECTOR_LIFE = experiment(LIFE_OPTIONS, {
   name: "life",
-  story:
-    "a cluster with only a failure detector starts and rests; nodes crash, and then come and go",
+  story: "a cluster with only a failure detector starts and runs idle; nodes crash, and then churn",
   measures: Object.fromEntries(MEASURED.map((name) => [name, SWIM_LIFE.measures[name] ?? ""])),
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run: life,
@@ -103,13 +102,13 @@ const { downMs, upMs, workMs } = ANOMALIES.defaults;
 
 const TROUBLE_OPTIONS = {
   ...CLUSTER_OPTIONS,
-  troubled: whole(4, "nodes in trouble"),
+  troubled: whole(4, "number of impaired nodes"),
   trouble: word("cut", TROUBLES, ANOMALIES.docs?.trouble ?? ""),
-  downMs: span(downMs, "length of a trouble, random in this range, ms"),
-  upMs: span(upMs, "time between two troubles, random in this range, ms"),
-  inStep: flag(false, "all are in trouble at the same time"),
+  downMs: span(downMs, "duration of an anomaly, random in this range, ms"),
+  upMs: span(upMs, "time between two anomalies, random in this range, ms"),
+  inStep: flag(false, "all anomalies happen at the same time"),
   workMs: number(workMs, "time that a slow node needs for each input, ms"),
-  seconds: number(60, "seconds until the last trouble begins"),
+  seconds: number(60, "seconds until the last anomaly begins"),
   afterSeconds: number(60, "seconds after that in which false positives count"),
   crashes: whole(2, "healthy nodes that crash during this time"),
   ...DETECTION_OPTIONS,
@@ -118,7 +117,7 @@ const TROUBLE_OPTIONS = {
 export const DETECTOR_ANOMALIES = experiment(TROUBLE_OPTIONS, {
   name: "anomalies",
   story:
-    "some nodes are cut off, stopped or slow again and again, in a cluster with only a failure detector",
+    "some nodes are repeatedly cut off, paused or slowed, in a cluster with only a failure detector",
   measures: ANOMALIES.measures,
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run: (parameters, seed) => {

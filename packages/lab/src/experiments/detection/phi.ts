@@ -134,13 +134,13 @@ export const ARRIVALS = experiment(ARRIVAL_OPTIONS, {
   name: "arrivals",
   story: "heartbeats come at random intervals, and then stop",
   lesson:
-    "A detector that has learned the usual intervals knows how likely a silence is: at φ = 3, one of 1,000 living nodes is silent for so long.",
+    "A detector that has learned the usual intervals knows how likely a silence is: at φ = 3, one in 1,000 live nodes is silent for that long.",
   measures: {
     mistakes: "share of intervals in which φ exceeded the threshold",
     mistakeMs: "mean length of a mistake, ms",
     detectMs: "time from the last heartbeat until φ exceeded the threshold, ms",
     meanMs: "mean of the intervals in the window, ms",
-    deviationMs: "their deviation, ms",
+    deviationMs: "standard deviation of the intervals in the window, ms",
   },
   check: detectorOf,
   run: arrivals,
@@ -155,9 +155,9 @@ const SILENCE_OPTIONS = {
 
 export const SILENCE = experiment(SILENCE_OPTIONS, {
   name: "silence",
-  story: "mean and deviation are known, and no heartbeat comes",
+  story: "the mean and deviation are known, and no heartbeat arrives",
   lesson:
-    "φ grows with the silence. The more regular the heartbeats were, the sooner it reaches a threshold.",
+    "φ grows with the length of the silence. The more regular the heartbeats were, the sooner φ reaches a threshold.",
   measures: { phi: "φ", silenceMs: "silence with this φ, ms" },
   plots: [{ kind: "curve", title: "Silence", x: "phi", y: "silenceMs" }],
   run: ({ model, meanMs, deviationMs, upTo }) => {

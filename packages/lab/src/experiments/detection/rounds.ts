@@ -32,7 +32,7 @@ export const DETECTION_OPTIONS = {
   failMs: whole(0, "T_fail, the longest silence, ms; 0 for the detector's default"),
   majority: flag(DEFAULTS.majority, "gems: more than half of all nodes must agree"),
   packetBytes: whole(DEFAULTS.packetBytes, "size of a packet, bytes", { least: 256, most: 65_000 }),
-  maxPackets: whole(DEFAULTS.maxPackets, "most packets to a peer in a round", {
+  maxPackets: whole(DEFAULTS.maxPackets, "maximum number of packets to a peer in a round", {
     least: 1,
     most: 64,
   }),
@@ -121,14 +121,14 @@ export const ROUNDS = experiment(OPTIONS, {
   name: "rounds",
   story: "all nodes are alive, and send their table to a peer in each round",
   lesson:
-    "Most heartbeats are some rounds old when they arrive, and each further round is several times less likely. So a limit of some more rounds makes mistakes very rare.",
+    "Most heartbeats are a few rounds old when they arrive, and each additional round of age is several times less likely. A timeout of a few more rounds therefore makes false positives very rare.",
   measures: {
     p99: "rounds since the last newer heartbeat of a member: 99th percentile",
     p999: "rounds since that heartbeat: 99.9th percentile",
     p9999: "rounds since that heartbeat: 99.99th percentile",
     oldest: "rounds since that heartbeat: maximum",
     samples: "number of samples, one for each node, member and round",
-    mistakes: "living nodes that were reported as failed",
+    mistakes: "live nodes that were reported as failed",
     messages: "messages per node and round",
     age: "rounds",
     share: "share of samples with this age",

@@ -17,7 +17,7 @@ const SPREAD = broadcastExperiment({
   name: "spread",
   story: "broadcasts flood the links of an overlay, one in each cycle",
   lesson:
-    "Flooding reaches all nodes on the shortest ways, and pays for it with every broadcast: a node gets a copy over nearly each of its links. Plumtree floods only the first one.",
+    "Flooding reaches all nodes over the shortest paths, but every broadcast is expensive: a node receives a copy over nearly all of its links. Plumtree floods only the first broadcast.",
   options: OPTIONS,
   payloads: ["flood"],
   tenants:

@@ -42,21 +42,21 @@ function crowdOf(parameters: ParametersOf<typeof OPTIONS>, seed: number): Crowd 
 
 const VIEWS = experiment(OPTIONS, {
   name: "views",
-  story: "nodes join one after another and shuffle; then the graph of the overlay is measured",
+  story: "nodes join one after another and shuffle; then the overlay graph is measured",
   lesson:
-    "A few links for each node connect all: most nodes have as many neighbours as they may, and the farthest node is only some hops away.",
+    "A few links per node connect the whole cluster. Most nodes have a full active view, and the farthest node is only a few hops away.",
   measures: {
     path: "mean hops between two nodes",
     maxHops: "hops from a node to the farthest, mean",
     clustering: "clustering coefficient",
     full: "share of active views that are full",
     asymmetric: "share of links that only one side knows",
-    parts: "connected parts",
-    largest: "share of the living nodes in the largest part",
+    parts: "connected components",
+    largest: "share of the live nodes in the largest component",
     activeDegree: "neighbours per node",
     passiveDegree: "passive views that a node is in",
-    deadSpares: "dead spares per node",
-    messages: "messages per node and cycle, at rest",
+    deadSpares: "dead entries in a passive view",
+    messages: "messages per node and cycle, in steady state",
   },
   plots: [
     { kind: "histogram", title: "Neighbours of a node", of: "activeDegree" },

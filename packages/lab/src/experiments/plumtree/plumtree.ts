@@ -24,12 +24,12 @@ const OPTIONS = {
   ),
   optimizeHops: whole(
     D.optimizeHops,
-    "a neighbour with this many hops less replaces the parent; 0 for never",
+    "a neighbour with this many fewer hops replaces the parent; 0 for never",
   ),
   replaceParent: flag(D.replaceParent, "make all links eager when the parent is lost"),
-  maxKept: whole(D.maxKept, "most payloads kept for requests"),
-  maxKeptBytes: whole(D.maxKeptBytes, "the same in bytes"),
-  maxMissing: whole(D.maxMissing, "most announced payloads that a node waits for"),
+  maxKept: whole(D.maxKept, "maximum number of payloads kept for requests"),
+  maxKeptBytes: whole(D.maxKeptBytes, "the same limit in bytes"),
+  maxMissing: whole(D.maxMissing, "maximum number of announced payloads that a node waits for"),
   maxOrigins: whole(D.maxOrigins, "origins whose publications are remembered"),
 } satisfies Record<keyof PlumtreeConfig, OptionSpec>;
 
@@ -38,7 +38,7 @@ const SPREAD = broadcastExperiment({
   story: "broadcasts on Plumtree's tree over an overlay, one in each cycle",
   options: OPTIONS,
   lesson:
-    "The first message floods all links. A link on which it comes a second time is pruned, and the others form a tree: each later message needs one copy for each node. The pruned links carry announcements, which repair the tree when nodes crash.",
+    "The first message floods all links. A link that delivers a duplicate is pruned, and the remaining links form a tree, so each later message needs only one copy per node. The pruned links carry announcements, which repair the tree when nodes crash.",
   payloads: ["gossip"],
   eager: (tenant) => (tenant as Plumtree).eager,
   tenants: (parameters, overlay) => {

@@ -25,10 +25,10 @@ export const EPIDEMIC_OPTIONS = {
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds, or each node at its own times",
+    "synchronous rounds, or an independent timer on each node",
   ),
   cycleMs: whole(100, "length of a cycle, ms", { least: 1, most: 600_000 }),
-  maxCycles: whole(2000, "most cycles of a run", { least: 1 }),
+  maxCycles: whole(2000, "maximum number of cycles in a run", { least: 1 }),
   untilAll: flag(false, "end when all nodes have the rumor"),
   ...PLACE_OPTIONS,
   payloadBytes: whole(8, "size of the payload, bytes"),
@@ -41,26 +41,26 @@ export const EPIDEMIC_OPTIONS = {
 export type EpidemicParameters = ParametersOf<typeof EPIDEMIC_OPTIONS>;
 
 export const EPIDEMIC_MEASURES = {
-  residue: "share of the living nodes that never get it",
+  residue: "share of the live nodes that never get the rumor",
   missing: "number of these nodes",
-  complete: "1 if all nodes get it, else 0",
+  complete: "1 if all nodes get the rumor, else 0",
   traffic: "copies sent, per node",
   control: "other messages, per node",
-  averageCycles: "mean cycles until a node gets it",
-  lastCycles: "cycles until the last node gets it",
-  cycles: "cycles until no node sends it any more",
-  tail: "nodes without it, one cycle after less than a tenth lacked it",
+  averageCycles: "mean cycles until a node gets the rumor",
+  lastCycles: "cycles until the last node gets the rumor",
+  cycles: "cycles until no node sends the rumor any more",
+  tail: "nodes without the rumor, one cycle after less than a tenth lacked it",
   tailLaw: "what the mean-field formula predicts for `tail`",
   cycle: "cycle",
-  within: "share of all nodes that have it",
+  within: "share of all nodes that have the rumor",
   ...PLACE_MEASURES,
 } as const;
 
 /** The states of an epidemic, by cycle. */
 export const EPIDEMIC_STATES = {
-  susceptible: "susceptible: share of nodes without it",
-  infective: "infective: share that spreads it",
-  removed: "removed: share that has it and has stopped",
+  susceptible: "susceptible: share of nodes without the rumor",
+  infective: "infective: share of nodes that spread the rumor",
+  removed: "removed: share of nodes that have stopped spreading the rumor",
 } as const;
 
 export interface EpidemicProtocol {

@@ -33,13 +33,13 @@ const MAIL_OPTIONS = {
 const TREE_OPTIONS = {
   repair: word(TREE_DEFAULTS.repair, ["ack", "nak", "none"], "how the tree repairs packet loss"),
   retryMs: whole(TREE_DEFAULTS.retryMs, "time until something is sent or requested again, ms"),
-  maxTries: whole(TREE_DEFAULTS.maxTries, "most tries"),
+  maxTries: whole(TREE_DEFAULTS.maxTries, "maximum number of attempts"),
   maxChores: whole(
     TREE_DEFAULTS.maxChores,
-    "most copies, gaps and last messages that a node waits for",
+    "maximum number of copies, gaps and last messages that a node waits for",
   ),
-  maxKept: whole(TREE_DEFAULTS.maxKept, "most publications kept for requests"),
-  maxKeptBytes: whole(TREE_DEFAULTS.maxKeptBytes, "the same in bytes"),
+  maxKept: whole(TREE_DEFAULTS.maxKept, "maximum number of publications kept for requests"),
+  maxKeptBytes: whole(TREE_DEFAULTS.maxKeptBytes, "the same limit in bytes"),
   packetBytes: whole(TREE_DEFAULTS.packetBytes, "size of a packet, bytes"),
   maxOrigins: whole(TREE_DEFAULTS.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof TreeConfig, OptionSpec>;
@@ -117,7 +117,7 @@ const SPREAD = experiment(MAIL, {
   name: "spread",
   story: "one publication is sent to all nodes by its origin",
   lesson:
-    "Direct mail is the fastest way, but one node does all the work, and nobody repairs what is lost. Compare --loss 0,0.1 and --repair-ms 0,1000.",
+    "Direct mail is the fastest method, but one node does all the work, and lost messages are not repaired. Compare --loss 0,0.1 and --repair-ms 0,1000.",
   measures: EPIDEMIC_MEASURES,
   check: (parameters) => mailEpidemic(parameters, 1),
   run: (parameters, seed) => mailEpidemic(parameters, seed).run(),
@@ -126,7 +126,7 @@ const SPREAD = experiment(MAIL, {
 const COORDINATED = experiment(MAIL, {
   name: "coordinated",
   story: "one publication goes to a coordinator, which sends it to all nodes",
-  lesson: "A coordinator takes the work from all senders, and everything ends when it crashes.",
+  lesson: "A coordinator does the work for all senders, so all delivery stops when it crashes.",
   measures: EPIDEMIC_MEASURES,
   check: (parameters) => coordinatedEpidemic(parameters, 1),
   run: (parameters, seed) => coordinatedEpidemic(parameters, seed).run(),
@@ -136,7 +136,7 @@ const TREE_SPREAD = experiment(TREE, {
   name: "tree",
   story: "one publication goes down a spanning tree, which repairs packet loss by ack or nak",
   lesson:
-    "A tree needs one copy for each node and shares the work, but all below a crashed node are cut off.",
+    "A tree needs one copy per node and spreads the work, but all nodes below a crashed node are cut off.",
   measures: EPIDEMIC_MEASURES,
   check: (parameters) => treeEpidemic(parameters, 1),
   run: (parameters, seed) => treeEpidemic(parameters, seed).run(),

@@ -30,14 +30,14 @@ const RUMOR_OPTIONS = {
   interest: word(
     D.interest,
     ["coin", "counter"],
-    "how it loses interest: at random, or by a counter",
+    "how a node loses interest: at random, or by a counter",
   ),
   k: whole(
     D.k,
-    "contacts until it stops, or 1 chance in k to stop at each; 0 for no end but the expiry",
+    "contacts until a node stops, or a chance of 1 in k to stop at each contact; 0 to stop only at the expiry",
   ),
   resetOnNeed: flag(D.resetOnNeed, "a peer that did not know the rumor resets the counter"),
-  minimization: flag(D.minimization, "if both know a rumor, only the smaller counter grows"),
+  minimization: flag(D.minimization, "if both nodes know a rumor, only the smaller counter grows"),
   judged: word(
     D.judged,
     ["cycleStart", "atOnce"],
@@ -45,9 +45,13 @@ const RUMOR_OPTIONS = {
   ),
   connectionLimit: whole(0, "contacts that a node accepts in a cycle; 0 for no limit"),
   huntLimit: whole(D.huntLimit, "further peers tried after a refusal", { most: 1_000_000 }),
-  expiry: word("none", ["none", "afterMs", "afterPushes", "afterRounds"], "what also ends a rumor"),
+  expiry: word(
+    "none",
+    ["none", "afterMs", "afterPushes", "afterRounds"],
+    "an additional limit that ends a rumor",
+  ),
   packetBytes: whole(D.packetBytes, "size of a packet, bytes"),
-  maxHot: whole(D.maxHot, "most rumors that a node spreads at the same time"),
+  maxHot: whole(D.maxHot, "maximum number of rumors that a node spreads at the same time"),
   maxOrigins: whole(D.maxOrigins, "origins that are remembered"),
 } satisfies Record<keyof Omit<RumorConfig, "intervalMs">, OptionSpec>;
 
@@ -112,7 +116,7 @@ const SPREAD = experiment(OPTIONS, {
   name: "spread",
   story: "one rumor spreads until no node sends it any more",
   lesson:
-    "A rumor spreads fast, and ends before all nodes have it. Soon most nodes contact others that know it already, and stop. With a greater k they stop later: fewer nodes are missed, and more messages are sent.",
+    "A rumor spreads quickly, but dies out before all nodes have it, because most nodes soon contact peers that already know it, and stop. With a larger k they stop later, so fewer nodes are missed and more messages are sent.",
   measures: { ...EPIDEMIC_MEASURES, ...EPIDEMIC_STATES },
   plots: [STATES, INFECTION],
   check: (parameters) => new Epidemic(protocolOf(parameters), parameters, 1),

@@ -10,7 +10,7 @@ import type { OptionSpec, ParametersOf } from "../option-table.ts";
 /** Means that the preset decides. */
 const PRESET = -1;
 const PRESET_WORD = "preset";
-const BY_PRESET = "; -1 for the preset's";
+const BY_PRESET = "; -1 for the preset's value";
 
 const YES_OR_NO = [PRESET_WORD, "yes", "no"] as const;
 
@@ -23,7 +23,7 @@ export const SAMPLING_OPTIONS = {
   peerSelection: word(
     PRESET_WORD,
     [PRESET_WORD, "rand", "tail"],
-    "the peer to contact: any, or the oldest",
+    "the peer to contact: a random peer, or the oldest",
   ),
   propagation: word("pushpull", ["push", "pull", "pushpull"], "which side sends entries"),
   healing: whole(
@@ -45,11 +45,11 @@ export const SAMPLING_OPTIONS = {
   agesWhenAsked: word(
     PRESET_WORD,
     YES_OR_NO,
-    "exchanges that others begin make entries older, too",
+    "exchanges that other nodes begin also age the entries",
   ),
   removesSilent: word("yes", ["yes", "no"], "remove a peer that does not answer"),
   intervalMs: number(10_000, "time between two exchanges that a node begins, one cycle, ms"),
-  timeoutMs: number(10_000, "longest wait for an answer, ms; in rounds a whole cycle"),
+  timeoutMs: number(10_000, "timeout for an answer, ms; a whole cycle with synchronous rounds"),
 } satisfies Record<keyof PeerSamplingConfig | "preset", OptionSpec>;
 
 /** The configuration for production. @throws HearsayError `ERR_OPTION` */

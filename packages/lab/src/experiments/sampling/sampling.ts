@@ -36,11 +36,15 @@ import { reportProgress } from "../../workers/parts.ts";
 
 const OPTIONS = {
   n: whole(1000, "nodes", { least: 2, most: 1_000_000 }),
-  host: word("rounds", ["rounds", "events"], "synchronous rounds, or each node at its own times"),
+  host: word(
+    "rounds",
+    ["rounds", "events"],
+    "synchronous rounds, or an independent timer on each node",
+  ),
   start: word(
     "random",
     ["random", "lattice", "growing"],
-    "the first view: random nodes, the nearest ones of a ring, or only the first node, while others join",
+    "the initial view: random nodes, the nearest nodes on a ring, or only the first node while the others join",
   ),
   joinsPerCycle: whole(100, "joins in a cycle, while the network grows", { least: 1 }),
   settleCycles: whole(50, "cycles before the measurement"),
@@ -58,21 +62,21 @@ const VIEWS = experiment(OPTIONS, {
   story:
     "nodes exchange parts of their views; the graph of all views is measured, and then some nodes crash",
   lesson:
-    "Each node knows only some others, and still a few hops connect all. Dead nodes leave the views, because only living ones put new entries into circulation.",
+    "Each node knows only a few others, yet any two nodes are only a few hops apart. Dead nodes disappear from the views, because only live nodes put fresh entries into circulation.",
   measures: {
     inDegree: "number of views that contain a node",
     deviation: "standard deviation of this number",
     clustering: "clustering coefficient of the undirected graph",
     path: "mean hops between two nodes, in both directions",
-    parts: "connected parts of the undirected graph",
-    strong: "share of nodes in the largest strongly connected part",
+    parts: "connected components of the undirected graph",
+    strong: "share of nodes in the largest strongly connected component",
     entries: "entries per view",
     messages: "messages per node and cycle",
     cycle: "cycles after the crashes",
     dead: "dead entries per view",
     halfAt: "cycles until half of the dead entries are gone; healCycles + 1 for never",
-    cleanAt: "cycles until all are gone; healCycles + 1 for never",
-    largest: "share of the living nodes in the largest connected part, at the end",
+    cleanAt: "cycles until all dead entries are gone; healCycles + 1 for never",
+    largest: "share of the live nodes in the largest connected component, at the end",
   },
   plots: [
     { kind: "histogram", title: "Views that contain a node", of: "inDegree" },

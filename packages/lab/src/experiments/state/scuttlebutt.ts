@@ -38,10 +38,16 @@ const OPTIONS = {
     most: 100_000,
   }),
   seconds: whole(100, "seconds with writes", { least: 1, most: 100_000 }),
-  drain: whole(60, "most seconds after that, until all nodes have all keys", { most: 100_000 }),
-  deltas: whole(100, "most keys in one step of an exchange; 0 for no limit but the bytes", {
-    most: 1_000_000,
+  drain: whole(60, "maximum seconds after that to wait until all nodes have all keys", {
+    most: 100_000,
   }),
+  deltas: whole(
+    100,
+    "maximum number of keys in one step of an exchange; 0 to limit only the bytes",
+    {
+      most: 1_000_000,
+    },
+  ),
   order: word(
     "depth",
     ["fair", "breadth", "depth"],
@@ -54,13 +60,19 @@ const OPTIONS = {
   ),
   valueBytes: whole(16, "size of a value, bytes", { least: 1, most: 65_536 }),
   packetBytes: whole(65_000, "size of a packet, bytes", { least: 192, most: 65_000 }),
-  budgetBytes: whole(1 << 20, "most bytes of changes in one step", { least: 192, most: 1 << 20 }),
+  budgetBytes: whole(1 << 20, "maximum bytes of changes in one step", {
+    least: 192,
+    most: 1 << 20,
+  }),
   intervalMs: whole(1000, "time between two exchanges of a node, ms", { least: 1, most: 600_000 }),
-  eagerMs: whole(1000, "the same while there is news", { least: 1, most: 600_000 }),
+  eagerMs: whole(1000, "time between two exchanges while there are new changes, ms", {
+    least: 1,
+    most: 600_000,
+  }),
   hosting: word(
     "rounds",
     ["rounds", "events"],
-    "synchronous rounds in random order, or each node at its own times",
+    "synchronous rounds in random order, or an independent timer on each node",
   ),
   checked: whole(64, "pairs of an owner and another node that are checked each second", {
     most: 100_000,
@@ -289,12 +301,12 @@ function introduce(machines: readonly ThreeWayExchange[]): void {
 
 export const SCUTTLEBUTT = experiment(OPTIONS, {
   name: "load",
-  story: "nodes write keys all the time, and exchange what they lack, up to a limit",
+  story: "nodes write keys continuously, and exchange the missing changes up to a limit",
   lesson:
-    "As long as an exchange has room for all changes, a node is only seconds behind, and no change is sent to it twice. With more writes, the backlog grows until they stop.",
+    "As long as an exchange has room for all changes, a node is only seconds behind, and receives no change twice. At a higher write rate, the backlog grows until the writes stop.",
   measures: {
     maxStaleness: "greatest age of a change that a node lacked, s",
-    redundant: "keys sent to nodes that had them",
+    redundant: "keys sent to nodes that already had them",
     perUpdate: "keys accepted per write; n − 1 if each node gets each change once",
     drained: "seconds after the last write until all nodes have all keys; -1 for never",
     violations: "missing keys that break the invariant",

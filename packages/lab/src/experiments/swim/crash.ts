@@ -53,7 +53,7 @@ export const CRASH: Experiment<CrashParameters> = {
   name: "crash",
   story: "nodes crash, are declared dead by all, and come back",
   lesson:
-    "No member notices the crash until one probes the node. Then the suspicion reaches all members in a few rounds of gossip, and they wait, because a node that is only slow can still refute. When this time is over, all declare the node dead within moments.",
+    "No member notices the crash until one of them probes the node. The suspicion then reaches all members in a few rounds of gossip. The members wait, because a node that is merely slow can still refute the suspicion. When the suspicion times out, all members declare the node dead almost simultaneously.",
   measures: {
     firstPingMs: "time from the crash to the start of the first probe without an answer, ms",
     suspectMs: "time to the first suspicion by any member, ms",
@@ -88,8 +88,8 @@ export const CRASH: Experiment<CrashParameters> = {
     ...CLUSTER_DOCS,
     crashes: "members that crash in a run",
     together: "members that crash within the same probe interval",
-    until: "what all wait for before crashed nodes return",
-    maxMs: "longest wait for that, ms",
+    until: "the condition to wait for before crashed nodes return",
+    maxMs: "timeout for that condition, ms",
     inStep: "synchronous rounds, as in the paper: all members probe at the same moments",
   },
   choices: { until: ["suspected", "dead"] },

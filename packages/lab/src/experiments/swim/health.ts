@@ -28,8 +28,8 @@ export const HEALTH: Experiment<HealthParameters> = {
     firstFailure: "score after the first failed probe",
     intervalMs: "longest probe interval, ms",
     timeoutMs: "longest wait for a direct answer, ms",
-    stepsBack: "number of steps back to 0",
-    largestStepBack: "the largest of them",
+    stepsBack: "number of steps until the score is 0 again",
+    largestStepBack: "the largest of those steps",
   },
   defaults: { ...CLUSTER_DEFAULTS, n: 64, cutSeconds: 60 },
   docs: {

@@ -18,13 +18,13 @@ export const JOIN: Experiment<JoinParameters> = {
   measures: {
     formedMs: "time until all nodes that started together see each other, without packet loss, ms",
     joinMs: "time from a node's join until it and all others see each other, ms",
-    unknown: "members that did not know it when the run ended",
+    unknown: "members that did not know the new node when the run ended",
   },
   defaults: { ...CLUSTER_DEFAULTS, joins: 10, maxMs: 120_000 },
   docs: {
     ...CLUSTER_DOCS,
     joins: "nodes that join afterwards, one after the other",
-    maxMs: "longest wait for each event, ms",
+    maxMs: "timeout for each event, ms",
   },
 
   run(parameters, seed) {

@@ -30,7 +30,7 @@ export const NEWS: Experiment<NewsParameters> = {
   docs: {
     ...CLUSTER_DOCS,
     news: "changes of tags, one after the other",
-    maxMs: "longest wait for each event, ms",
+    maxMs: "timeout for each event, ms",
   },
 
   run(parameters, seed) {

@@ -22,11 +22,11 @@ export interface OrderParameters extends ClusterParameters {
 
 export const ORDER: Experiment<OrderParameters> = {
   name: "order",
-  story: "nothing happens: which member does each node probe, and when?",
+  story: "the order and timing of probes in an idle cluster",
   measures: {
     gap: "rounds between two probes of the same member by the same node",
     firstMs: "time from a random moment until the next probe of a given member, ms",
-    firstPeriods: "whole periods until that probe, with the present one",
+    firstPeriods: "whole periods until that probe, including the current period",
   },
   defaults: { ...CLUSTER_DEFAULTS, rounds: 400, instants: 8 },
   docs: {

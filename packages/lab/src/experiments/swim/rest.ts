@@ -21,7 +21,7 @@ export interface RestParameters extends ClusterParameters {
 
 const MEASURES = {
   sentPerPeriod: "datagrams that a member sends per probe interval",
-  receivedPerPeriod: "datagrams that it receives per probe interval",
+  receivedPerPeriod: "datagrams that a member receives per probe interval",
   messagesPerSecond: "datagrams that a member sends per second",
   bytesPerSecond: "bytes in datagrams that a member sends per second",
   streamBytesPerSecond: "bytes in streams that a member sends per second",
@@ -29,7 +29,7 @@ const MEASURES = {
 
 export const REST: Experiment<RestParameters> = {
   name: "rest",
-  story: "nothing happens, or members come and go",
+  story: "traffic in steady state, or under churn",
   measures: MEASURES,
   defaults: { ...CLUSTER_DEFAULTS, seconds: 60, churnSeconds: 0 },
   docs: {

@@ -5,11 +5,14 @@
 import { option, optionTable } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { OptionTable } from "../../../../hearsay/src/core/kernel/index.ts";
 
-/** Pace and length of push-sum, the same on every node. */
+/** The timing of push-sum, which must be the same on every node. */
 export interface PushSumConfig {
-  /** Ms of a round, in which each node sends half of its sum. @default 200 */
+  /**
+   * The duration of a round in milliseconds. In each round, every node sends half of its sum.
+   * @default 200
+   */
   readonly intervalMs: number;
-  /** Rounds of an epoch. Each round halves the variance. @default 50 */
+  /** The number of rounds in an epoch. Each round halves the variance. @default 50 */
   readonly cycles: number;
 }
 

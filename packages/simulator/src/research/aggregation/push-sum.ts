@@ -38,11 +38,11 @@ import type { Half } from "./push-sum-wire.ts";
 
 /** Options of `PushSum`. */
 export interface PushSumOptions {
-  /** The aggregate: messages of others are ignored. */
+  /** The aggregate to compute. Messages for other aggregates are ignored. */
   readonly aggregate: string;
-  /** Our value at first; the command `contribute` gives it for the epochs to come. */
+  /** This node's initial value. The command `contribute` changes the value for later epochs. */
   readonly value: number;
-  /** In `0..1`. @default 1 */
+  /** This node's weight, in `0..1`. @default 1 */
   readonly weight?: number;
   /** Chooses the peers to exchange with. */
   readonly sampler: PeerSampler;
@@ -59,15 +59,15 @@ export interface PushSumContribution extends Command {
 /** A node's current estimate. */
 export interface PushSumEstimate {
   readonly epoch: number;
-  /** `undefined` while no weight has come. */
+  /** The estimate, or `undefined` until this node has received some weight. */
   readonly value: number | undefined;
-  /** How much the last round has changed it; `undefined` in the first. */
+  /** How much the last round changed the estimate, or `undefined` in the first round. */
   readonly error: number | undefined;
-  /** Ms since the values were taken that it is made of. */
+  /** The age of the values on which the estimate is based, in milliseconds. */
   readonly ageMs: number;
 }
 
-/** An epoch has ended here. */
+/** Emitted when an epoch ends on this node. */
 export interface Summed {
   readonly type: "summed";
   readonly aggregate: string;
@@ -91,7 +91,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
   private cycle = 0;
   private sum: number;
   private weight: number;
-  /** Received at this instant. It counts from the next round on. */
+  /** The sum received at this instant, which counts from the next round. */
   private inboxSum = 0;
   private inboxWeight = 0;
   private inboxAt: Instant = -Infinity as Instant;
@@ -112,7 +112,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     return { sum: this.sum + this.inboxSum, weight: this.weight + this.inboxWeight };
   }
 
-  /** The present estimate of sum and mean. */
+  /** The current estimate of the sum and the mean. */
   estimate(now: Instant): PushSumEstimate {
     const { sum, weight } = this.mass;
     const value = weight > 0 ? sum / weight : undefined;

@@ -24,7 +24,7 @@ export class EntryTable<V> {
   private readonly keys: string[] = [];
   private readonly values: (V | undefined)[] = [];
   private readonly certificateOf = new Map<number, Certificate>();
-  /** Names of origins, and the place of each in that list. */
+  /** The names of the origins, and the index of each name in that list. */
   private readonly origins: string[] = [];
   private readonly originPlaces = new Map<string, number>();
   private stamps = new Float64Array(FIRST_CAPACITY);
@@ -36,7 +36,7 @@ export class EntryTable<V> {
     this.times = new TimeIndex((slot) => this.timeOf(slot));
   }
 
-  /** Certificates included. */
+  /** The number of entries, including death certificates. */
   get size(): number {
     return this.slots.size;
   }
@@ -85,7 +85,7 @@ export class EntryTable<V> {
     return this.stamps[slot] as number;
   }
 
-  /** The node that made the entry of a slot news. */
+  /** Returns the node that started to spread the entry in a slot. */
   newsOriginOf(slot: number): string {
     return (
       this.certificateOf.get(slot)?.by ?? (this.origins[this.originOf[slot] as number] as string)
@@ -100,7 +100,7 @@ export class EntryTable<V> {
     for (const slot of this.slots.values()) yield this.at(slot);
   }
 
-  /** Replaces the known entry of its key. */
+  /** Stores an entry, and replaces any entry with the same key. */
   put(entry: Entry<V>): void {
     const { key, stamp, origin, value, certificate } = entry;
     const known = this.slots.get(key);

@@ -16,22 +16,28 @@ import type { Fingerprint } from "../../../../hearsay/src/protocols/maps/anti-en
 
 export interface Entry<V> {
   readonly key: string;
-  /** When it was written, in ticks of a hybrid clock: never twice by one origin. */
+  /** The write time on a hybrid logical clock. One origin never uses a stamp twice. */
   readonly stamp: number;
-  /** The node of this stamp. */
+  /** The node that issued the stamp. */
   readonly origin: string;
   readonly value: V | undefined;
-  /** In place of a value. */
+  /** The death certificate, if the key is deleted. */
   readonly certificate: Certificate | undefined;
 }
 
-/** Proof that a key was deleted, so that old copies do not bring it back. */
+/** A death certificate (tombstone), which prevents old copies from restoring a deleted key. */
 export interface Certificate {
-  /** Since when it counts as young; its stamp, until it is awakened. */
+  /**
+   * The time from which the certificate's age counts. It equals the stamp until the certificate is
+   * reactivated.
+   */
   readonly activation: number;
-  /** The node that reactivated it, or its origin. */
+  /** The node that reactivated the certificate, or else its origin. */
   readonly by: string;
-  /** Names of nodes that keep it when others have forgotten it. */
+  /**
+   * The names of the retention sites, which keep the certificate after other nodes have discarded
+   * it.
+   */
   readonly sites: readonly string[];
 }
 

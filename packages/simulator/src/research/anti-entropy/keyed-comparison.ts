@@ -32,7 +32,9 @@ import { TIME_TAG, TimeComparison } from "./time-comparison.ts";
 import type { TimeStrategy } from "./time-comparison.ts";
 import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";
 
-/** How differences are found: see docs/protocols/anti-entropy.md for which one you want. */
+/**
+ * How two stores find their differences. See docs/protocols/anti-entropy.md to choose a strategy.
+ */
 export type Strategy = RangeStrategy | TimeStrategy | "vectors";
 
 /** All ways to compare two keyed stores. */
@@ -50,15 +52,22 @@ export const STRATEGIES: readonly Strategy[] = [
 export interface KeyedComparisonOptions {
   /** How differences are found. @default "ranges" */
   readonly strategy?: Strategy;
-  /** The direction of entries. @default "pushPull" */
+  /** The direction in which entries are sent. @default "pushPull" */
   readonly direction?: Direction;
-  /** Of `merkle`: children of a node. @default 16 */
+  /** For `merkle`: the number of children of a tree node. @default 16 */
   readonly fanOut?: number;
-  /** Of `ranges`: parts into which a range is split. @default 16 */
+  /** For `ranges`: the number of parts into which a range is split. @default 16 */
   readonly branching?: number;
-  /** Of `ranges`: entries of a range that are listed, not split. @default 32 */
+  /**
+   * For `ranges`: a range with at most this many entries is listed instead of split.
+   * @default 32
+   */
   readonly listed?: number;
-  /** Of `recent`: what counts as such; more than news takes to be everywhere. @default 60,000 */
+  /**
+   * For `recent`: the age in milliseconds up to which an update is recent. It should exceed the
+   * time that an update needs to reach all nodes.
+   * @default 60,000
+   */
   readonly recentMs?: number;
 }
 
@@ -121,7 +130,7 @@ export class KeyedComparison<V> implements Comparison {
   }
 
   /**
-   * What a message holds, counted: for experiments and tools.
+   * Counts the contents of a message, for experiments and tools.
    * @throws DecodeError
    */
   look(words: Uint8Array): WordCounts {
@@ -137,7 +146,7 @@ export class KeyedComparison<V> implements Comparison {
       case VECTOR_TAG:
         return this.#vectors;
       default:
-        throw new DecodeError("unknownType", `words of kind ${tag}`);
+        throw new DecodeError("unknownType", `comparison message of kind ${tag}`);
     }
   }
 }

@@ -17,22 +17,29 @@ import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 /** Limits of a `KeyedStore`. */
 export interface KeyedStoreLimits {
   /**
-   * Keys, with those of death certificates. More are refused with `ERR_QUEUE_FULL`; those of others
-   * are `tooManyEntries`. @default 4194304
+   * The maximum number of keys, including death certificates. Beyond it, local writes fail with
+   * `ERR_QUEUE_FULL`, and received entries are dropped as `tooManyEntries`.
+   * @default 4194304
    */
   readonly maxEntries: number;
   /**
-   * Bytes of an encoded value. More are refused with `ERR_MESSAGE_TOO_LARGE`, or invalid if
-   * received (`tooLarge`). @default 65536
+   * The maximum size of an encoded value in bytes. Larger local writes fail with
+   * `ERR_MESSAGE_TOO_LARGE`, and larger received values are invalid (`tooLarge`).
+   * @default 65536
    */
   readonly maxValueBytes: number;
   /**
-   * Nodes that have ever written. Writes of others are refused (`tooManyOrigins`). @default 65536
+   * The maximum number of nodes that have ever written. Writes from further nodes are rejected
+   * (`tooManyOrigins`).
+   * @default 65536
    */
   readonly maxOrigins: number;
-  /** Dormant death certificates. Beyond it, the oldest is removed. @default 65536 */
+  /**
+   * The maximum number of dormant death certificates. Beyond it, the oldest certificate is removed.
+   * @default 65536
+   */
   readonly maxDormant: number;
-  /** Levels of the Merkle tree. Beyond it, leaves hold more keys. @default 20 */
+  /** The maximum depth of the Merkle tree. At this depth, leaves hold more keys. @default 20 */
   readonly maxDepth: number;
 }
 
@@ -55,19 +62,33 @@ export const KEYED_STORE_LIMITS: KeyedStoreLimits = KEYED_STORE_LIMIT_OPTIONS.de
 export interface KeyedStoreOptions<V> {
   /** This node's name, which its writes carry. */
   readonly origin: string;
-  /** How values are written; of no more than `maxValueBytes`. @default bytes */
+  /** The codec for values. An encoded value may have at most `maxValueBytes`. @default bytes */
   readonly value?: Field<V>;
   /** Limits that differ from the defaults. */
   readonly limits?: Partial<KeyedStoreLimits>;
-  /** How long a deletion is remembered everywhere: longer than it takes to reach all. @default one day */
+  /**
+   * How long every node remembers a deletion. It should exceed the time that a deletion needs to
+   * reach all nodes.
+   * @default one day
+   */
   readonly activeMs?: number;
-  /** How much longer retention sites remember it. @default 30 days */
+  /** How much longer the retention sites remember a deletion. @default 30 days */
   readonly dormantMs?: number;
-  /** Retention sites of each deletion. All are lost with the probability that so many nodes are. @default 4 */
+  /**
+   * The number of retention sites for each deletion. A dormant certificate is lost only if all of
+   * its sites are lost.
+   * @default 4
+   */
   readonly retentionSites?: number;
-  /** Names of some other nodes, chosen at random, to be retention sites. @default none: nothing is kept asleep */
+  /**
+   * Returns the names of random other nodes to serve as retention sites.
+   * @default none, so no dormant certificates are kept
+   */
   readonly drawSites?: (count: number, rng: Rng) => readonly string[];
-  /** Ms by which clocks may differ: writes from further ahead are refused. @default 60,000 */
+  /**
+   * The maximum clock skew in milliseconds. Writes that are further in the future are rejected.
+   * @default 60,000
+   */
   readonly maxAheadMs?: number;
 }
 

@@ -45,7 +45,7 @@ export type KeyedMutation<V> =
   | { readonly type: "set"; readonly key: string; readonly value: V }
   | { readonly type: "delete"; readonly key: string };
 
-/** A key has another value, or none. */
+/** Emitted when a key is changed or deleted. */
 export interface EntryChanged<V> extends NodeEvent {
   readonly type: "entryChanged";
   readonly key: string;
@@ -57,18 +57,18 @@ const EXPIRED_PER_ROUND = 4096;
 
 export class KeyedStore<V = Uint8Array | undefined> implements Store {
   readonly origin: string;
-  /** To read: comparisons look at it. */
+  /** The entries, which comparisons read. Do not modify them. */
   readonly table: EntryTable<V>;
-  /** Entries on the wire. */
+  /** The wire encoding of entries. */
   readonly field: Field<readonly Entry<V>[]>;
   readonly #config: KeyedStoreConfig;
   readonly #value: Field<V>;
   private readonly dormant = new Map<string, Entry<V>>();
-  /** When each certificate, young or dormant, is to be looked at: on the wall clock. */
+  /** The wall-clock time at which each active or dormant certificate is next examined. */
   private readonly expiries = new Deadlines<string>();
   /**
-   * The time up to which this node has everything that an origin made news. It decides which of the
-   * origin's younger entries are missing.
+   * For each origin, the time up to which this node has all of that origin's updates. It determines
+   * which of the origin's newer entries are missing.
    */
   private readonly knownUntil = new Map<string, number>();
   private last = 0;
@@ -83,12 +83,15 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.table = new EntryTable<V>(limits.maxDepth);
   }
 
-  /** Keys with values. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.table.size - this.table.certificateCount;
   }
 
-  /** Deletions that are remembered: by all, and by this node as a retention site. */
+  /**
+   * The number of remembered deletions: the active certificates, and the dormant certificates that
+   * this node keeps as a retention site.
+   */
   get certificates(): { readonly active: number; readonly dormant: number } {
     return { active: this.table.certificateCount, dormant: this.dormant.size };
   }
@@ -108,18 +111,21 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     this.#checkKey(key);
     const { maxValueBytes } = this.#config.limits;
     if (value === undefined)
-      throw optionError("value", "a value; delete is another mutation", value);
+      throw optionError("value", "a value (to remove a key, use delete)", value);
     const size = this.#value.sizeOf(value);
     if (size > maxValueBytes) {
       throw new HearsayError(
         "ERR_MESSAGE_TOO_LARGE",
-        `a value of ${size} bytes, at most ${maxValueBytes}`,
+        `the value has ${size} bytes, but the limit is ${maxValueBytes}`,
       );
     }
     return this.#write({ key, value, certificate: undefined }, wallMs);
   }
 
-  /** Leaves a certificate, also where nothing is known: what others have set until now is to go as well. */
+  /**
+   * Deletes a key. Writes a death certificate even if the key is unknown here, so that earlier
+   * writes on other nodes are deleted too.
+   */
   delete(key: string, wallMs: number, rng: Rng): Entry<V> {
     this.#checkKey(key);
     const sites =
@@ -179,7 +185,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     return true;
   }
 
-  /** Puts certificates that are old enough to sleep, and forgets those that have slept enough. */
+  /** Makes old death certificates dormant, and removes dormant certificates that have expired. */
   tend(turn: StoreTurn): void {
     const wall = turn.wallMs as Instant;
     for (let i = 0; i < EXPIRED_PER_ROUND; i++) {
@@ -189,12 +195,12 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     }
   }
 
-  /** Up to which time everything that an origin made news is here. */
+  /** For each origin, the time up to which this node has all of that origin's updates. */
   get vector(): ReadonlyMap<string, number> {
     return this.knownUntil;
   }
 
-  /** All that an origin made news until then is here now. */
+  /** Records that this node now has all of an origin's updates up to the given time. */
   raise(origin: string, time: number): void {
     if (time <= (this.knownUntil.get(origin) ?? 0)) return;
     if (this.knownUntil.has(origin) || this.knownUntil.size < this.#config.limits.maxOrigins) {
@@ -212,7 +218,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
 
   #checkKey(key: unknown): void {
     if (typeof key !== "string" || utf8Size(key) > MAX_KEY_BYTES) {
-      throw optionError("key", `text of at most ${MAX_KEY_BYTES} bytes`, key);
+      throw optionError("key", `a string of at most ${MAX_KEY_BYTES} bytes`, key);
     }
   }
 
@@ -222,7 +228,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
     if (this.table.size >= maxEntries && this.table.slotOf(key) === undefined) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
-        `limits.maxEntries: there are ${maxEntries} entries`,
+        `limits.maxEntries: the store already has ${maxEntries} entries`,
       );
     }
     const stamp = this.#tick(wallMs);

@@ -82,7 +82,7 @@ export class TimeIndex {
     if (chunk.length === 0) this.chunks.splice(at, 1);
   }
 
-  /** From the newest that is older than `before` to the oldest. */
+  /** Iterates over the entries older than `before`, newest first. */
   *newest(before: number): IterableIterator<number> {
     for (let at = this.chunks.length - 1; at >= 0; at--) {
       const chunk = this.chunks[at] as Chunk;
@@ -94,7 +94,7 @@ export class TimeIndex {
     }
   }
 
-  /** From the oldest that is newer than `after` to the newest. */
+  /** Iterates over the entries newer than `after`, oldest first. */
   *oldest(after: number): IterableIterator<number> {
     for (const chunk of this.chunks) {
       if (this.#timeOf(chunk.slots[chunk.length - 1] as number) <= after) continue;

@@ -49,13 +49,13 @@ export interface CoordinatedOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * The boot time in seconds since 1970, which distinguishes this process's messages from those of
+   * an earlier process.
    */
   readonly epoch: number;
-  /** The node that sends to all; `NO_PEER` at the coordinator itself. */
+  /** The node that sends to all other nodes, or `NO_PEER` on the coordinator itself. */
   readonly coordinator: PeerId;
-  /** The receivers of the coordinator: all of them. */
+  /** Supplies all receivers of the coordinator. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;
@@ -131,7 +131,7 @@ export class Coordinated implements Broadcaster<Post> {
     }
   }
 
-  /** Delivers it; only the coordinator passes on. */
+  /** Delivers a message. Only the coordinator forwards it. */
   takeUp(
     publication: Publication,
     hops: number,

@@ -52,11 +52,11 @@ export interface SpanningTreeOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * The boot time in seconds since 1970, which distinguishes this process's messages from those of
+   * an earlier process.
    */
   readonly epoch: number;
-  /** Our parent and our children; `branchesOf` computes them from a list of all nodes. */
+  /** This node's parent and children. `branchesOf` computes them from a list of all nodes. */
   readonly branches: readonly PeerId[];
   /** Options that differ from the defaults. */
   readonly config?: Partial<TreeConfig>;
@@ -95,7 +95,10 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   private readonly kept: KeptPublications<Leaf>;
   private readonly retransmissions = new Map<string, Retransmission>();
   private readonly deadlines = new Deadlines<string>();
-  /** The highest known number of each origin; the one that has been silent longest first. */
+  /**
+   * The highest known sequence number of each origin. The origin that has been silent longest comes
+   * first.
+   */
   private readonly highest = new Map<string, { readonly epoch: number; readonly number: number }>();
 
   constructor({ name, epoch, branches, config }: SpanningTreeOptions) {

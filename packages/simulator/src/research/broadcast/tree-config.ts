@@ -9,31 +9,37 @@ export interface TreeConfig {
   /** How lost messages are repaired. @default "ack" */
   readonly repair: "ack" | "nak" | "none";
   /**
-   * Ms until a message or a request is repeated: more than a round trip. @default
-   * 200
+   * The milliseconds until a message or request is resent. It should exceed a round trip.
+   * @default 200
    */
   readonly retryMs: number;
   /**
-   * Attempts to send or request a message. Then it is given up (`gaveUp`). @default
-   * 10
+   * The maximum number of attempts to send or request a message, after which the node gives up
+   * (`gaveUp`).
+   * @default 10
    */
   readonly maxTries: number;
   /**
-   * Copies without an ack, gaps, and last numbers in progress. Others are sent or requested once
-   * (`tooManyChores`). @default 4096
+   * The maximum number of pending retries: unacknowledged copies, gaps, and announcements of the
+   * last sequence number. Further items are sent or requested only once (`tooManyChores`).
+   * @default 4096
    */
   readonly maxChores: number;
   /**
-   * Publications kept for requests. Beyond it, the oldest is removed. @default
-   * 1024
+   * The maximum number of messages kept for retransmission. Beyond it, the oldest message is
+   * removed.
+   * @default 1024
    */
   readonly maxKept: number;
-  /** Bytes of the publications kept for requests. @default 16 MiB */
+  /** The maximum total bytes of the messages kept for retransmission. @default 16 MiB */
   readonly maxKeptBytes: number;
-  /** Bytes of one packet, and so of one publication. @default 1200 */
+  /**
+   * The maximum size of a packet in bytes, which also limits the size of a message.
+   * @default 1200
+   */
   readonly packetBytes: number;
   /**
-   * Senders that are remembered. Others are ignored (`tooManyOrigins`).
+   * The maximum number of senders that are tracked. Further senders are ignored (`tooManyOrigins`).
    * @default 4096
    */
   readonly maxOrigins: number;

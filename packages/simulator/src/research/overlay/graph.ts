@@ -10,10 +10,10 @@
  */
 import { invariant } from "../../../../hearsay/src/core/kernel/index.ts";
 
-/** Out-neighbours by node. */
+/** A directed graph, as the list of out-neighbours of each node. */
 export type Graph = readonly (readonly number[])[];
 
-/** What a set of numbers looks like. */
+/** Summary statistics of a set of numbers. */
 export interface Spread {
   readonly mean: number;
   readonly deviation: number;
@@ -21,7 +21,7 @@ export interface Spread {
   readonly most: number;
 }
 
-/** Links that point at each node. */
+/** Returns the in-degree of each node. */
 export function inDegrees(graph: Graph): Uint32Array {
   const degrees = new Uint32Array(graph.length);
   for (const view of graph) {
@@ -30,9 +30,9 @@ export function inDegrees(graph: Graph): Uint32Array {
   return degrees;
 }
 
-/** Least, mean and greatest value of some numbers, with their deviation. */
+/** Returns the minimum, mean, maximum and standard deviation of some numbers. */
 export function spread(values: ArrayLike<number>): Spread {
-  invariant(values.length > 0, "the spread of nothing");
+  invariant(values.length > 0, "spread() needs at least one number");
   let sum = 0;
   let least = Infinity;
   let most = -Infinity;
@@ -51,7 +51,10 @@ export function spread(values: ArrayLike<number>): Spread {
   return { mean, deviation: Math.sqrt(squares / values.length), least, most };
 }
 
-/** Each link in both directions, once; dead links and loops left out. */
+/**
+ * Returns the undirected graph: each link once in each direction, without dead links and
+ * self-loops.
+ */
 export function undirected(graph: Graph): number[][] {
   const both = graph.map(() => new Set<number>());
   for (const [node, view] of graph.entries()) {
@@ -65,8 +68,8 @@ export function undirected(graph: Graph): number[][] {
 }
 
 /**
- * Mean clustering coefficient of the undirected graph: of all pairs of a node's neighbours, the share that are
- * neighbours of each other.
+ * Returns the mean clustering coefficient of the undirected graph: the fraction of pairs of a
+ * node's neighbours that are also neighbours of each other.
  */
 export function clustering(graph: Graph): number {
   const both = undirected(graph);
@@ -86,19 +89,22 @@ export function clustering(graph: Graph): number {
   return sum / both.length;
 }
 
-/** What paths from the given starting points look like. */
+/** Statistics of the shortest paths from the given starting nodes. */
 export interface Paths {
-  /** Mean hops over all pairs that are connected. */
+  /** The mean number of hops over all connected pairs. */
   readonly mean: number;
-  /** Mean over the starting points of the hops to the farthest node. */
+  /** The number of hops to the farthest node, averaged over the starting nodes. */
   readonly farthest: number;
-  /** Hops to the farthest node from any of them. */
+  /** The largest number of hops from any starting node. */
   readonly most: number;
-  /** Share of pairs without a path. */
+  /** The fraction of pairs without a path. */
   readonly unreachable: number;
 }
 
-/** Shortest paths in hops along the links as they point; give `undirected(graph)` for both ways. */
+/**
+ * Measures the shortest directed paths in hops. Pass `undirected(graph)` to follow links in both
+ * directions.
+ */
 export function paths(graph: Graph, starts: readonly number[]): Paths {
   let hops = 0;
   let pairs = 0;
@@ -125,7 +131,7 @@ export function paths(graph: Graph, starts: readonly number[]): Paths {
   };
 }
 
-/** Hops to each node; -1 where there is no path. */
+/** Returns the number of hops to each node, or -1 for an unreachable node. */
 export function distancesFrom(graph: Graph, start: number): Int32Array {
   const distances = new Int32Array(graph.length).fill(-1);
   const queue = [start];
@@ -141,7 +147,7 @@ export function distancesFrom(graph: Graph, start: number): Int32Array {
   return distances;
 }
 
-/** Nodes in each connected part of the undirected graph, the largest first. */
+/** Returns the size of each connected component of the undirected graph, largest first. */
 export function components(graph: Graph): number[] {
   const both = undirected(graph);
   const seen = new Uint8Array(both.length);
@@ -163,9 +169,8 @@ export function components(graph: Graph): number[] {
 }
 
 /**
- * Nodes in each strong part, the largest first: within one, every node reaches every other in the
- * direction of the links. News pushed along the links of a view reaches all nodes only if there is
- * a single part.
+ * Returns the size of each strongly connected component, largest first. An update that is pushed
+ * along the links of the views reaches all nodes only if there is a single component.
  * @see Tarjan 1972, Depth-first search and linear graph algorithms
  */
 export function strongComponents(graph: Graph): number[] {
@@ -211,7 +216,7 @@ function lower(values: Int32Array, place: number, value: number): void {
   if (value < (values[place] as number)) values[place] = value;
 }
 
-/** Share of links that are not returned. */
+/** Returns the fraction of links that have no reverse link. */
 export function asymmetry(graph: Graph): number {
   let links = 0;
   let returned = 0;
@@ -222,7 +227,7 @@ export function asymmetry(graph: Graph): number {
   return links === 0 ? 0 : 1 - returned / links;
 }
 
-/** Mean number of a node's links without a target. */
+/** Returns the mean number of dead links per node. */
 export function deadLinks(graph: Graph): number {
   let dead = 0;
   for (const view of graph) for (const peer of view) if (!(peer in graph)) dead++;

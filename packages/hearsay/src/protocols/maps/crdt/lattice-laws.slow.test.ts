@@ -122,7 +122,7 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("a mutation is its delta, merged", () => {
+  test("a mutation is equivalent to merging its delta", () => {
     holds(subject, ({ players: [player] }) => {
       const { crdt } = player as Player;
       const twin = make("dot");
@@ -133,7 +133,7 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("deltas in any order, some twice, come to the same as whole states", () => {
+  test("reordered and duplicated deltas give the same result as full states", () => {
     fc.assert(
       fc.property(steps, fc.infiniteStream(fc.nat(1000)), (story, numbers) => {
         const { players, deltas } = play(subject, story);
@@ -159,7 +159,7 @@ describe.each(subjects)("$name", (subject) => {
     });
   });
 
-  test("a state that was saved goes on as the one that it was", () => {
+  test("a restored state behaves like the state that was saved", () => {
     holds(subject, ({ players }) => {
       const [ann, bob] = players as [Player, Player];
       const again = make("ann");

@@ -15,13 +15,13 @@ import { MAX_NODES } from "./topologies.ts";
 
 /** A graph with named nodes. */
 export interface NamedGraph {
-  /** By number. */
+  /** The name of each node, by its number. */
   readonly names: readonly string[];
   readonly graph: Graph;
 }
 
 /**
- * Reads the text of such a file. A link that is named twice, in either direction, is one.
+ * Parses an edge list. A link that appears twice, in either direction, counts once.
  * @throws HearsayError `ERR_OPTION` that names the line and the expected text
  */
 export function parseEdgeList(text: string): NamedGraph {
@@ -39,14 +39,14 @@ export function parseEdgeList(text: string): NamedGraph {
       .replace(/#.*/u, "")
       .split(/[\s,]+/u)
       .filter((word) => word !== "");
-    if (words.length > 2) throw failure(i + 1, "one node, or two that are linked", line.trim());
+    if (words.length > 2) throw failure(i + 1, "one node, or two linked nodes", line.trim());
     const [a, b] = words.map((word) => numberOf(word, i + 1));
     if (a === undefined || b === undefined) continue;
     if (a === b) throw failure(i + 1, "a link between two different nodes", line.trim());
     neighbours[a]?.add(b);
     neighbours[b]?.add(a);
   }
-  if (numbers.size === 0) throw failure(1, "a node, or two that are linked", "nothing");
+  if (numbers.size === 0) throw failure(1, "one node, or two linked nodes", "nothing");
   return { names: [...numbers.keys()], graph: neighbours.map((others) => Array.from(others)) };
 }
 

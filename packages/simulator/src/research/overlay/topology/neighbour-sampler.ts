@@ -5,14 +5,16 @@
 import type { PeerId, PeerSampler, Rng } from "../../../../../hearsay/src/core/kernel/index.ts";
 import { sampleOf } from "../../../../../hearsay/src/protocols/topics/overlay/view.ts";
 
-/** Uniform over the neighbours, or over the living ones if `isAlive` is given. */
+/**
+ * Samples uniformly from a node's neighbours, or from its live neighbours if `isAlive` is given.
+ */
 export class NeighbourSampler implements PeerSampler {
   readonly #neighbours: readonly PeerId[];
   readonly #isAlive: ((peer: PeerId) => boolean) | undefined;
 
   /**
-   * @param isAlive for worlds in which the neighbours of a dead node know at once; without it they
-   * never learn of it
+   * @param isAlive lets the neighbours of a dead node notice immediately; without it, they never
+   *   notice
    */
   constructor(neighbours: readonly PeerId[], isAlive?: (peer: PeerId) => boolean) {
     this.#neighbours = neighbours;

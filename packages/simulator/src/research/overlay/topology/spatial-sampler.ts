@@ -17,11 +17,11 @@ import type { Graph } from "../graph.ts";
 /** A peer and its distance. */
 export interface Site {
   readonly peer: PeerId;
-  /** In any unit: hops, ms, km. */
+  /** The distance in any unit, such as hops, milliseconds or kilometres. */
   readonly distance: number;
 }
 
-/** What the weight of a site is a power of. */
+/** The quantity that is raised to a power to give the weight of a site. */
 export type SpatialWeighting = "distance" | "rank";
 
 export class SpatialSampler implements PeerSampler {
@@ -33,9 +33,10 @@ export class SpatialSampler implements PeerSampler {
   readonly #isAlive: ((peer: PeerId) => boolean) | undefined;
 
   /**
-   * @param sites all others, each once
-   * @param exponent a: 0 is uniform, 2 the paper's choice for a network like a line
-   * @param isAlive for worlds in which dead nodes are known at once
+   * @param sites all other sites, each once
+   * @param exponent the exponent a: 0 is uniform, and 2 is the paper's choice for a linear
+   *   network
+   * @param isAlive for simulations in which dead nodes are noticed immediately
    */
   constructor(
     sites: readonly Site[],
@@ -59,7 +60,7 @@ export class SpatialSampler implements PeerSampler {
     return isAlive === undefined ? this.#sites.length : this.#sites.filter(isAlive).length;
   }
 
-  /** One after the other, each by the weights of those that are left. */
+  /** Draws sites one at a time without replacement, in proportion to their weights. */
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
     const chosen: PeerId[] = [];
     const taken: number[] = [];
@@ -95,8 +96,8 @@ export class SpatialSampler implements PeerSampler {
 }
 
 /**
- * All nodes that a node reaches in a graph, by the number of hops: sites of a world in which node i
- * is peer i.
+ * Returns the nodes that a node can reach in a graph, as sites whose distance is the number of
+ * hops. Node i must be peer i.
  */
 export function sitesByHops(graph: Graph, self: PeerId): Site[] {
   const sites: Site[] = [];

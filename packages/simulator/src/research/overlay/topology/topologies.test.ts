@@ -138,9 +138,9 @@ describe("a topology from a file", () => {
   });
 
   test.each([
-    ["a b\nc d 7\n", 'line 2: expected one node, or two that are linked, got "c d 7"'],
+    ["a b\nc d 7\n", 'line 2: expected one node, or two linked nodes, got "c d 7"'],
     ["a b\n\nc c", 'line 3: expected a link between two different nodes, got "c c"'],
-    ["# nothing\n", 'line 1: expected a node, or two that are linked, got "nothing"'],
+    ["# nothing\n", 'line 1: expected one node, or two linked nodes, got "nothing"'],
   ])("tells the line and what was expected of %j", (text, message) => {
     const error = expect.objectContaining({ code: "ERR_OPTION", message });
     expect(() => parseEdgeList(text)).toThrow(error);

@@ -23,7 +23,10 @@ export function line(n: number): Graph {
   return links.graph;
 }
 
-/** Nodes in a ring: each is connected to the next `reach` ones on both sides. @param reach neighbours to either side, in `1..(n - 1) / 2` */
+/**
+ * Nodes in a ring, each connected to the nearest `reach` nodes on both sides.
+ * @param reach neighbours to either side, in `1..(n - 1) / 2`
+ */
 export function ring(n: number, reach = 1): Graph {
   checkCount("n", n, 3);
   if (!Number.isInteger(reach) || reach < 1 || 2 * reach >= n) {
@@ -32,7 +35,11 @@ export function ring(n: number, reach = 1): Graph {
   return ringLinks(n, reach).graph;
 }
 
-/** Nodes in a grid: each is connected to those above, below, left and right. A torus has no edges. @param torus whether the borders are joined; a side of less than three has none to join */
+/**
+ * Nodes in a grid, each connected to the nodes above, below, left and right.
+ * @param torus whether opposite borders are joined; a side with fewer than three nodes is never
+ *   joined
+ */
 export function grid(width: number, height: number, torus = false): Graph {
   checkCount("width", width, 1);
   checkCount("height", height, 1);
@@ -50,9 +57,9 @@ export function grid(width: number, height: number, torus = false): Graph {
 }
 
 /**
- * Ends of links are paired at random; a pair that makes a loop or a second link is mended by swapping ends with a
- * link at random. No link is likelier than another.
- * @param degree neighbours of each, in `0..n - 1`; `n * degree` must be even
+ * A random regular graph. The ends of the links are paired at random, and a pair that would form a
+ * self-loop or a duplicate link swaps ends with a random link. All links are equally likely.
+ * @param degree the number of neighbours of each node, in `0..n - 1`; `n * degree` must be even
  */
 export function randomRegular(n: number, degree: number, rng: Rng): Graph {
   checkCount("n", n, 1);
@@ -65,13 +72,18 @@ export function randomRegular(n: number, degree: number, rng: Rng): Graph {
     const links = pairEnds(n, degree, rng);
     if (links !== undefined) return links.graph;
   }
-  throw optionError("degree", `one that ${n} nodes can have by chance`, degree);
+  throw optionError(
+    "degree",
+    `a degree for which a random graph of ${n} nodes can be generated`,
+    degree,
+  );
 }
 
 /**
- * A ring with `reach` neighbours on either side, whose links are rewired, each with probability
- * `rewiring`: one end stays, the other moves to a random node that is no neighbour yet.
- * @param rewiring in `0..1`: 0 is the ring, 1 nearly a random graph
+ * A small-world graph: a ring with `reach` neighbours on each side, in which each link is rewired
+ * with probability `rewiring`. One end of a rewired link moves to a random node that is not yet a
+ * neighbour.
+ * @param rewiring in `0..1`: 0 gives the ring, and 1 gives a nearly random graph
  */
 export function smallWorld(n: number, reach: number, rewiring: number, rng: Rng): Graph {
   ring(n, reach);
