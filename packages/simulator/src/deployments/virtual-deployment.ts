@@ -31,6 +31,11 @@ const RELOAD_WAIT_MS = 3000;
 /** Each wait has a limit of its own, and a large deployment has many waits. */
 const WITHIN = "24h";
 
+/**
+ * Runs a program on several instances of a `VirtualCluster`, and replaces the instances as
+ * Kubernetes, Docker or PM2 would. An instance is ready when its program resolves. Await each
+ * method before you call the next.
+ */
 export class VirtualDeployment {
   readonly #cluster: VirtualCluster;
   readonly #program: Program;

@@ -14,6 +14,7 @@ import type { Arbiter, ArbiterRecord } from "../../../hearsay/src/core/kernel/in
 import type { VirtualCluster } from "./virtual-cluster.ts";
 import type { VirtualPlatform } from "./virtual-platform.ts";
 
+/** A simulated arbiter with fault injection, for the policy `{ arbiter }`. */
 export class VirtualArbiter {
   /** Whether calls fail without an effect. */
   isDown = false;

@@ -119,6 +119,10 @@ const POLL_MS = 10;
 /** Nodes of a formed cluster that the others join through. Two of them can fail. */
 const SEEDS = 3;
 
+/**
+ * A simulated cluster of real hearsay nodes, with a virtual network, clocks and disks. Virtual time
+ * advances only inside `run`, `sleep` and `until`, and the same seed always gives the same run.
+ */
 export class VirtualCluster {
   readonly #fleet: Fleet;
   readonly #runs: Runs;

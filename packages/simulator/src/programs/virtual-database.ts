@@ -52,6 +52,7 @@ const WRITES: ReadonlySet<DatabaseCall> = new Set(["arbiter.swap", "rows.write",
 /** How often a waiting call checks whether a pause has ended. */
 const PAUSE_POLL_MS = 50;
 
+/** A simulated database with fault injection, for the node option `database`. */
 export class VirtualDatabase implements Database {
   /** The name of the database in error messages. */
   readonly name: string = "the virtual database";

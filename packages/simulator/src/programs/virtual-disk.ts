@@ -22,6 +22,7 @@ interface DiskUser {
   take(task: () => void): void;
 }
 
+/** The simulated disk of one machine, with fault injection. */
 export class VirtualDisk {
   /** Whether writes fail with `ENOSPC`. */
   isFull = false;

@@ -7,6 +7,7 @@ import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 import type { EventLoop } from "../world/event-loop.ts";
 import { msOf } from "./times.ts";
 
+/** The clocks, timers and random numbers of one simulated process. */
 export class VirtualPlatform {
   readonly #loop: EventLoop;
   readonly #rng: Rng;

@@ -15,9 +15,9 @@ export const NONCE_BYTES = 12;
 /** Length of an AES-GCM tag: memberlist's `tagSize`. */
 export const TAG_BYTES = 16;
 
-/** AES-GCM, by the length of the key: 16, 24 or 32 bytes for AES-128, -192 or -256. */
+/** AES-GCM. The length of the key (16, 24 or 32 bytes) selects AES-128, AES-192 or AES-256. */
 export interface Aead {
-  /** A key ready for use. The bytes are copied. */
+  /** Imports a key. The bytes are copied. */
   importKey(bytes: Uint8Array): AeadKey;
 }
 
@@ -26,15 +26,18 @@ export interface AeadKey {
   /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256. */
   readonly fingerprint: string;
   /**
-   * Encrypts `buffer[start, end)` in place. The nonce is in the 12 bytes before, and the tag goes
-   * into the 16 bytes after. `aad` is authenticated, but not sent.
+   * Encrypts `buffer[start, end)` in place. The nonce is read from the 12 bytes before `start`, and
+   * the tag is written to the 16 bytes after `end`. `aad` is authenticated, but not sent.
    */
   seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void;
-  /** The plaintext of `bytes[start, end)`, its nonce before and its tag behind it; `undefined` if forged. */
+  /**
+   * Decrypts `bytes[start, end)`, which is preceded by its nonce and followed by its tag. Returns
+   * `undefined` if authentication fails.
+   */
   open(bytes: Uint8Array, start: number, end: number, aad: Uint8Array): Uint8Array | undefined;
 }
 
-/** Twelve bytes at a time. A nonce must never be used twice with one key, by any node. */
+/** A source of 12-byte nonces. No node may ever use a nonce twice with the same key. */
 export interface NonceSource {
   /** Writes a fresh nonce into `target[at, at + 12)`. */
   write(target: Uint8Array, at: number): void;

@@ -53,8 +53,8 @@ export function decompress(
 }
 
 /**
- * Compresses `plain` into a wrapper, type byte first. An empty `plain` crashes memberlist up to
- * 0.6.0.
+ * Compresses `plain` into a wrapper that starts with its type byte. An empty `plain` crashes
+ * memberlist up to 0.6.0.
  */
 export function compress(plain: Uint8Array): Uint8Array {
   const compressed: Compressed = { algorithm: LZW_ALGORITHM, body: encodeLzw(plain) };

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** A CRC-32 function. A host can pass a faster one, such as zlib's. */
+/** A CRC-32 function. A host can pass a faster implementation, such as zlib's. */
 export type Crc32 = (bytes: Uint8Array) => number;
 
 /** Bytes before a packet with a checksum: the type byte and the CRC. */
@@ -15,7 +15,10 @@ const POLYNOMIAL = 0xedb88320;
 /** Built at first use, because most hosts pass their own function. */
 let table: Uint32Array | undefined;
 
-/** Unsigned 32 bits. `crc32` of the ASCII digits 1 to 9 is 0xcbf43926. */
+/**
+ * Computes the CRC-32 as an unsigned 32-bit integer. For the ASCII digits 1 to 9, the result is
+ * 0xcbf43926.
+ */
 export const crc32: Crc32 = (bytes) => {
   table ??= makeTable();
   let crc = 0xffffffff;

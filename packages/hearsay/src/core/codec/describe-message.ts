@@ -15,7 +15,7 @@ import { Reader } from "./reader.ts";
 import { MAX_INFLATED_STREAM_BYTES } from "./stream-inflater.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-/** The tags in a member's metadata. */
+/** Extracts the tags from a member's metadata. */
 export type TagsOf = (meta: Uint8Array) => ReadonlyMap<string, string>;
 
 /** Members in one push/pull: memberlist's `maxPushStateNodes`. */

@@ -20,7 +20,7 @@ import {
 import type { Reader } from "./reader.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
-/** What `JSON.stringify` takes as it is. */
+/** A value that `JSON.stringify` accepts unchanged. */
 export type DescribedValue =
   | null
   | boolean
@@ -29,7 +29,7 @@ export type DescribedValue =
   | readonly DescribedValue[]
   | Description;
 
-/** A layer, a message or a value of several parts. */
+/** A description of a layer, a message, or a structured value. */
 export interface Description {
   readonly [name: string]: DescribedValue;
 }

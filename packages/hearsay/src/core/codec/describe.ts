@@ -25,7 +25,7 @@ import { FRAME_HEADER_BYTES, readLength } from "./sealed-sequence.ts";
 import { MAX_SEALED_STREAM_BYTES } from "./stream-opener.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-/** A key to try, and the base64 that it is shown as when it fits. */
+/** A key to try, and the base64 string to show if the key decrypts the data. */
 export interface DescribeKey {
   readonly base64: string;
   readonly key: AeadKey;
@@ -36,25 +36,32 @@ export interface DescribeOptions {
   /** Keys for encrypted packets. @default none: encrypted packets are an error */
   readonly keys?: readonly DescribeKey[];
   /**
-   * The expected label. If the bytes have none, as in a stream's answer, it is only used to
-   * decrypt. @default whatever label the bytes have
+   * The expected label. If the bytes contain no label, as in the reply on a stream, this label is
+   * used only for decryption.
+   * @default the label in the bytes
    */
   readonly label?: string;
-  /** The tags in the metadata of a member, to be shown beside it; may throw a `DecodeError`. @default not shown */
+  /**
+   * Extracts the tags to show next to a member's metadata. It may throw a `DecodeError`.
+   * @default tags are not shown
+   */
   readonly tagsOf?: TagsOf;
 }
 
 /**
- * @param datagram all of it
- * @throws DecodeError for the first thing in it that cannot be read
+ * Describes the layers and messages of a datagram.
+ * @param datagram the whole datagram
+ * @throws DecodeError for the first part that cannot be decoded
  */
 export function describePacket(datagram: Uint8Array, options: DescribeOptions = {}): Description {
   return describeLabelled(datagram, options, describeSealedPacket);
 }
 
 /**
- * @param bytes what one side of a connection sent, from its first byte on; what follows the message is ignored
- * @throws DecodeError for the first thing in it that cannot be read
+ * Describes the first message of a stream.
+ * @param bytes what one side of a connection sent, from its first byte; anything after the
+ *   message is ignored
+ * @throws DecodeError for the first part that cannot be decoded
  */
 export function describeStream(bytes: Uint8Array, options: DescribeOptions = {}): Description {
   return describeLabelled(bytes, options, describeSealedStream);

@@ -14,21 +14,24 @@ import { MIN_PAYLOAD_BYTES } from "./sealed-payload.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 export interface Envelope {
-  /** Bytes that `seal` may use before the packet. */
+  /** The number of bytes that `seal` may use before the packet. */
   readonly headroomBytes: number;
-  /** Most bytes that `seal` adds in all, before and behind the packet. */
+  /** The maximum number of bytes that `seal` adds before and after the packet, in total. */
   readonly overheadBytes: number;
-  /** Bytes of the datagram for a packet of `packetBytes`: exact unless the envelope compresses, then at most. */
+  /**
+   * The size of the datagram for a packet of `packetBytes`. It is exact, or an upper bound if the
+   * envelope compresses.
+   */
   sizeOf(packetBytes: number, checksum: boolean): number;
   /**
-   * The packet in a datagram, as a view of it or as bytes of its own.
+   * Returns the packet in a datagram, either as a view of the datagram or as new bytes.
    * @throws DecodeError
    */
   open(datagram: Uint8Array): Uint8Array;
   /**
-   * The datagram for the packet in `buffer[start, end)`, as a view of the same buffer, which must have
-   * `headroomBytes` free before `start` and `overheadBytes - headroomBytes` behind `end`. `checksum`
-   * asks for a CRC, for peers that understand it.
+   * Wraps the packet in `buffer[start, end)`, and returns the datagram as a view of the same
+   * buffer. The buffer must have `headroomBytes` free before `start`, and
+   * `overheadBytes - headroomBytes` after `end`. `checksum` adds a CRC, for peers that support it.
    */
   seal(buffer: Uint8Array, start: number, end: number, checksum: boolean): Uint8Array;
 }

@@ -19,9 +19,9 @@ import type { Reader } from "./reader.ts";
 import { decodeUtf8, utf8Size, writeUtf8 } from "./utf8.ts";
 import type { Writer } from "./writer.ts";
 
-/** How one kind of value looks on the wire. */
+/** The wire encoding of one kind of value. */
 export interface Field<T> {
-  /** What an absent value or nil is read as. */
+  /** The value that an absent field or nil decodes to. */
   readonly zero: T;
   /** Whether a message without this value is malformed. */
   readonly mandatory: boolean;
@@ -29,13 +29,13 @@ export interface Field<T> {
   read(reader: Reader): T;
   /** Writes a value. */
   write(writer: Writer, value: T): void;
-  /** Exact bytes that `write` takes. */
+  /** The exact number of bytes that `write` needs. */
   sizeOf(value: T): number;
   /** Whether an omittable field omits this value. */
   isEmpty(value: T): boolean;
 }
 
-/** An integer in `[min, max]`. `beyond` is the drop reason for others. */
+/** An integer in `[min, max]`. `beyond` is the drop reason for values outside that range. */
 export function int<T extends number = number>(
   min: number = Number.MIN_SAFE_INTEGER,
   max: number = Number.MAX_SAFE_INTEGER,
@@ -78,7 +78,7 @@ export function bool(): Field<boolean> {
   };
 }
 
-/** A number of 64 bits. */
+/** A 64-bit floating-point number. */
 export function float64(): Field<number> {
   return {
     zero: 0,
@@ -91,8 +91,8 @@ export function float64(): Field<number> {
 }
 
 /**
- * Text of at most `maxBytes` bytes of UTF-8. The limit is for received text; senders have earlier
- * checks.
+ * A string of at most `maxBytes` bytes of UTF-8. The limit applies when decoding; senders must
+ * check the length earlier.
  */
 export function text<T extends string = string>(maxBytes: number): Field<T> {
   return {
@@ -106,10 +106,10 @@ export function text<T extends string = string>(maxBytes: number): Field<T> {
 }
 
 /**
- * Bytes, at most `maxBytes`. `undefined` is msgpack's nil, which differs from no bytes: both
- * survive reading and writing. The value is a copy, so that a message may outlive its datagram.
- * @param slab gives room for the copy: for many short values that are given up at about the same
- * time
+ * A byte array of at most `maxBytes`. `undefined` is encoded as msgpack's nil, and stays distinct
+ * from an empty array. The decoded value is a copy, so a message may outlive its datagram.
+ * @param slab allocates the copy; useful for many short values that are released at about the
+ *   same time
  */
 export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefined> {
   return {
@@ -123,7 +123,7 @@ export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefin
   };
 }
 
-/** Bytes of one of the given lengths. Without them the message is malformed. */
+/** A required byte array with one of the given lengths. */
 export function fixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
   const maybe = optionalFixedBytes(...lengths);
   return {
@@ -141,7 +141,10 @@ export function fixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
   };
 }
 
-/** Bytes of one of the given lengths, or none at all: nil and absent are read as no bytes. */
+/**
+ * A byte array with one of the given lengths, or an empty array. Nil and an absent field decode to
+ * an empty array.
+ */
 export function optionalFixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
   const max = Math.max(...lengths);
   return {
@@ -193,14 +196,14 @@ function rawAddress(value: Address): Uint8Array {
   return raw;
 }
 
-/** A map from text to text. */
+/** A map from strings to strings. */
 export function textMap(maxEntries: number, maxBytes: number): Field<ReadonlyMap<string, string>> {
   return mapOf(text(maxBytes), maxEntries, maxBytes);
 }
 
 /**
- * Values by text, whose limit is `maxBytes`. Written in the order of the keys' bytes; of repeated
- * keys, the last one counts.
+ * A map with string keys of at most `maxBytes`. Entries are written in the byte order of their
+ * keys. If a key is repeated, the last entry wins.
  */
 export function mapOf<T>(
   entry: Field<T>,
@@ -274,7 +277,7 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
   };
 }
 
-/** No bytes, shared. */
+/** A shared empty byte array. */
 export const NO_BYTES: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 
 function readText(reader: Reader, maxBytes: number): string {

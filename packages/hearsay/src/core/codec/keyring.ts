@@ -15,14 +15,14 @@ import { decodeBase64 } from "./base64.ts";
 /** Keys of a keyring. A packet that no key decrypts costs one attempt with each. */
 export const MAX_KEYS = 16;
 
-/** A key as raw bytes, or as base64 text such as `serf keygen` prints. */
+/** A key as raw bytes, or as a base64 string such as the output of `serf keygen`. */
 export type KeyInput = Uint8Array | string;
 
-/** What may be shown of a key. */
+/** The properties of a key that are safe to show. */
 export interface KeyView {
   /** The first 16 hex digits of the SHA-256 of the key's bytes. */
   readonly fingerprint: string;
-  /** 16, 24 or 32. */
+  /** The length of the key: 16, 24 or 32. */
   readonly bytes: number;
   /** Whether it is the key that encrypts. */
   readonly primary: boolean;
@@ -44,7 +44,7 @@ export class Keyring {
   #successors: readonly Row[] = [];
 
   /**
-   * The first key is the primary. A key that comes twice counts once.
+   * The first key is the primary key. Duplicate keys are ignored.
    * @throws HearsayError `ERR_KEY`
    */
   constructor(aead: Aead, keys: readonly KeyInput[]) {
@@ -78,19 +78,21 @@ export class Keyring {
     return this.#keys[0] as AeadKey;
   }
 
-  /** All keys, in the order in which they are tried; the same array while nothing changes. */
+  /**
+   * All keys, in the order in which they are tried. Returns the same array until the keys change.
+   */
   get keys(): readonly AeadKey[] {
     return this.#keys;
   }
 
-  /** All keys by fingerprint, the primary one first. */
+  /** Lists all keys by fingerprint, with the primary key first. */
   list(): KeyView[] {
     return this.#rows.map(({ bytes, key }, i) => {
       return { fingerprint: key.fingerprint, bytes: bytes.length, primary: i === 0 };
     });
   }
 
-  /** The raw keys, the primary first. Show them only to members. */
+  /** Returns the raw keys, with the primary key first. Reveal them only to members. */
   secrets(): Uint8Array[] {
     return this.#rows.map(({ bytes }) => Uint8Array.from(bytes));
   }
@@ -101,8 +103,8 @@ export class Keyring {
   }
 
   /**
-   * Adds a key to read with; one that is there already is no error.
-   * @throws HearsayError `ERR_KEY` for a key of a wrong size, or one too many
+   * Adds a key for decryption. Does nothing if the key is already installed.
+   * @throws HearsayError `ERR_KEY` if the key has the wrong size, or if the keyring is full
    */
   install(key: KeyInput): void {
     const bytes = parseKey(key);
@@ -128,8 +130,8 @@ export class Keyring {
   }
 
   /**
-   * Forgets a key; one that is not there is no error.
-   * @throws HearsayError `ERR_KEY` for the primary
+   * Removes a key. Does nothing if the key is not installed.
+   * @throws HearsayError `ERR_KEY` for the primary key
    */
   remove(key: KeyInput): void {
     const row = this.#find(parseKey(key));
@@ -155,7 +157,7 @@ export class Keyring {
 }
 
 /**
- * The bytes of a key, a copy. Errors do not contain the key.
+ * Returns a copy of the key's bytes. Errors never contain the key.
  * @throws HearsayError `ERR_KEY`
  */
 export function parseKey(key: KeyInput, option = "key"): Uint8Array {

@@ -20,11 +20,11 @@ const HEADER_BYTES = 2;
 
 /** The label that packets must have. */
 export interface LabelRule {
-  /** This node's label; empty for none. */
+  /** This node's label, or an empty string. */
   readonly label: Uint8Array;
   /**
-   * Whether a proxy has checked and removed the label. A label that is still there is then
-   * unexpected, and encryption authenticates the own one.
+   * Whether a proxy has already checked and removed the label. If so, a packet that still has a
+   * label is rejected, and encryption authenticates this node's label.
    */
   readonly skipInboundCheck: boolean;
 }

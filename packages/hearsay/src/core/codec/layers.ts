@@ -17,11 +17,17 @@ import { TYPE_BYTE } from "./type-byte.ts";
 
 /** Limits on the layers of one packet. */
 export interface LayerLimits {
-  /** Compounds and compressions around one another. memberlist itself uses two. @default 4 */
+  /**
+   * The maximum nesting of compound and compressed messages. memberlist itself uses two levels.
+   * @default 4
+   */
   readonly depth: number;
-  /** Messages of one packet, those that are dropped included. @default 1024 */
+  /** The maximum number of messages in one packet, including dropped messages. @default 1024 */
   readonly messages: number;
-  /** Bytes that all decompression within one packet may make. @default 262144 */
+  /**
+   * The maximum number of bytes that all decompression within one packet may produce.
+   * @default 262144
+   */
   readonly inflatedBytes: number;
 }
 
@@ -35,9 +41,12 @@ export const DEFAULT_LAYER_LIMITS: LayerLimits = {
 
 /** Where a packet's contents go. */
 export interface LayerSink {
-  /** A message in `bytes[start, end)`, its type byte first; the bytes are valid during the call. */
+  /**
+   * Receives a message in `bytes[start, end)`, starting with its type byte. The bytes are valid
+   * only during the call.
+   */
   message(bytes: Uint8Array, start: number, end: number): void;
-  /** Something could not be read. */
+  /** Reports data that could not be decoded. */
   drop(reason: DecodeReason): void;
 }
 

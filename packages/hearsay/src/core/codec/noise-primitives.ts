@@ -19,7 +19,7 @@ export interface NoisePrimitives {
 /** @internal */
 export interface NoiseKeyPair {
   readonly publicKey: Uint8Array;
-  /** The shared secret; `undefined` if the other public key is invalid. */
+  /** Returns the shared secret, or `undefined` if the peer's public key is invalid. */
   dh(otherKey: Uint8Array): Uint8Array | undefined;
 }
 
@@ -27,6 +27,9 @@ export interface NoiseKeyPair {
 export interface NoiseCipher {
   /** Writes the ciphertext and its tag into `target`. */
   encrypt(count: number, ad: Uint8Array, plain: Uint8Array, target: Uint8Array, at: number): void;
-  /** `undefined` if the message is forged. It has at least the bytes of a tag. */
+  /**
+   * Returns the plaintext, or `undefined` if authentication fails. The message must be at least as
+   * long as a tag.
+   */
   decrypt(count: number, ad: Uint8Array, message: Uint8Array): Uint8Array | undefined;
 }

@@ -16,7 +16,7 @@ export class Reader {
   bytes: Uint8Array;
   end: number;
   at: number;
-  /** After `truncated`: the end that the failed read would have needed. */
+  /** After a `truncated` error, the end offset that the failed read needed. */
   wantedEnd = 0;
 
   constructor(bytes: Uint8Array, start = 0, end: number = bytes.length) {
@@ -25,7 +25,7 @@ export class Reader {
     this.end = end;
   }
 
-  /** Continues with other bytes, so that one reader can be used again. */
+  /** Switches to other bytes, so that the reader can be reused. */
   moveTo(bytes: Uint8Array, start: number, end: number): void {
     this.bytes = bytes;
     this.at = start;
@@ -63,12 +63,12 @@ export class Reader {
     return high * 0x10000 + this.uint16();
   }
 
-  /** Reads a number of 32 bits, big-endian. */
+  /** Reads a 32-bit floating-point number, big-endian. */
   float32(): number {
     return this.#number(4).getFloat32(0);
   }
 
-  /** Reads a number of 64 bits, big-endian. */
+  /** Reads a 64-bit floating-point number, big-endian. */
   float64(): number {
     return this.#number(8).getFloat64(0);
   }

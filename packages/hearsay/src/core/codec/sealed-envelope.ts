@@ -22,11 +22,14 @@ import type { Keyring } from "./keyring.ts";
 import type { NoisePrimitives } from "./noise-primitives.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-/** How a node encrypts, packets and streams alike. */
+/** How a node encrypts its packets and streams. */
 export interface Sealing {
   readonly keyring: Keyring;
   readonly nonces: NonceSource;
-  /** The version to send; both are read. 0 is for clusters of memberlist's protocol 1. */
+  /**
+   * The encryption version to send. Both versions are accepted. Version 0 is for clusters on
+   * memberlist's protocol 1.
+   */
   readonly version: PayloadVersion;
   /** Whether packets without encryption are refused; memberlist calls it GossipVerifyIncoming. */
   readonly verifyIncoming: boolean;

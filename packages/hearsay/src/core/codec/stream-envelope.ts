@@ -34,9 +34,9 @@ const ERROR: Field<{ readonly error: string }> = struct<{ readonly error: string
 
 /** What a host that supports the handshake knows about the other end of a stream. @internal */
 export interface StreamPeer {
-  /** Of a dialed stream. */
+  /** How a dialed stream uses the handshake. */
   readonly handshake?: HandshakeUse | undefined;
-  /** Of an accepted stream: where and when it came from. */
+  /** Where an accepted stream came from, and when. */
   readonly source?: { readonly from: Address; readonly now: number };
 }
 
@@ -94,7 +94,7 @@ export class WrappedStream {
   #refund: (() => void) | undefined;
   #isClosed = false;
 
-  /** Made by `StreamEnvelope`. */
+  /** Created by `StreamEnvelope`. */
   constructor(
     role: StreamRole,
     rule: LabelRule,
@@ -153,8 +153,8 @@ export class WrappedStream {
   }
 
   /**
-   * The plaintext that `chunk` completes, which may be a view of it. Empty while a frame is
-   * incomplete.
+   * Returns the plaintext that `chunk` completes, possibly as a view of `chunk`. The result is
+   * empty while a frame is incomplete.
    * @throws DecodeError
    */
   open(chunk: Uint8Array): Uint8Array {
@@ -172,8 +172,8 @@ export class WrappedStream {
   }
 
   /**
-   * The other side has ended.
-   * @throws DecodeError `truncated` if its last frame is missing
+   * Called when the other side has finished writing.
+   * @throws DecodeError `truncated` if the last frame is missing
    */
   ended(): void {
     const frames = this.#noise?.frames;
@@ -186,8 +186,9 @@ export class WrappedStream {
   }
 
   /**
-   * The data to send for `bytes`, which must not change afterwards. Empty while a frame is being
-   * collected. `undefined` if the frame is too large: abort the stream then.
+   * Returns the data to send for `bytes`, which must not change afterwards. The result is empty
+   * while a frame is being collected. If it is `undefined`, the frame is too large, and you must
+   * abort the stream.
    */
   seal(bytes: Uint8Array): Uint8Array | undefined {
     const frames = this.#frames();
@@ -195,12 +196,15 @@ export class WrappedStream {
     return bytes.length === 0 ? NO_BYTES : frames.seal(bytes);
   }
 
-  /** The data to send before closing; often empty. */
+  /** Returns the data to send before closing, which is often empty. */
   finish(): Uint8Array {
     return this.#frames()?.seal(NO_BYTES) ?? this.#sealer.finish();
   }
 
-  /** The message for the other side, if there is one, before the stream is closed for `error`. */
+  /**
+   * Returns the message, if any, to send to the other side before the stream is closed because of
+   * `error`.
+   */
   refuse(error: DecodeError): Uint8Array {
     const mayAnswer = this.#opener.isAnswerable && this.#noise === undefined;
     if (!mayAnswer || this.#sealer.sent !== undefined) return NO_BYTES;
@@ -211,7 +215,7 @@ export class WrappedStream {
     return this.#sealer.seal(writer.bytes) ?? NO_BYTES;
   }
 
-  /** The stream is gone. */
+  /** Called when the stream has closed. */
   close(): void {
     this.#isClosed = true;
     this.#opener.close();

@@ -19,5 +19,7 @@ export interface SideFormat {
   readonly id: Uint8Array;
 }
 
-/** Whether a dialer insists on the handshake, offers it, or knows that the peer has none. */
+/**
+ * Whether a dialer requires the handshake, offers it, or knows that the peer does not support it.
+ */
 export type HandshakeUse = "required" | "optional" | "none";

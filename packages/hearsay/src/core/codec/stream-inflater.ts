@@ -73,7 +73,7 @@ export class StreamInflater {
     this.maxInflatedBytes = maxInflatedBytes;
   }
 
-  /** Whether the wrapper has been read to its end; what follows it is ignored. */
+  /** Whether the wrapper has been read to its end. Any further data is ignored. */
   get done(): boolean {
     return this.phase === "done";
   }

@@ -112,7 +112,7 @@ export class StreamOpener {
     throw new DecodeError("truncated", "an encrypted stream was cut off");
   }
 
-  /** The stream is gone. */
+  /** Called when the stream has closed. */
   close(): void {
     this.#phase = "done";
     this.#count(0);

@@ -41,19 +41,19 @@ export class StreamReader {
     this.maxBytes = maxBytes;
   }
 
-  /** Bytes that wait to be read. */
+  /** The number of buffered bytes. */
   get available(): number {
     return this.end - this.start;
   }
 
-  /** The next byte, not taken; `undefined` if none is there. */
+  /** The next byte, without consuming it, or `undefined` if the buffer is empty. */
   get first(): number | undefined {
     return this.available === 0 ? undefined : this.buffer[this.start];
   }
 
   /**
-   * Adds a copy of `chunk`.
-   * @throws DecodeError `tooLarge` when more waits than may
+   * Appends a copy of `chunk`.
+   * @throws DecodeError `tooLarge` if the buffer would exceed its limit
    */
   push(chunk: Uint8Array): void {
     const total = this.available + chunk.length;
@@ -69,9 +69,10 @@ export class StreamReader {
   }
 
   /**
-   * Reads one item of a byte or more, or returns `undefined` and takes nothing while it is not whole. Passing the same function
-   * each time saves re-reading.
-   * @throws DecodeError what `read` throws, and `tooLarge` for an item of more than `maxItemBytes`
+   * Reads one item of at least one byte. If the item is incomplete, returns `undefined` and
+   * consumes nothing. Pass the same function each time to avoid reading the item again.
+   * @throws DecodeError any error of `read`, and `tooLarge` for an item larger than
+   *   `maxItemBytes`
    */
   tryRead<T>(read: (reader: Reader) => T, maxItemBytes: number): T | undefined {
     if (this.available === 0 || (this.available < this.wanted && asked.get(this) === read)) {
@@ -96,7 +97,10 @@ export class StreamReader {
     return item;
   }
 
-  /** What `read` finds at the start, not taken; `undefined` while it is not whole, or if it cannot be read. */
+  /**
+   * Applies `read` to the buffered bytes without consuming them. Returns `undefined` if the item is
+   * incomplete or invalid.
+   */
   peek<T>(read: (reader: Reader) => T): T | undefined {
     try {
       return read(new Reader(this.buffer, this.start, this.end));
@@ -106,12 +110,15 @@ export class StreamReader {
     }
   }
 
-  /** Exactly `count` bytes, the caller's to keep; `undefined` while fewer are there. */
+  /**
+   * Consumes exactly `count` bytes, which the caller may keep. Returns `undefined` if fewer bytes
+   * are buffered.
+   */
   take(count: number): Uint8Array | undefined {
     return this.available < count ? undefined : this.takeUpTo(count);
   }
 
-  /** The available bytes, up to `count`, which the caller may keep. */
+  /** Consumes up to `count` buffered bytes, which the caller may keep. */
   takeUpTo(count: number): Uint8Array {
     if (count === 0 || this.available === 0) return NO_BYTES;
     const taken = this.buffer.slice(this.start, this.start + Math.min(count, this.available));

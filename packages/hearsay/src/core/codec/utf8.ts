@@ -69,7 +69,7 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
   return at;
 }
 
-/** The bytes of `text`. */
+/** Encodes a string as UTF-8. */
 export function encodeUtf8(text: string): Uint8Array {
   if (native !== undefined && text.length >= NATIVE_BYTES) {
     const ascii = new Uint8Array(text.length);
@@ -82,7 +82,7 @@ export function encodeUtf8(text: string): Uint8Array {
 }
 
 /**
- * The text in `bytes[start, end)`.
+ * Decodes the UTF-8 in `bytes[start, end)`.
  * @throws DecodeError `notUtf8` for anything that a strict encoder would not have written
  */
 export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.length): string {

@@ -13,7 +13,7 @@ export class Writer {
     this.at = at;
   }
 
-  /** Continues with other bytes, so that one writer can be used again. */
+  /** Switches to other bytes, so that the writer can be reused. */
   moveTo(bytes: Uint8Array, at: number): void {
     this.bytes = bytes;
     this.at = at;
@@ -38,7 +38,7 @@ export class Writer {
     this.uint16(value);
   }
 
-  /** Writes a number of 64 bits, big-endian. */
+  /** Writes a 64-bit floating-point number, big-endian. */
   float64(value: number): void {
     const { buffer, byteOffset } = this.bytes;
     new DataView(buffer, byteOffset + this.at, 8).setFloat64(0, value);

@@ -8,33 +8,58 @@ import type { OptionTable, QueueLimits } from "../kernel/index.ts";
 
 export interface CompositionConfig {
   /**
-   * Bytes of the largest datagram, with label and encryption. 1400 passes every Ethernet path;
-   * memberlist calls it UDPBufferSize. Larger broadcasts and datagrams are refused with
-   * `ERR_MESSAGE_TOO_LARGE`. @default 1400
+   * The maximum size of a datagram in bytes, including label and encryption. 1400 fits every
+   * Ethernet path; memberlist calls this option UDPBufferSize. Larger broadcasts and datagrams are
+   * rejected with `ERR_MESSAGE_TOO_LARGE`.
+   * @default 1400
    */
   readonly packetBytes: number;
   /**
-   * Whether packets use links only, because the network lets no datagrams through. Nodes announce
-   * this with the letter `z`. The defaults for links and streams are higher then. @default false
+   * Whether all packets are sent over TCP links, for networks that block UDP. Nodes announce this
+   * mode with the letter `z`. It raises the default limits for links and streams.
+   * @default false
    */
   readonly streamsOnly: boolean;
   /**
-   * Limits of each protocol's gossip queue, unless it has its own. @default 4096 messages, 1 MiB
+   * The limits of each protocol's gossip queue, unless the protocol sets its own limits.
+   * @default 4096 messages, 1 MiB
    */
   readonly queue: QueueLimits;
-  /** Ms of silence after which a stream ends. @default 10000 */
+  /** The milliseconds of inactivity after which a stream is closed. @default 10000 */
   readonly streamTimeoutMs: number;
-  /** Ms after which a stream ends that is not a link, also if it is busy. @default 120000 */
+  /**
+   * The milliseconds after which a stream other than a link is closed, even if it is active.
+   * @default 120000
+   */
   readonly streamLifeMs: number;
-  /** Streams opened by others, without links. More are closed (`tooManyStreams`). @default 128, or 1024 with `streamsOnly` */
+  /**
+   * The maximum number of incoming streams, not counting links. Further streams are closed
+   * (`tooManyStreams`).
+   * @default 128, or 1024 with `streamsOnly`
+   */
   readonly maxAcceptedStreams: number;
-  /** Streams opened from one IP address, without links. More are closed (`tooManyOfOneSource`). @default 96, or 768 with `streamsOnly` */
+  /**
+   * The maximum number of incoming streams from one IP address, not counting links. Further streams
+   * are closed (`tooManyOfOneSource`).
+   * @default 96, or 768 with `streamsOnly`
+   */
   readonly maxAcceptedPerSource: number;
-  /** Links, also those being opened. More are closed (`tooManyLinks`). @default 1024 */
+  /**
+   * The maximum number of links, including links that are being opened. Further links are closed
+   * (`tooManyLinks`).
+   * @default 1024
+   */
   readonly maxLinks: number;
-  /** Bytes of the largest message on a link. Larger ones are dropped (`frameTooLarge`). @default 1 MiB */
+  /**
+   * The maximum size of a message on a link, in bytes. Larger messages are dropped
+   * (`frameTooLarge`).
+   * @default 1 MiB
+   */
   readonly maxFrameBytes: number;
-  /** Bytes of a link that are not sent yet. Further messages are dropped (`linkBacklogFull`). @default 4 MiB */
+  /**
+   * The maximum number of unsent bytes on a link. Further messages are dropped (`linkBacklogFull`).
+   * @default 4 MiB
+   */
   readonly maxLinkBacklogBytes: number;
 }
 
@@ -72,7 +97,7 @@ export const COMPOSITION_OPTIONS: OptionTable<CompositionConfig> = optionTable<C
 );
 
 /**
- * Fills defaults and checks every rule.
+ * Validates the options and fills in the defaults.
  * @throws HearsayError `ERR_OPTION`
  */
 export function resolveCompositionConfig(

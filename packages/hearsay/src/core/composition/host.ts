@@ -18,22 +18,25 @@ import type {
 import type { Packet } from "./packet.ts";
 
 export type NodeInput =
-  /** Once, before anything else. */
+  /** The first input, delivered once. */
   | { readonly type: "start" }
-  /** The node's `deadline` has come. */
+  /** The node's `deadline` has been reached. */
   | { readonly type: "timeout" }
   /** One datagram without its envelope. Valid only during `handle`. */
   | { readonly type: "datagram"; readonly from: Address; readonly bytes: Uint8Array }
-  /** The same, unencoded: a shortcut of the simulator. */
+  /** A packet that was never encoded: a shortcut for the simulator. */
   | { readonly type: "packet"; readonly from: Address; readonly packet: Packet }
   | {
       readonly type: "command";
       readonly tenant: string;
       readonly command: Command;
-      /** Another input follows at once. Posted messages wait for it, so that they share a frame. */
+      /**
+       * Whether another input follows immediately. Posted messages wait for that input, so that
+       * they can share a frame.
+       */
       readonly isOneOfMany?: boolean;
     }
-  /** No further command follows at once. */
+  /** No further command follows immediately. */
   | { readonly type: "burstEnded" }
   | StreamInput;
 
@@ -47,7 +50,7 @@ export type StreamInput =
       readonly type: "chunk";
       readonly stream: StreamId;
       readonly bytes: Uint8Array;
-      /** The same, unencoded: a shortcut of the simulator. */
+      /** The same data, unencoded: a shortcut for the simulator. */
       readonly part?: StreamPart;
     }
   /** The written data has been sent; there is room for more. */
@@ -57,9 +60,12 @@ export type StreamInput =
 
 /** What a node machine asks of its host: packets, streams, events. */
 export interface NodeEffects {
-  /** One datagram. `peer` is known for routing inside a simulator; sockets use `to` alone. */
+  /** Sends one datagram. `peer` is for routing inside the simulator; sockets use only `to`. */
   datagram(to: Address, peer: PeerId, packet: Packet, checksum: boolean): void;
-  /** Opens a stream; `opened` or `failed` follows. `handshake` is set if the node has one. */
+  /**
+   * Opens a stream; `opened` or `failed` follows. `handshake` is set if the node supports the
+   * handshake.
+   */
   open(stream: StreamId, to: Address, handshake?: HandshakeUse): void;
   /** The other end advertises the handshake: if the stream went without one, nothing more is sent, and it fails. @internal */
   requireHandshake?(stream: StreamId): void;
@@ -67,7 +73,10 @@ export interface NodeEffects {
   write(stream: StreamId, bytes: Uint8Array): void;
   /** Writes a part unencoded. Without this method, the host gets bytes. */
   writePart?(stream: StreamId, part: StreamPart): void;
-  /** Closes this side after the written data. The stream is gone when both sides have ended. */
+  /**
+   * Closes this side after the written data has been sent. The stream is closed when both sides
+   * have finished.
+   */
   finish(stream: StreamId): void;
   /** Drops the stream; no input about it follows. */
   abort(stream: StreamId): void;

@@ -12,7 +12,7 @@ import type { Message, MessageType } from "../kernel/index.ts";
 export class Outgoing {
   readonly wire: MessageType;
   readonly message: Message;
-  /** Exact bytes on the wire. */
+  /** The exact size on the wire, in bytes. */
   readonly size: number;
 
   constructor(wire: MessageType, message: Message) {
@@ -28,7 +28,7 @@ export class Outgoing {
     return bytes;
   }
 
-  /** Writes the message at `offset`, and returns where it ends. The bytes are not cached. */
+  /** Writes the message at `offset`, and returns the end offset. The bytes are not cached. */
   encodeInto(target: Uint8Array, offset: number): number {
     return this.wire.encodeInto(this.message, target, offset);
   }
@@ -40,7 +40,7 @@ const NO_MORE: readonly Outgoing[] = [];
 export class Packet {
   readonly first: Outgoing;
   readonly more: readonly Outgoing[];
-  /** Exact bytes on the wire, without the envelope. */
+  /** The exact size on the wire in bytes, without the envelope. */
   readonly size: number;
 
   constructor(first: Outgoing, more: readonly Outgoing[] = NO_MORE) {
@@ -56,7 +56,7 @@ export class Packet {
     return [this.first, ...this.more];
   }
 
-  /** Writes the packet at `offset`; returns where it ends. */
+  /** Writes the packet at `offset`, and returns the end offset. */
   encodeInto(target: Uint8Array, offset: number): number {
     let at = offset;
     if (this.more.length > 0) {

@@ -27,7 +27,7 @@ export type NodeEffect =
 export class RecordedNodeEffects implements NodeEffects {
   #effects: NodeEffect[] = [];
 
-  /** The calls since the last one, in order. */
+  /** Returns the effects recorded since the last call, in order. */
   take(): NodeEffect[] {
     const effects = this.#effects;
     this.#effects = [];

@@ -32,7 +32,7 @@ const MAX_LISTED_MEMBERS: number = 1 << 16;
  */
 const MAX_DIRECTORY_KEY_BYTES = 256;
 
-/** A state of the keys of one member. Versions grow, also from one process to the next. */
+/** A version of one member's keys. Versions increase, even across restarts. */
 export interface RowVersion {
   readonly member: string;
   readonly version: number;
@@ -44,7 +44,10 @@ export interface DirectoryRow extends RowVersion {
   readonly keys: readonly string[];
 }
 
-/** The keys that have changed between two versions; all keys if `base` is `run`. With the `base` 0 it is a survey, and has all keys of its version. */
+/**
+ * The keys that changed between two versions, or all keys if `base` equals `run`. If `base` is 0,
+ * the message is a survey and contains all keys of its version.
+ */
 export interface RowChanges extends DirectoryRow {
   readonly base: number;
   readonly closed: readonly string[];
@@ -71,7 +74,10 @@ interface Check {
 interface Versions {
   readonly type: "versions";
   readonly versions: readonly RowVersion[];
-  /** They are all that the sender has, and it asks for newer ones. */
+  /**
+   * Whether these are all the versions that the sender has, in which case the sender asks for newer
+   * rows.
+   */
   readonly isAll: boolean;
 }
 
@@ -83,7 +89,7 @@ interface Want {
 interface Rows {
   readonly type: "rows";
   readonly rows: readonly DirectoryRow[];
-  /** Nothing more follows on this `want`. */
+  /** Whether this is the last answer to the `want`. */
   readonly isLast: boolean;
 }
 

@@ -8,21 +8,23 @@ import type { AbortOptions } from "./waiting.ts";
 
 /** The record that an arbiter stores under a name. */
 export interface ArbiterRecord {
-  /** Differs from all earlier versions of this name. */
+  /** A version that differs from all earlier versions of this record. */
   readonly version: string;
   readonly value: string;
 }
 
 /**
- * Texts under names, with compare-and-swap. Both calls must be linearizable: no cache and no replica that lags may answer them. A
- * name has up to 256 bytes of any text, a value up to 64 KiB of ASCII. A call that rejects may have taken effect.
+ * A store of named strings with compare-and-swap. Both methods must be linearizable, so neither a
+ * cache nor a lagging replica may answer them. A name is any string of up to 256 bytes, and a value
+ * is up to 64 KiB of ASCII. A call that rejects may still have taken effect.
  */
 export interface Arbiter {
-  /** The record of a name; `undefined` if it has none. */
+  /** Returns the record with this name, or `undefined` if there is none. */
   read(name: string, options?: AbortOptions): Promise<ArbiterRecord | undefined>;
   /**
-   * Stores `value` if the record still has `version`, or, without a version, if there is no record.
-   * @returns the new version; `undefined` if the record has another one, and nothing was stored
+   * Stores `value` if the record still has `version`. Without a version, stores `value` only if
+   * there is no record.
+   * @returns the new version, or `undefined` if the condition failed and nothing was stored
    */
   swap(
     name: string,

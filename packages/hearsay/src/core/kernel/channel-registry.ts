@@ -66,7 +66,7 @@ export const CHANNEL_REGISTRY: Readonly<Record<RegisteredProtocol, RegisteredCha
   streamsOnly: { letter: "z", purpose: "the node uses TCP only and reads no datagrams" },
 };
 
-/** Letters for protocols of programs: no version of hearsay takes one of them. */
+/** The channel letters for your own protocols. No version of hearsay will use these letters. */
 export const PROGRAM_CHANNELS: readonly Channel[] = ["q", "t", "u", "x", "y"] as Channel[];
 
 /** The letter of one of hearsay's protocols. */

@@ -42,8 +42,8 @@ function bitOf(code: number): number {
 }
 
 /**
- * Brands a letter, for a protocol of your own: one of `PROGRAM_CHANNELS`.
- * @throws HearsayError `ERR_OPTION` unless it is one of `a` to `z`
+ * Returns a letter as a `Channel`. For your own protocol, use one of `PROGRAM_CHANNELS`.
+ * @throws HearsayError `ERR_OPTION` unless the letter is in `a` to `z`
  */
 export function channel(letter: string): Channel {
   if (!/^[a-z]$/.test(letter)) throw optionError("channel", "one letter, a to z", letter);

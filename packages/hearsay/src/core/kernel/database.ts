@@ -9,24 +9,27 @@ import type { AbortOptions } from "./waiting.ts";
 
 /** The value of the node option `database`, such as `postgres(pool)` of `hearsay/postgres`. */
 export interface Database {
-  /** Names it in messages, such as `PostgreSQL`. */
+  /** The name of the database in error messages, such as `PostgreSQL`. */
   readonly name: string;
-  /** The services for one node. Nodes with different values of the option `cluster` share nothing. */
+  /**
+   * Returns the services for one node. Nodes with different values of the option `cluster` share
+   * nothing.
+   */
   connect(cluster: string | undefined): DatabaseServices;
 }
 
 /**
- * All calls are linearizable, and resolve only after their commit. A failed call rejects with the
- * code `ERR_DATABASE`; a write may then have happened, unless the error has `mayHaveRun: false`.
- * @advanced
+ * The services of a database. All calls are linearizable, and resolve only after their commit. A
+ * failed call rejects with the code `ERR_DATABASE`. A failed write may still have committed, unless
+ * the error has `mayHaveRun: false`. @advanced
  */
 export interface DatabaseServices {
   readonly discovery: Discovery;
   readonly arbiter: Arbiter;
   readonly rows: RowStore;
   /**
-   * Claims a tick for at least `keepMs`, and resolves with whether `claimant` has it. A call that
-   * is repeated after a lost reply therefore gets the same answer.
+   * Claims a tick for at least `keepMs`, and resolves with whether `claimant` holds the claim. A
+   * call that is repeated after a lost reply therefore gets the same answer.
    */
   claimTick(claim: TickClaim, options?: AbortOptions): Promise<boolean>;
 }
@@ -43,13 +46,16 @@ export interface TickClaim {
 /** The rows of all durable maps of a cluster. @advanced */
 export interface RowStore {
   /**
-   * Commits writes of different keys in one transaction.
+   * Commits writes to different keys in one transaction.
    * @returns for each write, the row that its key has afterwards
    */
   write(writes: readonly RowWrite[], options?: AbortOptions): Promise<RowAnswer<WriteOutcome>>;
-  /** The current rows of these keys, without those that have none. */
+  /** Returns the current rows of these keys, and omits keys that have no row. */
   read(keys: readonly RowKey[], options?: AbortOptions): Promise<RowAnswer<DatabaseRow>>;
-  /** Up to `limit` rows of a map, with deletions, in a fixed order, behind the key `after`. */
+  /**
+   * Returns up to `limit` rows of a map, including deletions, in a fixed order, starting after the
+   * key `after`.
+   */
   load(
     map: string,
     after: string | undefined,
@@ -57,8 +63,9 @@ export interface RowStore {
     options?: AbortOptions,
   ): Promise<RowAnswer<DatabaseRow>>;
   /**
-   * Rows of all maps that were committed since the call that returned `cursor`, in whatever order
-   * their transactions began. A row may come twice. Without a cursor, it returns only a cursor.
+   * Returns the rows of all maps that were committed since the call that returned `cursor`,
+   * regardless of the order in which their transactions began. A row may be returned twice. Without
+   * a cursor, returns only a new cursor.
    */
   changes(
     cursor: string | undefined,
@@ -77,13 +84,19 @@ export interface RowKey {
 
 /** A committed write. @advanced */
 export interface DatabaseRow extends RowKey {
-  /** µs since 1970 by the database's clock, and above the previous stamp of this key. */
+  /**
+   * The write time in microseconds since 1970 on the database's clock. It is always greater than
+   * the key's previous stamp.
+   */
   readonly stamp: number;
-  /** Unique for each write, so that its writer can recognize it after a lost reply. */
+  /** A unique ID of the write, by which the writer can recognize the write after a lost reply. */
   readonly writer: string;
   /** `undefined` for a deletion. */
   readonly value: Uint8Array | undefined;
-  /** Ms since 1970 by the database's clock; `undefined` if the value does not expire. */
+  /**
+   * The expiry time in milliseconds since 1970 on the database's clock, or `undefined` if the value
+   * does not expire.
+   */
   readonly expiresAt: number | undefined;
 }
 
@@ -93,31 +106,43 @@ export interface RowWrite extends RowKey {
   /** `undefined` deletes the key. */
   readonly value: Uint8Array | undefined;
   readonly ttlMs: number | undefined;
-  /** Compare-and-swap: the write happens only if the key has this stamp, or with 0 if it has no row. */
+  /**
+   * Compare-and-swap: the write happens only if the key has this stamp. 0 requires that the key has
+   * no row.
+   */
   readonly ifStamp?: number | undefined;
-  /** An import: the row gets this stamp, and the write happens only if that is above the key's stamp. */
+  /**
+   * Imports a row with this stamp. The write happens only if this stamp is greater than the key's
+   * current stamp.
+   */
   readonly stamp?: number | undefined;
 }
 
 /** The result of one write. @advanced */
 export interface WriteOutcome {
   readonly isWritten: boolean;
-  /** The new row. If the write did not happen, the current row, or `undefined` if that is not known. */
+  /**
+   * The new row. If the write did not happen, this is the current row, or `undefined` if the
+   * current row is unknown.
+   */
   readonly row: DatabaseRow | undefined;
 }
 
 /** The result of a call of a `RowStore`. @advanced */
 export interface RowAnswer<Item> {
   readonly items: readonly Item[];
-  /** The database's clock, in ms since 1970. */
+  /** The time on the database's clock, in milliseconds since 1970. */
   readonly nowMs: number;
 }
 
 /** The result of `RowStore.changes`. @advanced */
 export interface DatabaseChanges extends RowAnswer<DatabaseRow> {
   readonly cursor: string;
-  /** Whether more rows are waiting behind the new cursor. */
+  /** Whether more rows are available after the new cursor. */
   readonly hasMore: boolean;
-  /** The cursor is from a history that the database no longer has, as after a restore from a backup. */
+  /**
+   * Whether the cursor belongs to a history that the database no longer has, for example after a
+   * restore from a backup.
+   */
   readonly isRestored: boolean;
 }

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "./errors.ts";
 
-/** Why bytes were refused; each is a drop counter of the node. */
+/** The reason why received bytes were rejected. Each reason is also a drop counter of the node. */
 export type DecodeReason =
   | "empty"
   | "truncated"
@@ -23,15 +23,15 @@ export type DecodeReason =
   | "wrongLabel"
   | "missingLabel"
   | "unexpectedLabel"
-  /** Encrypted, and this node has no keys. */
+  /** The data is encrypted, but this node has no keys. */
   | "encrypted"
-  /** Not encrypted, and this node requires encryption. */
+  /** The data is not encrypted, but this node requires encryption. */
   | "notEncrypted"
-  /** Encrypted with an unknown key or for another label, or forged. */
+  /** The data is forged, or was encrypted with an unknown key or for a different label. */
   | "undecryptable"
-  /** A message of a connection with its own keys was changed or replayed. */
+  /** A message was modified or replayed on a connection that has its own session keys. */
   | "forged"
-  /** The peer has no handshake, and this node requires one. */
+  /** The peer does not support the handshake, but this node requires it. */
   | "noHandshake"
   | "tooManyHandshakes"
   | "badPadding"
@@ -42,10 +42,9 @@ const traces = Error as { stackTraceLimit?: number };
 const canSkipStack = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.writable === true;
 
 /**
- * Ends the decoding of one message. Only decoders throw it, before any state has changed; the node
- * catches and counts it.
- *
- * It has no stack trace: that would be the largest cost of a hostile packet.
+ * Aborts the decoding of one message. Only decoders throw this error, before any state has changed,
+ * and the node catches and counts it. It has no stack trace, because capturing one would be the
+ * largest cost of a hostile packet.
  */
 export class DecodeError extends HearsayError {
   override readonly name = "DecodeError";

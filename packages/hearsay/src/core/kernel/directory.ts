@@ -19,7 +19,7 @@ export type DirectoryKind = "topic" | "store" | "flood" | "durable";
 
 /** The zones and ring positions of members, relative to this node. @internal */
 export interface MemberPlaces {
-  /** The zone of this node; empty without one. */
+  /** The zone of this node, or an empty string. */
   readonly zone: string;
   zoneOf(peer: PeerId): string;
   /** How far the member is ahead of this node on the ring of hashed names. */
@@ -30,26 +30,26 @@ export interface MemberPlaces {
 export interface DirectoryView extends MemberPlaces {
   /** @deprecated Never set: nodes exchange no data with members of 0.2. */
   readonly membersOf9fb040c?: ReadonlySet<PeerId>;
-  /** Whether any other living member has a directory. */
+  /** Whether any other live member has a directory. */
   readonly hasOthers: boolean;
-  /** The other living members that have a directory, suspects included. */
+  /** The other live members that have a directory, including suspects. */
   readonly members: Iterable<PeerId>;
-  /** Whether this node has asked all members for their names, and has the answers. It asks at `wake` or `declare`. */
-  readonly isComplete: boolean;
   /**
-   * Living members that did not answer this node, so their names are unknown. They may have any
-   * name open.
+   * Whether this node has asked all members for their open names, and has received the answers. The
+   * node asks at `wake` or `declare`.
    */
+  readonly isComplete: boolean;
+  /** The live members that did not answer this node. They may have any name open. */
   readonly unheard: readonly PeerId[];
-  /** The other living members that have this name open. The list is not changed later. */
+  /** The other live members that have this name open. The returned list is never modified. */
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[];
-  /** The names that other living members have open. */
+  /** The names that other live members have open. */
   names(kind: DirectoryKind): Iterable<string>;
-  /** The living member with this name, if it has a directory. */
+  /** The live member with this name, if it has a directory. */
   member(name: string): PeerId | undefined;
   /**
-   * Whether all members that answer have this node's declaration of the name, and this node has
-   * theirs. It turns false again when a node that was alone finds others.
+   * Whether this node and all responsive members have exchanged their declarations of the name. It
+   * becomes false again when a node that was alone finds other nodes.
    */
   isSettled(kind: DirectoryKind, name: string): boolean;
 }
@@ -63,11 +63,13 @@ export type DirectoryInput =
       readonly name: string;
       readonly isOpen: boolean;
     }
-  /** For the directory: a tenant wants the names of all members, and declares none. */
+  /**
+   * For the directory: a tenant needs the open names of all members, but declares no name itself.
+   */
   | { readonly type: "wake" }
   /**
-   * A member has opened or closed names, or has joined or gone with them. A restart or a reopened
-   * name is reported again. `membersWith` already includes the change.
+   * A member has opened or closed names, or has joined or left with those names open. A restart or
+   * a reopened name is reported again. `membersWith` already includes the change.
    */
   | {
       readonly type: "changed";
@@ -78,9 +80,9 @@ export type DirectoryInput =
       /** The member was declared dead. If it is only partitioned, it still has the names open. */
       readonly hasFailed?: boolean;
     }
-  /** `isSettled` may have become true; with `isFirst`, `isComplete` has. */
+  /** `isSettled` may have become true. With `isFirst`, `isComplete` has become true. */
   | { readonly type: "settled"; readonly isFirst: boolean }
-  /** Another process has the name of this member now. */
+  /** A different process now has this member's name. */
   | { readonly type: "restarted"; readonly peer: PeerId }
   /** The zone of a member, or of this node, has changed. */
   | { readonly type: "zonesChanged" };

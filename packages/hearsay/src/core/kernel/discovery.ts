@@ -7,52 +7,63 @@ import type { Address } from "./address.ts";
 import type { Instant } from "./time.ts";
 import type { AbortSignalLike } from "./waiting.ts";
 
-/** The node that asks a provider. */
+/** Describes the node that queries a discovery provider. */
 export interface DiscoveryQuery {
   /** The name of the node. */
   readonly name: string;
-  /** `ip:port` at which others reach it. */
+  /** The `ip:port` at which other nodes reach the node. */
   readonly address: string;
-  /** Its option `cluster`. */
+  /** The node's option `cluster`. */
   readonly cluster: string | undefined;
-  /** How long a registry must list the node. The node asks again well before. */
+  /**
+   * How long a registry must list the node. The node queries again well before this time expires.
+   */
   readonly ttlMs: number;
-  /** Aborts when the node no longer waits for the answer. */
+  /** Aborts when the node stops waiting for the answer. */
   readonly signal: AbortSignalLike;
 }
 
 /** An answer of a provider that lists every instance. @internal */
 export interface InstanceListing {
   readonly askedAt: Instant;
-  /** It has every instance that started before this time. Providers other than registries lag. */
+  /**
+   * The list includes every instance that started before this time. Providers other than registries
+   * lag behind.
+   */
   readonly asOf: Instant;
   readonly hasSelf: boolean;
-  /** The other instances, without second addresses of members. */
+  /** The addresses of the other instances, without additional addresses of members. */
   readonly addresses: readonly Address[];
-  /** Those at which the latest connection failed at once. */
+  /** The addresses at which the latest connection attempt failed immediately. */
   readonly refusing: readonly Address[];
   /** See `Discovery.overdue`. */
   readonly overdue: readonly Address[];
 }
 
-/** A provider of addresses. A node asks it twice a second while it starts, and every few seconds from then on. */
+/**
+ * A discovery provider, which lists the addresses of instances. A node queries its provider twice a
+ * second while it starts, and every few seconds afterwards.
+ */
 export interface Discovery {
-  /** Names it in messages, such as `the DNS name app.internal`. */
+  /** The name of the provider in error messages, such as `the DNS name app.internal`. */
   readonly name: string;
   /**
-   * Whether `find` registers the caller before it lists. Of two instances that start at once, one
-   * then finds the other, so a node that finds only itself need not wait. @default false
+   * Whether `find` registers the caller before it lists the instances. If two instances start at
+   * once, at least one then finds the other, so a node that finds only itself need not wait.
+   * @default false
    */
   readonly isRegistry?: boolean;
   /**
-   * Whether `find` lists every running instance, also those that are not ready. A ring with a quorum
-   * policy is then bootstrapped or recovered only when every listed instance has answered.
+   * Whether `find` lists every running instance, including instances that are not ready. If so, a
+   * ring with a quorum policy is bootstrapped or recovered only when every listed instance has
+   * answered.
    * @default false
    */
   readonly listsAll?: boolean;
   /**
-   * `host[:port]` of the instances, with or without the asker. An empty list means that there are none. If the provider cannot know,
-   * it rejects with an error that says what to do.
+   * Returns the `host[:port]` of each instance, with or without the caller. An empty list means
+   * that there are no instances. If the provider cannot tell, it must reject with an error that
+   * says what to do.
    */
   find(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
   /**
@@ -61,26 +72,27 @@ export interface Discovery {
    */
   peek?(query: DiscoveryQuery): readonly string[] | PromiseLike<readonly string[]>;
   /**
-   * `host[:port]` of instances that the latest `find` omitted because the platform has given them up,
-   * although they may still run, such as pods past their deletion deadline. They do not delay
-   * `node.ready()`, but a ring with an explicit policy waits for them.
+   * Returns the `host[:port]` of instances that may still be running, but that the latest `find`
+   * omitted because the platform has given up on them, such as pods past their deletion deadline.
+   * These instances do not delay `node.ready()`, but a ring with an explicit policy waits for them.
    */
   overdue?(): readonly string[];
   /**
-   * Describes this process in at most 160 bytes, so that `hasExited` of another instance can judge
-   * it. While it returns `undefined`, the node calls it once more, just before it is ready.
+   * Describes this process in at most 160 bytes, for `hasExited` on other instances. If it returns
+   * `undefined`, the node calls it once more, just before the node is ready.
    */
   describeProcess?(): string | undefined;
   /**
-   * Whether the process with this description has certainly exited. Its locks then pass to others
-   * at once, so a wrong `true` breaks mutual exclusion. Return false when in doubt: for a process
-   * that is unreachable or merely unlisted, and for a description in another provider's format.
-   * After a link to the process has ended, the node calls this repeatedly, at first within ms.
+   * Whether the process with this description has certainly exited. If so, its locks pass to other
+   * instances immediately, so a wrong `true` breaks mutual exclusion. Return false when in doubt:
+   * for a process that is unreachable or merely unlisted, and for a description in another
+   * provider's format. After a connection to the process closes, the node calls this method
+   * repeatedly, at first within milliseconds.
    */
   hasExited?(
     description: string,
     options: Pick<DiscoveryQuery, "signal">,
   ): boolean | PromiseLike<boolean>;
-  /** The node ends: a registry removes its entry. */
+  /** Called when the node shuts down, so that a registry can remove the node's entry. */
   withdraw?(query: DiscoveryQuery): void | PromiseLike<void>;
 }

@@ -9,128 +9,200 @@
 
 /** Every code that the library throws or rejects with. Codes are stable; messages are not. */
 export type ErrorCode =
-  /** An option or argument breaks a rule. Fields: `option`, `expected`, `received`. Correct the call. */
+  /**
+   * An option or argument is invalid. The fields `option`, `expected` and `received` have the
+   * details. Correct the call.
+   */
   | "ERR_OPTION"
-  /** A value breaks the schema of its definition. `option` has its path, such as `value.items[2].price`. Correct the sender, or the schema. */
+  /**
+   * A value does not match the schema of its definition. `option` has the path, such as
+   * `value.items[2].price`. Correct the sender or the schema.
+   */
   | "ERR_INVALID"
-  /** A key cannot be used as asked. The message says what to do; docs/encryption.md lists the cases. */
+  /**
+   * An encryption key cannot be used as requested. The message says what to do, and
+   * docs/encryption.md lists the cases.
+   */
   | "ERR_KEY"
   /**
-   * A text is no address, or an address of another kind. Give `ip:port`, or `host:port` where names
-   * are allowed.
+   * A string is not a valid address, or is the wrong kind of address. Use `ip:port`, or `host:port`
+   * where host names are allowed.
    */
   | "ERR_ADDRESS"
-  /** Another process listens on the port. End it, or choose another port in `bind`. */
+  /**
+   * Another process is listening on the port. Stop that process, or choose another port in `bind`.
+   */
   | "ERR_ADDRESS_IN_USE"
-  /** This machine does not have the IP address of `bind`. Choose one of its own, or `0.0.0.0`. */
+  /**
+   * This machine does not have the IP address in `bind`. Choose one of the machine's addresses, or
+   * `0.0.0.0`.
+   */
   | "ERR_ADDRESS_UNAVAILABLE"
-  /** The system refuses a socket, or reports an error of one. `cause` has its error. */
+  /**
+   * The operating system could not create a socket, or reported a socket error. `cause` has the
+   * original error.
+   */
   | "ERR_SOCKET"
-  /** A host name has no address. Check the name, and the DNS server. */
+  /** A host name could not be resolved. Check the name and the DNS server. */
   | "ERR_RESOLVE"
-  /** None of the given members answered. The message has a reason for each; `hearsay doctor` finds blocked ports and wrong keys. */
+  /**
+   * None of the given members answered. The message has a reason for each member; `hearsay doctor`
+   * finds blocked ports and wrong keys.
+   */
   | "ERR_JOIN"
   /**
-   * The provider of `discovery` fails, hangs or returns invalid data, or instances cannot find each
-   * other here. See the message.
+   * The `discovery` provider failed, timed out or returned invalid data, or instances cannot
+   * discover each other on this platform. The message has the details.
    */
   | "ERR_DISCOVERY"
-  /** A setting of PM2, Railway or Fly.io makes deployments crash this process. The message has the setting to change. */
+  /**
+   * A setting of PM2, Railway or Fly.io makes deployments kill this process without a graceful
+   * shutdown. The message names the setting to change.
+   */
   | "ERR_PLATFORM"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
   | "ERR_META_TOO_LARGE"
   /** A payload exceeds its size limit. Split it, or send it reliably or on a topic. */
   | "ERR_MESSAGE_TOO_LARGE"
-  /** A queue is full, or too much is open. Wait for earlier calls to finish, then try again. */
+  /**
+   * A queue is full, or too many operations are in flight. Wait for earlier calls to finish, and
+   * then try again.
+   */
   | "ERR_QUEUE_FULL"
   /** No member has this name. `node.members()` lists them. */
   | "ERR_UNKNOWN_MEMBER"
-  /** The member is a memberlist or Serf node, which cannot do this. */
+  /** The member is a memberlist or Serf node, which does not support this operation. */
   | "ERR_PEER_INCAPABLE"
   /** A message could not be delivered. The member may be gone; try again, or wait for its `fail` event. */
   | "ERR_SEND"
-  /** The other member has no handler of this name; for a key, no member that may serve it. Call `node.handle` there, with the same name. */
+  /**
+   * The other member has no handler with this name. For a request by key, no eligible member has
+   * the handler. Call `node.handle` with the same name on that member.
+   */
   | "ERR_NO_HANDLER"
-  /** The other member was lost before it answered. The handler may have run, and may still run. */
+  /**
+   * The other member failed or left before it answered. The handler may have run, and may still be
+   * running.
+   */
   | "ERR_UNANSWERED"
-  /** The answer did not come in time. The operation may still take effect. */
+  /** The operation timed out. It may still take effect. */
   | "ERR_TIMEOUT"
-  /** The call is not possible now, for example before `start()`, after `stop()`, or for a feature that is switched off. */
+  /**
+   * The call is not possible in the current state, for example before `start()`, after `stop()`, or
+   * for a disabled feature.
+   */
   | "ERR_STATE"
-  /** Invalid packet. The message says what is wrong. */
+  /** A received packet is invalid. The message says what is wrong. */
   | "ERR_DECODE"
-  /** A recording cannot be read: it is damaged, or of another version. */
+  /** A recording cannot be read, because it is damaged or has a different version. */
   | "ERR_RECORDING"
-  /** A snapshot of a map could not be written or read. Check the disk; the node goes on without it. */
+  /**
+   * A map's snapshot could not be written or read. The node continues without the snapshot. Check
+   * the disk.
+   */
   | "ERR_SNAPSHOT"
   /**
-   * An arbiter cannot be reached, or refuses a call. The message names the fix, such as a missing
-   * grant. A swap may have taken effect.
+   * An arbiter is unreachable, or rejected a call. The message names the fix, such as a missing
+   * grant. A swap may still have taken effect.
    */
   | "ERR_ARBITER"
-  /** The database has failed, has not answered in time, or was restored from a backup. `mayHaveRun` says whether a write may have happened. */
+  /**
+   * The database failed, timed out, or was restored from a backup. `mayHaveRun` says whether a
+   * write may have committed.
+   */
   | "ERR_DATABASE"
-  /** The clock of this node, or of another one, is wrong. Synchronize the machines, for example by NTP. */
+  /**
+   * The clock of this node or of another node is wrong. Synchronize the clocks, for example with
+   * NTP.
+   */
   | "ERR_CLOCK"
   /**
-   * Shared data may be lost: a map's last holder was lost during this node's first copy, or a counter was separated from the others for
-   * very long. Check the contents.
+   * Shared data may have been lost: a map's last replica failed while this node was making its
+   * first copy, or a counter was partitioned from the other nodes for a very long time. Check the
+   * contents.
    */
   | "ERR_SEPARATED"
-  /** Messages on a topic are lost for this node: it was too far behind, or their `delivery` repairs nothing. Pass `onMissed` to `subscribe`. */
+  /**
+   * This node missed messages on a topic, because it fell too far behind or because their
+   * `delivery` does not repair losses. Pass `onMissed` to `subscribe` to handle the gap.
+   */
   | "ERR_MISSED"
-  /** A shared value is open as another kind, such as a map instead of a set. Use another name, or the same kind on every node. */
+  /**
+   * A shared value is already open as a different kind, such as a map instead of a set. Use another
+   * name, or the same kind on every node.
+   */
   | "ERR_KIND"
-  /** This node names no owner for a key: it has not joined its cluster yet, or no member may own keys. The message says which. */
+  /**
+   * This node knows no owner for a key, because it has not joined its cluster yet or because no
+   * member may own keys. The message says which.
+   */
   | "ERR_NO_OWNER"
   /**
-   * No member may act in a ring, as far as this node sees, or a job has no runner. The message has
-   * the reason and the fix.
+   * As far as this node can tell, no member may act in a ring (for example, the ring has lost its
+   * quorum), or no member runs a job. The message has the reason and the fix.
    */
   | "ERR_HALTED"
-  /** Members run hearsay 0.1 or 0.2; `received` has their names. Upgrade them to 0.3 first: see docs/upgrading.md. */
+  /**
+   * Some members run hearsay 0.1 or 0.2, and `received` has their names. Upgrade those members to
+   * 0.3 first; see docs/upgrading.md.
+   */
   | "ERR_OLD_VERSION"
-  /** A lock or a job was taken from this node while its function ran. Another member may have it: stop at once. */
+  /**
+   * This node lost a lock or a job while its function was running. Another member may hold it now,
+   * so stop immediately.
+   */
   | "ERR_LEASE_LOST"
   /**
-   * A ring has lost the state that its members had agreed on. Check the latest updates of maps, and
-   * what jobs have written.
+   * A ring has lost the state that its members had agreed on. Check the latest map updates, and the
+   * data that jobs have written.
    */
   | "ERR_MEMORY_LOST"
   /** A tick was skipped, because the ring could not tell whether it had run. Check whether its work was done. */
   | "ERR_TICK_SKIPPED"
-  /** Two protocols of a node want the same name or channel letter. Choose a free one; the message lists them. */
+  /**
+   * Two protocols on a node have the same name or channel letter. The message lists the free
+   * letters.
+   */
   | "ERR_TENANT"
-  /** In the simulator: the program waits for something that cannot happen. */
+  /** In the simulator, the program is waiting for something that does not happen. */
   | "ERR_STALLED"
-  /** In the simulator: a trial of a campaign has failed. `cause` has the error of the program. */
+  /** In the simulator, a trial of a campaign failed. `cause` has the program's error. */
   | "ERR_TRIAL"
-  /** A bug of hearsay, or an error of a transport of your own, which is `cause`. The node continues. */
+  /**
+   * A bug in hearsay, or an error in a custom transport. `cause` has the original error. The node
+   * keeps running.
+   */
   | "ERR_INTERNAL"
-  /** Deprecated: no error has this code any more. */
+  /** Deprecated: this code is no longer used. */
   | "ERR_FAULT"
-  /** A handler of your program threw an error, which is `cause`. The node continues. */
+  /** One of your handlers threw an error, which is in `cause`. The node keeps running. */
   | "ERR_HANDLER"
-  /** A process with another key or label sends to this node. Give both the same, or keep it away by a firewall. */
+  /**
+   * A process with a different key or label is sending to this node. Give both the same key and
+   * label, or block that process with a firewall.
+   */
   | "ERR_STRANGER"
-  /** TCP between this node and a living member does not work, so a third member passes their messages on. Check firewall and routes. */
+  /**
+   * TCP does not work between this node and a live member, so a third member relays their messages.
+   * Check the firewall and the routes.
+   */
   | "ERR_LINK_BROKEN"
-  /** Two nodes have the same name. Give one of them another. */
+  /** Two nodes have the same name. Rename one of them. */
   | "ERR_NAME_TAKEN";
 
-/** The facts of a `HearsayError`'s message, as fields. */
+/** The details of a `HearsayError`, as fields. */
 export interface ErrorDetails {
-  /** The option or argument at fault. */
+  /** The invalid option or argument. */
   readonly option?: string;
-  /** The rule that it breaks. */
+  /** The rule that the value violates. */
   readonly expected?: string;
   /** The value that was received. */
   readonly received?: unknown;
-  /** The error underneath, such as the one of a socket. */
+  /** The underlying error, such as a socket error. */
   readonly cause?: unknown;
 }
 
-/** The only class that callers catch; errors differ in `code`. */
+/** The class of all errors that hearsay throws. Use `code` to tell the errors apart. */
 export class HearsayError extends Error {
   override readonly name: string = "HearsayError";
   readonly code: ErrorCode;
@@ -164,7 +236,7 @@ function withoutPasswords(text: string): string {
   );
 }
 
-/** The error for an invalid option: it names the option, the rule and the value. */
+/** Creates the error for an invalid option, which names the option, the rule and the value. */
 export function optionError(option: string, expected: string, received: unknown): HearsayError {
   const shown = typeof received === "string" ? JSON.stringify(received) : String(received);
   return new HearsayError("ERR_OPTION", `${option}: expected ${expected}, got ${shown}`, {
@@ -179,7 +251,10 @@ export function invariant(condition: boolean, message: string): asserts conditio
   if (!condition) throw new Error(`BUG: ${message}`);
 }
 
-/** Compile-time proof that a `switch` is exhaustive; at run time, a bug report. */
+/**
+ * Proves at compile time that a `switch` is exhaustive. At run time, it throws an error that
+ * reports a bug.
+ */
 export function assertNever(value: never): never {
   throw new Error(`BUG: unhandled variant ${JSON.stringify(value)}`);
 }

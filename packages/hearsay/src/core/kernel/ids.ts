@@ -5,8 +5,9 @@
 import type { Brand } from "./brand.ts";
 
 /**
- * A peer of this node: a slot of the peer table and the slot's generation in one 31-bit integer. A
- * slot that is used again gets the next generation, so that a late answer cannot hit the wrong peer.
+ * Identifies a peer of this node. It is a 31-bit integer that combines a slot of the peer table
+ * with the slot's generation. A reused slot gets the next generation, so that a late answer cannot
+ * reach the wrong peer.
  */
 export type PeerId = Brand<number, "PeerId">;
 
@@ -20,25 +21,29 @@ export const MAX_NAME_BYTES = 128;
 export const NO_PEER: PeerId = -1 as PeerId;
 
 /**
- * One stream of one tenant. Numbers that a tenant dials with are its own, positive and never used
- * twice; accepted streams are numbered by the composition, negative.
+ * Identifies one stream of one tenant. A tenant numbers the streams that it dials with positive
+ * numbers, and never reuses a number. The node numbers accepted streams with negative numbers.
  */
 export type ExchangeId = Brand<number, "ExchangeId">;
 
-/** One stream of one node, as the host knows it. Dialed: positive. Accepted: negative. */
+/**
+ * Identifies one stream of a node to its host. Dialed streams are positive, and accepted streams
+ * are negative.
+ */
 export type StreamId = Brand<number, "StreamId">;
 
 /**
- * SWIM's incarnation number: the version of a member's claims. Only the member raises it; 32 bits.
+ * SWIM's incarnation number: a 32-bit version of a member's state, which only the member itself
+ * increases.
  */
 export type Incarnation = Brand<number, "Incarnation">;
 
-/** Wrapping 32-bit number that pairs an ack with its ping. */
+/** A wrapping 32-bit sequence number that pairs an ack with its ping. */
 export type ProbeSeq = Brand<number, "ProbeSeq">;
 
 /**
- * A channel id: a lower-case letter that marks a tenant's messages on the wire, and its capability
- * in a member's `hs` tag. Tenants with memberlist's own message types have none.
+ * A lower-case letter that identifies a tenant's messages on the wire, and announces the tenant in
+ * a member's `hs` tag. Tenants that use memberlist's own message types have no channel.
  */
 export type Channel = Brand<string, "Channel">;
 

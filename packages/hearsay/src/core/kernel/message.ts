@@ -9,19 +9,23 @@ export interface Message {
 }
 
 /**
- * One kind of message on the wire: `prefix`, then a body. Made from a table of field descriptions
- * (`core/codec/`), so that reading, writing and counting cannot disagree.
+ * One kind of message on the wire: `prefix`, followed by a body. It is generated from a table of
+ * fields, so that decoding, encoding and the size always agree.
  */
 export interface MessageType<M extends Message = Message> {
   readonly type: M["type"];
   /**
-   * The first bytes. memberlist's own types have one (`[0]` is ping); a tenant's messages travel as
-   * memberlist user messages: `[8, channel letter, kind]`.
+   * The first bytes of the message. memberlist's own types have a one-byte prefix (`[0]` is a
+   * ping). A tenant's messages are memberlist user messages with the prefix
+   * `[8, channel letter, kind]`.
    */
   readonly prefix: readonly number[];
-  /** Exact bytes of prefix and body together. */
+  /** The exact size of the prefix and the body, in bytes. */
   sizeOf(message: M): number;
-  /** Writes prefix and body at `offset`; returns where they end. Needs `sizeOf(message)` bytes. */
+  /**
+   * Writes the prefix and the body at `offset`, and returns the end offset. Needs `sizeOf(message)`
+   * bytes.
+   */
   encodeInto(message: M, target: Uint8Array, offset: number): number;
   /**
    * Decodes the body in `bytes[start, end)`, which excludes the prefix.
@@ -30,7 +34,7 @@ export interface MessageType<M extends Message = Message> {
   decode(bytes: Uint8Array, start: number, end: number): M;
 }
 
-/** The bytes of one message. */
+/** Encodes one message. */
 export function encode<M extends Message>(type: MessageType<M>, message: M): Uint8Array {
   const bytes = new Uint8Array(type.sizeOf(message));
   type.encodeInto(message, bytes, 0);

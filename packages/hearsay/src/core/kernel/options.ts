@@ -159,7 +159,7 @@ function isInteger(value: unknown, low: number, high: number): boolean {
 }
 
 /**
- * A whole number in `low..high`.
+ * Checks that a value is a whole number in `low..high`.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkInteger(name: string, value: unknown, low: number, high: number): void {
@@ -169,7 +169,7 @@ export function checkInteger(name: string, value: unknown, low: number, high: nu
 }
 
 /**
- * The defaults, replaced by the given values; `undefined` counts as missing.
+ * Merges the given options over the defaults. `undefined` counts as not given.
  * @throws HearsayError `ERR_OPTION` for an option that does not exist
  */
 export function withDefaults<T extends object>(defaults: T, given: Partial<T>): T {
@@ -179,10 +179,11 @@ export function withDefaults<T extends object>(defaults: T, given: Partial<T>): 
 }
 
 /**
- * Checks that `known` has a property for each given option, so that a misspelt one is not silently
- * ignored.
- * @param group the option that these belong to, if they belong to one
- * @throws HearsayError `ERR_OPTION`, with the known name that is nearest; never with the value, which may be a key
+ * Checks that `known` has a property for each given option, so that a misspelt option is not
+ * silently ignored.
+ * @param group the parent option, if there is one
+ * @throws HearsayError `ERR_OPTION`, which suggests the closest known name and never includes the
+ *   value, because the value may be a key
  */
 export function checkNames(given: object, known: object, group?: string): void {
   for (const name of Object.keys(given)) {

@@ -7,29 +7,31 @@ import type { Channel, ChannelSet, PeerId } from "./ids.ts";
 import type { Rng } from "./random.ts";
 
 /**
- * The peer table: it interns a name and an address as a small integer. All tenants of a node share
- * it; in the simulator, all nodes do. Rows are reference-counted. A tenant keeps its own data about
- * peers in an array indexed by `slotOf(peer)`.
+ * The peer table, which interns a name and an address as a small integer. All tenants of a node
+ * share the table, and in the simulator all nodes share it. Rows are reference-counted. A tenant
+ * keeps its own data about peers in an array indexed by `slotOf(peer)`.
  */
 export interface Peers {
   /** Finds or creates the peer with this name and address, and retains it for the caller. */
   intern(name: string, address: Address): PeerId;
   /** Keeps the row of a peer until `release`. */
   retain(peer: PeerId): void;
-  /** Drops one reference. The last one frees the row, and its `PeerId` becomes invalid. */
+  /**
+   * Drops one reference. Dropping the last reference frees the row and invalidates its `PeerId`.
+   */
   release(peer: PeerId): void;
   /** Whether `peer` is still valid. */
   has(peer: PeerId): boolean;
   /**
-   * The latest peer interned at `address`, or `NO_PEER`: an address does not prove the sender's
-   * identity.
+   * The latest peer interned at `address`, or `NO_PEER`. An address does not prove the identity of
+   * a sender.
    */
   at(address: Address): PeerId;
   /** The first peer with this name, or `NO_PEER`. A name has one peer for each of its addresses. */
   firstNamed(name: string): PeerId;
   /** The next peer with the same name, or `NO_PEER`. */
   nextNamed(peer: PeerId): PeerId;
-  /** Index for a tenant's own array; reused when the row is freed. */
+  /** The peer's index in a tenant's own arrays. The index is reused after the row is freed. */
   slotOf(peer: PeerId): number;
   /** The name of a peer. */
   nameOf(peer: PeerId): string;
@@ -45,14 +47,17 @@ export interface Peers {
   setChannels(peer: PeerId, channels: ChannelSet): void;
   /** Whether packets to this peer may have a checksum. */
   checksums(peer: PeerId): boolean;
-  /** Whether packets to this peer may carry memberlist's CRC layer (its PMax is 5 or more). */
+  /**
+   * Sets whether packets to this peer may carry memberlist's CRC layer, which needs protocol
+   * version 5 or later.
+   */
   setChecksums(peer: PeerId, understood: boolean): void;
 }
 
 /** A source of random peers: the full membership, a partial view, or a simulator's oracle. */
 export interface PeerSampler {
-  /** How many there are to choose from. */
+  /** The number of peers to choose from. */
   readonly size: number;
-  /** Up to `count` distinct random peers, without `except`. The caller owns the array. */
+  /** Returns up to `count` distinct random peers, excluding `except`. The caller owns the array. */
   sample(count: number, except: PeerId, rng: Rng): PeerId[];
 }

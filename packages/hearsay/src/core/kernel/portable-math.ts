@@ -27,7 +27,7 @@ const EXP_TERMS = 14;
 const EXP_MAX = 709.78;
 const EXP_MIN = -708.39;
 
-/** The natural logarithm; `-Infinity` of 0 and `NaN` of negative numbers. */
+/** The natural logarithm. Returns `-Infinity` for 0, and `NaN` for negative numbers. */
 export function ln(x: number): number {
   if (!(x > 0) || x === Infinity) return x === 0 ? -Infinity : x > 0 ? x : NaN;
   let m = x;

@@ -10,7 +10,7 @@ export interface Rng {
   below(bound: number): number;
   /** Uniform in `[0, 1)`, with 32 bits of precision. */
   unit(): number;
-  /** A new source that is independent of later draws from this one. */
+  /** Returns a new generator that is independent of later draws from this generator. */
   fork(): Rng;
 }
 
@@ -25,8 +25,8 @@ const WARM_UP_ROUNDS = 12;
 const TWO_32 = 4294967296;
 
 /**
- * sfc32 by Chris Doty-Humphrey (PractRand): 128 bits of state, about 15 ns a number in V8, the same
- * in every engine because it uses 32-bit integer operations alone.
+ * The sfc32 generator by Chris Doty-Humphrey (PractRand), with 128 bits of state. It gives the same
+ * sequence in every JavaScript engine, because it uses only 32-bit integer operations.
  */
 export class Sfc32 implements Rng {
   #a: number;
@@ -59,7 +59,7 @@ export class Sfc32 implements Rng {
     return this.#next() / TWO_32;
   }
 
-  /** All of its state: four 32-bit integers. */
+  /** Returns the whole state: four 32-bit integers. */
   save(): SavedRng {
     return [this.#a, this.#b, this.#c, this.#counter];
   }

@@ -47,7 +47,7 @@ export type TenantEffect<M extends Message = Message> =
 export class RecordedEffects<M extends Message = Message> implements SessionEffects<M> {
   #effects: TenantEffect<M>[] = [];
 
-  /** The calls since the last one, in order. */
+  /** Returns the effects recorded since the last call, in order. */
   take(): TenantEffect<M>[] {
     const effects = this.#effects;
     this.#effects = [];

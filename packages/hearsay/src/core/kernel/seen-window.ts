@@ -36,7 +36,7 @@ export class SeenWindow {
     this.epoch = epoch;
   }
 
-  /** Marks `number`; false if it was marked before or is too old to know. */
+  /** Marks `number` as seen. Returns false if it was already marked, or is too old to tell. */
   mark(number: number): boolean {
     if (number > this.highest) this.advance(number);
     else if (number <= this.highest - SEEN_WINDOW) return false;
@@ -92,7 +92,7 @@ export class SeenWindow {
 /** Ms of silence after which an origin may be evicted for another. */
 export const ORIGIN_SILENT_MS = 60_000;
 
-/** Whether a message was seen before. */
+/** Whether a message has been seen before. */
 export type Sighting = "new" | "repeated" | "tooManyOrigins";
 
 /** @internal */
@@ -125,17 +125,17 @@ export class SeenOrigins {
     this.max = max;
   }
 
-  /** Origins that are remembered. */
+  /** The number of origins that are remembered. */
   get size(): number {
     return (this.others?.size ?? 0) + (this.last === undefined ? 0 : 1);
   }
 
-  /** Origins that were evicted. */
+  /** The number of origins that were evicted. */
   get givenUp(): number {
     return this.evictions;
   }
 
-  /** Whether this broadcast was seen, or is too old to know. */
+  /** Whether this broadcast has been seen, or is too old to tell. */
   has(origin: string, epoch: number, number: number): boolean {
     const last = this.last;
     const row = last?.origin === origin ? last : this.others?.get(origin);
@@ -145,8 +145,8 @@ export class SeenOrigins {
   }
 
   /**
-   * Records a broadcast, and returns whether it is new. Only the origin's last two runs can have
-   * new ones.
+   * Records a broadcast, and returns whether it is new. Only broadcasts from the origin's last two
+   * processes can be new.
    */
   see(origin: string, epoch: number, number: number, now: Instant): Sighting {
     const last = this.last;

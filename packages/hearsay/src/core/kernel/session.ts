@@ -11,21 +11,25 @@
  */
 import type { PeerId } from "./ids.ts";
 
-/** The flow for short control messages: no later message of any flow overtakes them. */
+/** The flow for short control messages. No later message in any flow overtakes them. */
 export const CONTROL_FLOW = 0;
-/** The flow of a `post` that names none. */
+/** The default flow of `post`. */
 export const MAIN_FLOW = 1;
 
 /** What a tenant that uses sessions declares in its `wire`. */
 export interface SessionUse {
   /**
-   * Back-pressure: the tenant gets `sessionFull` when so many bytes for one peer are
-   * unacknowledged.
+   * The back-pressure threshold: the tenant receives `sessionFull` when this many bytes for one
+   * peer are unacknowledged.
    */
   readonly fullBytes: number;
   /** @deprecated Ignored. A session with a node of 0.1 or 0.2 always ends as `incapable`. */
   readonly isReadByOldPeers?: boolean;
-  /** Links that the node dials for the sessions of all tenants. Beyond it, peers take turns. @default 512 */
+  /**
+   * The maximum number of links that the node dials for the sessions of all tenants. Beyond this
+   * limit, peers take turns.
+   * @default 512
+   */
   readonly maxLinks?: number;
   /**
    * After a message of the main flow, further small ones wait up to this time to share a frame. They
@@ -44,15 +48,24 @@ export interface SessionUse {
 export type SessionEnd =
   /** The cluster has declared the peer dead, or has forgotten it. */
   | "dead"
-  /** Its address refuses connections, also those of other members: the process has ended. */
+  /**
+   * The peer's address refuses connections, including those of other members, so the process has
+   * exited.
+   */
   | "refused"
-  /** The peer does not know the session: it is a new process, or had declared this node dead. It can be reached. */
+  /**
+   * The peer is reachable but does not know the session, because it is a new process or had
+   * declared this node dead.
+   */
   | "replaced"
   /** @deprecated No session ends for this reason: sessions outlive links. */
   | "linkDown"
-  /** A tenant went on posting long after `sessionFull`, or the node may have no link at all. */
+  /** A tenant kept posting long after `sessionFull`, or the node's limits allow no link at all. */
   | "overLimit"
-  /** The peer has no sessions, because it runs hearsay 0.1 or 0.2. No message has arrived. */
+  /**
+   * The peer does not support sessions, because it runs hearsay 0.1 or 0.2. No message was
+   * delivered.
+   */
   | "incapable";
 
 /** What `handleSession` of a tenant receives. */
@@ -62,12 +75,18 @@ export type SessionInput =
       readonly type: "sessionDown";
       readonly peer: PeerId;
       readonly reason: SessionEnd;
-      /** Tickets of messages that have certainly not arrived. Others that were not acknowledged may have. */
+      /**
+       * The tickets of the messages that certainly did not arrive. Other unacknowledged messages
+       * may have arrived.
+       */
       readonly unsent: readonly number[];
     }
-  /** `fullBytes` of this tenant wait for this peer. Other peers and other tenants are not affected. */
+  /**
+   * This tenant has `fullBytes` of unacknowledged data for this peer. Other peers and other tenants
+   * are not affected.
+   */
   | { readonly type: "sessionFull"; readonly peer: PeerId }
-  /** After `sessionFull`: half of them have been acknowledged. */
+  /** Follows `sessionFull` when half of those bytes have been acknowledged. */
   | { readonly type: "sessionFree"; readonly peer: PeerId }
   /** The answer to `flush`. */
   | {
@@ -77,7 +96,7 @@ export type SessionInput =
       /** @deprecated Always true. */
       readonly isAcknowledged: boolean;
     }
-  /** The answer to `recall`, unless the session has ended before. */
+  /** The answer to `recall`, unless the session ends first. */
   | {
       readonly type: "recalled";
       readonly peer: PeerId;

@@ -20,12 +20,12 @@ export class Slab {
   #buffer = new ArrayBuffer(0);
   #used = 0;
 
-  /** @param bytes of one buffer @default 16 KiB */
+  /** @param bytes the size of one buffer @default 16 KiB */
   constructor(bytes: number = SLAB_BYTES) {
     this.#bytes = bytes;
   }
 
-  /** An array of `size` bytes, all 0. */
+  /** Allocates a zero-filled array of `size` bytes. */
   room(size: number): Uint8Array {
     if (size * PARTS > this.#bytes) return new Uint8Array(size);
     if (this.#used + size > this.#buffer.byteLength) {

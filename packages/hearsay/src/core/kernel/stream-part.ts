@@ -8,7 +8,7 @@
  * @module
  */
 export interface StreamPart {
-  /** Exact bytes, at least one. */
+  /** The exact size in bytes, at least 1. */
   readonly size: number;
   /** The first byte of the part's stream, which is the stream's type. */
   readonly opener: number;

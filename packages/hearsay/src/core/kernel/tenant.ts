@@ -35,23 +35,23 @@ import type { Instant } from "./time.ts";
  * A tenant receives only the messages of its `wire`, and the commands under its `name`.
  */
 export interface Tenant<M extends Message = Message, C extends Command = Command> {
-  /** Stable name, used in commands, counters and traces. */
+  /** A stable name, used in commands, counters and traces. */
   readonly name: string;
   readonly wire: TenantWire<M>;
-  /** When the tenant needs the next `timeout`; `NEVER` for none. */
+  /** When the tenant needs its next `timeout`, or `NEVER`. */
   readonly deadline: Instant;
   /** With `wire.watchesProcesses`: what the hello of each link says of this node. @internal */
   readonly identity?: ProcessIdentity;
   /** Which peers may receive the gossip of all tenants. */
   readonly audience?: Audience;
   /**
-   * Whether a message is for an earlier node at this address. The node then drops the rest of the
-   * packet, which could merge two clusters.
+   * Whether a message is addressed to an earlier node at this address. If so, the node drops the
+   * rest of the packet, because that gossip could merge two clusters.
    */
   isForAnother?(message: M): boolean;
   /**
-   * Handles one input; never re-entered. An early `timeout` must do nothing, and a late one must
-   * not blame a peer.
+   * Handles one input, and is never re-entered. An early `timeout` must do nothing, and a late
+   * `timeout` must not cause a peer to be reported as failed.
    */
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
   /** Handles an event of a session, like `handle`. Required with `wire.sessions`. */
@@ -66,8 +66,8 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   /** Returns the whole state as plain data. Without it, the node cannot be recorded. */
   save?(): Saved;
   /**
-   * Restores a saved state. Called in place of `start`, on a new tenant with the same options,
-   * after the peer table is restored.
+   * Restores a saved state. Called instead of `start`, on a new tenant with the same options, after
+   * the peer table has been restored.
    */
   restore?(saved: Saved): void;
 }
@@ -77,56 +77,56 @@ export interface Audience {
   /** Whether any peer reads these channels. */
   hasReaders(channels: ChannelSet): boolean;
   /**
-   * Whether this peer may receive gossip. Not if it may be gone: a node of another cluster may have
-   * its address.
+   * Whether this peer may receive gossip. A peer that may be gone must not, because a node of
+   * another cluster may have taken its address.
    */
   hears(peer: PeerId): boolean;
   /**
-   * A message that names the packet's receiver, sent before the gossip; `undefined` if the peer
-   * cannot read it.
+   * Returns a message that names the receiver of the packet and precedes the gossip, or `undefined`
+   * if the peer cannot read such a message.
    */
   addressee(peer: PeerId): Message | undefined;
 }
 
 /** The messages and streams of a tenant. */
 export interface TenantWire<M extends Message = Message> {
-  /** Its channel letter; none for memberlist's own message types. */
+  /** The tenant's channel letter. Omitted for memberlist's own message types. */
   readonly channel?: Channel;
   /** Further letters that announce optional features. They carry no messages. */
   readonly capabilities?: readonly Channel[] | undefined;
-  /** The messages it sends and reads in packets and on links. */
+  /** The messages that the tenant sends and receives, in packets and on links. */
   readonly messages: readonly MessageType<M>[];
   /**
-   * First bytes of the memberlist streams that it answers, raw. Without this list, the node
-   * prefixes its streams with the channel.
+   * The first bytes of the raw memberlist streams that the tenant answers. Without this list, the
+   * node prefixes the tenant's streams with its channel.
    */
   readonly streams?: readonly number[];
   /**
-   * Share of a packet when queues compete: `guaranteed` gets half of it before the others divide
-   * the rest. @default "shared"
+   * The tenant's share of a packet when gossip queues compete. `guaranteed` gets half of the packet
+   * before the other tenants divide the rest.
+   * @default "shared"
    */
   readonly share?: "guaranteed" | "shared";
   /**
-   * Which peers get its gossip. `present`: nothing is queued while no peer can read it, and peers
-   * that join later get no messages without a key.
-   * @default
-   * "anybody": it waits for any peer
+   * Which peers receive the tenant's gossip. With `present`, nothing is queued while no peer can
+   * read it, and peers that join later receive only messages that have a key.
+   * @default "anybody": gossip waits for any peer
    */
   readonly newsFor?: "present" | "anybody";
   /**
-   * Whether it applies back-pressure itself, by waiting for `linkFree`. Its messages on links are
-   * then never dropped for lack of room.
+   * Whether the tenant applies back-pressure itself, by waiting for `linkFree`. If so, its messages
+   * on links are never dropped for lack of buffer space.
    * @default false
    */
   readonly isPaced?: boolean;
-  /** For a tenant that posts messages: see `SessionEffects`. */
+  /** Required for a tenant that posts messages. See `SessionEffects`. */
   readonly sessions?: SessionUse;
   /**
    * Marks the tenant that tracks which process each peer is. It uses links without a channel, and
    * gets `linkDown` for the failed dials of sessions too. @internal
    */
   readonly watchesProcesses?: boolean;
-  /** Limits of its gossip queue. @default those of the composition's option `queue` */
+  /** The limits of the tenant's gossip queue. @default the composition's option `queue` */
   readonly queue?: QueueLimits | undefined;
 }
 
@@ -142,15 +142,21 @@ export interface ProcessIdentity {
 /** Limits of a gossip queue. */
 export interface QueueLimits {
   /**
-   * Messages that wait. Beyond it, the one sent most often is dropped, then the oldest, then the
-   * smallest (`dropped` in `stats().queues`).
+   * The maximum number of queued messages. Beyond it, the message that was sent most often is
+   * dropped; ties go to the oldest, and then to the smallest (`dropped` in `stats().queues`).
    */
   readonly maxMessages: number;
-  /** Bytes of these messages. A message larger than the queue is refused. */
+  /**
+   * The maximum total size of the queued messages. A message that is larger than the whole queue is
+   * rejected.
+   */
   readonly maxBytes: number;
 }
 
-/** What an application asks of a tenant: plain data, so that it can be recorded and replayed. */
+/**
+ * A request from the application to a tenant. It is plain data, so that it can be recorded and
+ * replayed.
+ */
 export interface Command {
   readonly type: string;
 }
@@ -165,13 +171,13 @@ export type StreamFailure =
   | "timedOut"
   | "overLimit"
   | "malformed"
-  /** Label, keys or encryption differ between the two sides. */
+  /** The two sides have different labels, keys or encryption settings. */
   | "undecryptable"
   | "stopped";
 
 /** What a protocol receives from its node. */
 export type TenantInput<M extends Message = Message, C extends Command = Command> =
-  /** Once, before anything else. `channels` are those of all tenants of this node. */
+  /** The first input, delivered once. `channels` are the channels of all tenants on this node. */
   | { readonly type: "start"; readonly channels: ChannelSet }
   | { readonly type: "timeout" }
   /** `peer` is `NO_PEER` if the address belongs to no known peer. */
@@ -181,19 +187,22 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
       readonly from: Address;
       readonly peer: PeerId;
       readonly carrier: Carrier;
-      /** It came in a session, so the peer has sessions. The carrier is `link` then. */
+      /**
+       * Whether the message arrived in a session, which implies that the peer supports sessions.
+       * The carrier is then `link`.
+       */
       readonly isPosted?: true;
     }
   | { readonly type: "command"; readonly command: C }
   | { readonly type: "signal"; readonly signal: NodeSignal }
   /**
-   * An offered message with this key has left the queue: it was sent often enough, or no peer can
-   * read it.
+   * The offered message with this key has left the queue, because it was sent often enough or
+   * because no peer can read it.
    */
   | { readonly type: "spent"; readonly key: string }
   /**
-   * Whether any tenant has gossip queued; true at first, and sent on each change. A tenant can stop
-   * its gossip timer while it is false.
+   * Reports changes in whether any tenant has gossip queued, which is initially true. A tenant can
+   * stop its gossip timer while nothing is queued.
    */
   | { readonly type: "news"; readonly waiting: boolean }
   | ExchangeInput
@@ -205,14 +214,14 @@ export type TenantInput<M extends Message = Message, C extends Command = Command
       readonly identities?: { readonly sent: ProcessIdentity; readonly received: ProcessIdentity };
     }
   | { readonly type: "linkDown"; readonly peer: PeerId; readonly reason: StreamFailure | "closed" }
-  /** Once after `awaitLink`: the link to `peer` has drained. */
+  /** Delivered once after `awaitLink`, when the link to `peer` has drained. */
   | { readonly type: "linkFree"; readonly peer: PeerId };
 
 /** One stream with one request and at most one reply. */
 export type ExchangeInput =
   | { readonly type: "accepted"; readonly exchange: ExchangeId; readonly from: Address }
   | { readonly type: "opened"; readonly exchange: ExchangeId }
-  /** Valid only during `handle`: copy what must be kept. */
+  /** The bytes are valid only during `handle`, so copy what you need to keep. */
   | {
       readonly type: "chunk";
       readonly exchange: ExchangeId;
@@ -222,9 +231,9 @@ export type ExchangeInput =
     }
   /** The written data has been sent; write the next part now. */
   | { readonly type: "writable"; readonly exchange: ExchangeId }
-  /** The other side has finished; nothing more will come. */
+  /** The other side has finished writing. */
   | { readonly type: "ended"; readonly exchange: ExchangeId }
-  /** The stream is gone; no further input about it follows. */
+  /** The stream has failed, and no further input about it follows. */
   | { readonly type: "failed"; readonly exchange: ExchangeId; readonly reason: StreamFailure };
 
 /** What a protocol asks of its node: messages, streams, links, events. */
@@ -232,15 +241,16 @@ export interface TenantEffects<M extends Message = Message> {
   /** Sends a datagram with one or two messages. The node fills the rest with gossip. */
   send(peer: PeerId, message: M, second?: M): void;
   /**
-   * The same to an address. The packet holds only what memberlist reads, and is a datagram unless
-   * one side is `streamsOnly`. `"alone"` adds no gossip: use it to answer an unknown sender.
+   * Like `send`, but to an address. The packet contains only what memberlist can read, and is a
+   * datagram unless one side is `streamsOnly`. `"alone"` adds no gossip; use it to answer an
+   * unknown sender.
    */
   sendTo(address: Address, message: M, more?: "alone" | M): void;
   /** Sends a packet of queued gossip, if there is any for this peer. */
   gossip(peer: PeerId): void;
   /**
-   * Queues a message as gossip, to be piggybacked on at most `transmits` packets. It replaces one
-   * with the same non-empty `key`. Peers that lack the tenant's channel are skipped.
+   * Queues a message as gossip, to be piggybacked on at most `transmits` packets. It replaces a
+   * queued message with the same non-empty `key`. Peers that lack the tenant's channel are skipped.
    */
   offer(message: M, transmits: number, key: string): void;
 
@@ -254,14 +264,16 @@ export interface TenantEffects<M extends Message = Message> {
   writePart(exchange: ExchangeId, part: StreamPart): void;
   /** Sends all that was written, then closes this side. */
   finish(exchange: ExchangeId): void;
-  /** Drops the stream at once; no `failed` follows. */
+  /** Drops the stream immediately. No `failed` follows. */
   abort(exchange: ExchangeId): void;
 
   /** Requests a link to a hearsay peer; `linkUp` or `linkDown` follows. */
   link(peer: PeerId): void;
-  /** Sends on the link, in order; dropped and counted if there is none. */
+  /**
+   * Sends a message on the link, in order. If there is no link, the message is dropped and counted.
+   */
   sendLinked(peer: PeerId, message: M): void;
-  /** Asks for `linkFree`; nothing comes if the link goes down before. */
+  /** Requests a `linkFree` input, which is not delivered if the link goes down first. */
   awaitLink(peer: PeerId): void;
   /** Releases the link. It closes when no tenant holds it. */
   unlink(peer: PeerId): void;
@@ -270,26 +282,30 @@ export interface TenantEffects<M extends Message = Message> {
   signal(signal: NodeSignal): void;
   /** Sends an event to the application. */
   notify<E extends NodeEvent>(event: E): void;
-  /** Counts something that was not done; `reason` is a stable name. */
+  /** Counts a dropped message or a skipped operation. `reason` is a stable name. */
   drop(reason: string): void;
 }
 
 /** The effects of a tenant that uses sessions: declare `handle` with this type. */
 export interface SessionEffects<M extends Message = Message> extends TenantEffects<M> {
   /**
-   * Sends a message of any size up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take turns, so a long one
-   * delays no other.
-   * @param flow a number of the tenant's own, below 2^24 @default `MAIN_FLOW`
-   * @param ticket names the message in `recall` and `unsent`; above 0, and greater than those before it in its flow
+   * Sends a message of up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take
+   * turns, so a long flow does not delay other flows.
+   * @param flow a number below 2^24 that the tenant chooses @default `MAIN_FLOW`
+   * @param ticket identifies the message in `recall` and `unsent`; must be positive, and must
+   *   increase within a flow
    */
   post(peer: PeerId, message: M, flow?: number, ticket?: number): void;
-  /** Takes back a message of the main flow, if none of it has been sent. */
+  /** Withdraws a message from the main flow, if no part of it has been sent. */
   recall(peer: PeerId, ticket: number): void;
-  /** Asks for `flushed` when the peer has read all that any tenant has posted to it, or has sent on the link that is up. */
+  /**
+   * Requests a `flushed` input, which is delivered when the peer has read everything that any
+   * tenant has posted to it or has sent on the current link.
+   */
   flush(peer: PeerId, ticket: number): void;
   /**
-   * Sets whether this tenant waits for the peer. Meanwhile the link stays open if there is room, so
-   * that a crash is noticed at once.
+   * Sets whether this tenant is waiting for the peer. While it waits, the link stays open if the
+   * link limit allows, so that a crash is noticed immediately.
    */
   expect(peer: PeerId, isExpected: boolean): void;
 }
@@ -302,9 +318,15 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
 
 /** The effects of a tenant that knows about relays. Only a node has them. @internal */
 export interface RouteEffects {
-  /** Whether the session with the peer uses a relay. Datagrams and streams then probably do not arrive. */
+  /**
+   * Whether the session with the peer uses a relay. If so, datagrams and streams probably do not
+   * reach the peer.
+   */
   isRelayed?(peer: PeerId): boolean;
-  /** The tenant cannot wait long for what it has posted to the peer: relays are tried at once, unless all is acknowledged. */
+  /**
+   * Signals that the messages posted to the peer are urgent. Unless everything is acknowledged,
+   * relays are tried immediately.
+   */
   hurry?(peer: PeerId): void;
 }
 
@@ -321,13 +343,13 @@ export type NodeSignal =
   /** This node has a new incarnation. `peer` is this node. */
   | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }
-  /** The peer answered over TCP but not over UDP; or UDP works again. */
+  /** The peer answered over TCP but not over UDP, or UDP works again. */
   | { readonly type: "packetsLost"; readonly peer: PeerId }
   | { readonly type: "packetsPass"; readonly peer: PeerId }
   /**
-   * A state exchange with `peer` was merged. `application` is the other side's user state.
-   * `joining`: this node asked in order to join. `healing`: it was looking for lost members or
-   * seeds.
+   * A state exchange with `peer` was merged. `application` is the peer's user state. `joining`
+   * means that this node started the exchange to join, and `healing` that it was looking for lost
+   * members or seeds.
    */
   | {
       readonly type: "stateMerged";
@@ -344,37 +366,38 @@ export type NodeSignal =
       readonly payload: Uint8Array | undefined;
     }
   /**
-   * Others know an earlier run of this node with a start time that is not older. This run now uses
-   * `epoch`, so that its messages count as newer. `peer` is this node.
+   * Other nodes know an earlier process of this node whose start time is not older. This process
+   * now uses `epoch`, so that its messages count as newer. `peer` is this node.
    */
   | { readonly type: "outdated"; readonly peer: PeerId; readonly epoch: number }
   /**
-   * The application reports that a member has left for good, so the node stops trying to reach it.
+   * The application reports that a member has left permanently, so the node stops trying to reach
+   * it.
    */
   | {
       readonly type: "departed";
       readonly peer: PeerId;
       readonly name: string;
-      /** Also removes it from the list of gone members. */
+      /** Whether to also remove the member from the list of dead and departed members. */
       readonly prune?: true;
     }
   /**
-   * A member may have more gossip queued than it can send in time. With `isStale`, only a state
-   * exchange still has it.
+   * A member may have more gossip queued than it can send in time. With `isStale`, that gossip is
+   * only available through a state exchange.
    */
   | { readonly type: "backlog"; readonly peer: PeerId; readonly isStale?: true }
   /** The peer needs to know the member `name` now, and may not have heard of its join yet. */
   | { readonly type: "introduce"; readonly peer: PeerId; readonly name: string }
   /**
-   * The id of this node's process, by which other nodes can later prove that it has exited. No
-   * other node ever has the same id. `peer` is this node.
+   * The unique ID of this node's process, with which other nodes can later prove that the process
+   * has exited. `peer` is this node.
    */
   | { readonly type: "processNamed"; readonly peer: PeerId; readonly process: string }
   /** A tenant needs to know whether this process has exited. `peer` may be `NO_PEER`. */
   | { readonly type: "processMissing"; readonly peer: PeerId; readonly process: string }
   /**
-   * The process has certainly exited. `peer` is the member that it was, or `NO_PEER` if no member
-   * is known to be that process.
+   * The process has certainly exited. `peer` is the member that ran in that process, or `NO_PEER`
+   * if no such member is known.
    */
   | {
       readonly type: "processExited";
@@ -389,7 +412,7 @@ export type NodeSignal =
   | { readonly type: "neighbourUp"; readonly peer: PeerId; readonly overlay: string }
   | { readonly type: "neighbourDown"; readonly peer: PeerId; readonly overlay: string };
 
-/** Events of tenants for the application; each tenant documents its own. */
+/** An event that a tenant emits to the application. Each tenant documents its own events. */
 export interface NodeEvent {
   readonly type: string;
 }

@@ -4,13 +4,16 @@
  */
 import type { Brand } from "./brand.ts";
 
-/** Milliseconds on the host's monotonic clock; the origin is arbitrary, never wall-clock. */
+/**
+ * A time in milliseconds on the host's monotonic clock. The origin is arbitrary, and unrelated to
+ * the wall clock.
+ */
 export type Instant = Brand<number, "Instant">;
 
-/** The deadline of a machine that waits for nothing. */
+/** The deadline of a machine that has no timer. */
 export const NEVER: Instant = Infinity as Instant;
 
-/** `instant` moved forward by `ms`; keeps the brand that `+` would lose. */
+/** Adds `ms` to an instant. Unlike `+`, it keeps the type `Instant`. */
 export function later(instant: Instant, ms: number): Instant {
   return (instant + ms) as Instant;
 }

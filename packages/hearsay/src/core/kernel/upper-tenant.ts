@@ -17,6 +17,6 @@ export interface UpperTenant<C extends Command = Command> extends Tenant<Message
 
 /** @internal */
 export interface UpperEffects extends Pick<TenantEffects, "notify"> {
-  /** Gives another tenant a command, after this input is handled. */
+  /** Sends a command to another tenant, after the current input has been handled. */
   command<C extends Command>(tenant: string, command: C): void;
 }

@@ -26,14 +26,14 @@ export class Answers {
     };
   }
 
-  /** The answers since the last call. */
+  /** Returns the answers recorded since the last call. */
   take(): readonly boolean[] {
     const answers = this.#answers;
     this.#answers = [];
     return answers;
   }
 
-  /** The answers to use from now on. */
+  /** Sets the answers to replay from now on. */
   give(answers: readonly boolean[]): void {
     this.#answers = [...answers];
   }

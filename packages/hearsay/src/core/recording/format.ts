@@ -21,14 +21,15 @@ import { withoutKeys } from "./key-filter.ts";
 import { writeFiltered } from "./plain-text.ts";
 
 /**
- * Raised with every change of this format, of what a machine saves, and of what it does with an input: a
- * recording is run again by the code that made it.
+ * The version of the recording format. It increases whenever the format, a machine's saved state,
+ * or a machine's handling of an input changes, because only the code that made a recording can
+ * replay it.
  */
 export const RECORDING_VERSION = 29;
 
 /**
- * The version that hearsay 0.1 writes. Recordings from it on can be shown; only those of `RECORDING_VERSION` can
- * be replayed.
+ * The version that hearsay 0.1 writes. Recordings of this version or later can be shown, but only
+ * recordings of `RECORDING_VERSION` can be replayed.
  */
 export const OLDEST_READABLE_VERSION = 8;
 
@@ -36,21 +37,24 @@ export const OLDEST_READABLE_VERSION = 8;
 export interface HeadRecord {
   readonly record: "head";
   readonly version: number;
-  /** One node, to be run again; or all nodes of a simulated world, to be read. */
+  /**
+   * Whether this is a recording of one node, which can be replayed, or a trace of all nodes in a
+   * simulated world.
+   */
   readonly kind: "node" | "world";
-  /** The host's options for making the same machine. It never contains a key. */
+  /** The options that the host needs to create the same machine. They never contain a key. */
   readonly config: Saved;
-  /** Facts for readers: when, where, which program. */
+  /** Metadata for readers, such as the time, the host and the program. */
   readonly about: Readonly<Record<string, string>>;
 }
 
-/** A node between two inputs. */
+/** The state of a node between two inputs. */
 export interface StateRecord {
   readonly record: "state";
   /** The node's name, in a trace of a world. */
   readonly name?: string;
   readonly at: Instant;
-  /** A hash of the field names in `node`, to detect a state of another build. */
+  /** A hash of the field names in `node`, which detects a state from a different build. */
   readonly shape: string;
   readonly rng: SavedRng;
   readonly peers: SavedPeers;
@@ -84,7 +88,7 @@ export type RecordedOutput =
   | {
       readonly type: "datagram";
       readonly to: Address;
-      /** The types of the messages in it. */
+      /** The types of the messages in the packet. */
       readonly messages: readonly string[];
       readonly checksum: boolean;
       readonly content: BytesDigest;
@@ -102,12 +106,12 @@ export interface InputRecord {
   readonly name?: string;
   readonly at: Instant;
   readonly input: RecordedInput;
-  /** Whether the bytes of the input are left out, because they are a compressed key. */
+  /** Whether the bytes of the input are omitted, because they contain a compressed key. */
   readonly isWithheld?: boolean;
   /** The answers of the application's hooks, in order. */
   readonly answers?: readonly boolean[];
   readonly out: readonly RecordedOutput[];
-  /** Message of the error that ended the input early: a bug. */
+  /** The message of the error that aborted the input, which indicates a bug. */
   readonly threw?: string;
 }
 
@@ -140,10 +144,10 @@ export function crcOf(bytes: Uint8Array): string {
   return crc32(bytes).toString(16).padStart(8, "0");
 }
 
-/** A recording that cannot be read, and where: code `ERR_RECORDING`. */
+/** Thrown when a recording cannot be read, with the code `ERR_RECORDING`. */
 export class RecordingError extends HearsayError {
   override readonly name = "RecordingError";
-  /** The line at fault; the first is 1. */
+  /** The number of the invalid line, counted from 1. */
   readonly line: number;
 
   constructor(line: number, expected: string, received: string, cause?: unknown) {

@@ -16,7 +16,7 @@ export class Outputs implements NodeEffects {
   readonly #received = new Map<StreamId, StreamKeyFilter>();
   readonly #written = new Map<StreamId, StreamKeyFilter>();
 
-  /** `payloads` keeps the bytes beside their digests. */
+  /** With `payloads`, the bytes are kept in addition to their digests. */
   constructor(payloads: boolean) {
     this.#payloads = payloads;
   }

@@ -29,14 +29,14 @@ import { clearBuffers, packetWithoutKeys } from "./key-filter.ts";
 import { DEFAULT_RECORDING_BYTES } from "./limits.ts";
 import { packetBytes, Outputs } from "./outputs.ts";
 
-/** Where a recording goes. Neither call may throw. */
+/** The destination of a recording. Neither method may throw. */
 export interface RecordingSink {
   /**
-   * A new recording begins with the next `write`. Keep the one before it until the text of that
-   * `write` is safe.
+   * Announces that the next `write` starts a new recording. Keep the previous recording until the
+   * text of that `write` is safely stored.
    */
   begin(): void;
-  /** Whole lines. */
+  /** Writes whole lines. */
   write(text: string): void;
 }
 
@@ -45,16 +45,18 @@ export interface RecordingOptions {
   /** Where the recording is written. */
   readonly sink: RecordingSink;
   /**
-   * Characters of inputs after which the recording starts again; the state at its beginning does
-   * not count. @default 64 Mi
+   * The number of characters of inputs after which the recording starts over. The initial state
+   * does not count.
+   * @default 64 Mi
    */
   readonly maxBytes?: number;
   /**
-   * Whether outputs are stored in full, beside their lengths and checksums. Inputs always are.
+   * Whether outputs are stored in full, in addition to their lengths and checksums. Inputs are
+   * always stored in full.
    * @default false
    */
   readonly payloads?: boolean;
-  /** Facts for readers of the recording. @default none */
+  /** Metadata for readers of the recording. @default none */
   readonly about?: Readonly<Record<string, string>>;
 }
 
@@ -84,7 +86,7 @@ export interface RecordedNode {
   /** The source of randomness. Only the machine may use it. */
   readonly rng: Sfc32;
   readonly answers: Answers;
-  /** The options for making the same machine. */
+  /** The options needed to create the same machine. */
   readonly config: Saved;
 }
 

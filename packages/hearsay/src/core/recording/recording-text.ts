@@ -13,11 +13,11 @@ import { readPlain } from "./plain-text.ts";
 
 export interface Recording {
   readonly head: HeadRecord;
-  /** All after the head, in their order. */
+  /** All records after the head, in order. */
   readonly records: readonly (StateRecord | InputRecord)[];
   /**
-   * The incomplete last line of a file whose process was killed while it wrote. All lines before it
-   * are complete. `undefined` if the file ends with a line.
+   * The number of the last line, if that line is incomplete because the writer was killed. All
+   * earlier lines are complete. `undefined` if the file ends with a whole line.
    */
   readonly tornLine: number | undefined;
 }
@@ -25,7 +25,10 @@ export interface Recording {
 /** Characters of a line that an error message shows. Enough to find the line. */
 const SHOWN_CHARS = 40;
 
-/** @throws RecordingError at the first line that is not what it should be */
+/**
+ * Parses the text of a recording.
+ * @throws RecordingError at the first invalid line
+ */
 export function readRecording(text: string): Recording {
   const lines = text.split("\n");
   // The text after the last line ending is empty, or an incomplete line.

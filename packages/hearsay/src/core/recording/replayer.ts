@@ -18,44 +18,48 @@ import { writePlain } from "./plain-text.ts";
 import { handled } from "./recorder.ts";
 import type { Recording } from "./recording-text.ts";
 
-/** The machine that runs again. */
+/** The machine that replays a recording. */
 export interface ReplayedNode {
   readonly machine: NodeMachine;
   readonly peers: PeerTable;
 }
 
 /**
- * Makes a new machine like the recorded one. `answers.ask` replaces each hook of the application.
+ * Creates a new machine like the recorded machine. `answers.ask` replaces each hook of the
+ * application.
  */
 export type MakeReplayed = (config: Saved, answers: Answers) => ReplayedNode;
 
 /** The first output in which a replayed step differs from its recording. */
 export interface Difference {
-  /** Place in the outputs of the step. */
+  /** The index in the outputs of the step. */
   readonly index: number;
-  /** As text of the file; `undefined` if that side has no more outputs. */
+  /** The output as it is written in the file, or `undefined` if that side has no more outputs. */
   readonly recorded: string | undefined;
   readonly replayed: string | undefined;
-  /** Whether an input up to here was left out because of a key, which can be the cause. */
+  /**
+   * Whether an earlier input was omitted because it contained a key, which may be the cause of the
+   * difference.
+   */
   readonly isAfterWithheld?: boolean;
 }
 
-/** One input, run again. */
+/** The result of replaying one input. */
 export interface ReplayStep {
-  /** The first is 1. */
+  /** The number of the input, counted from 1. */
   readonly number: number;
   readonly at: Instant;
   readonly input: InputRecord["input"];
   readonly outputs: readonly RecordedOutput[];
-  /** The events as the application got them. */
+  /** The events as the application received them. */
   readonly events: readonly NodeEvent[];
-  /** The first, if there is one. */
+  /** The first difference from the recording, if any. */
   readonly difference: Difference | undefined;
 }
 
 /** Options of a replay. */
 export interface ReplayOptions {
-  /** Which node of a world. @default the recorded one */
+  /** The node to replay from the trace of a world. @default the recorded node */
   readonly name?: string;
 }
 
@@ -72,7 +76,8 @@ export class Replayer {
   #hasWithheld = false;
 
   /**
-   * @throws RecordingError when the recording is of an older version, has no state, or one that such a machine cannot read
+   * @throws RecordingError if the recording has an older version, has no state, or has a state
+   *   that the machine cannot restore
    */
   constructor(recording: Recording, make: MakeReplayed, { name }: ReplayOptions = {}) {
     const { version } = recording.head;
@@ -107,17 +112,17 @@ export class Replayer {
     this.#outputs = new Outputs(hasBytes);
   }
 
-  /** Inputs in all. */
+  /** The total number of inputs. */
   get length(): number {
     return this.#inputs.length;
   }
 
-  /** Steps made. */
+  /** The number of inputs replayed so far. */
   get number(): number {
     return this.#number;
   }
 
-  /** Steps that came out differently. */
+  /** The number of steps that differed from the recording. */
   get differences(): number {
     return this.#differences;
   }
@@ -127,7 +132,7 @@ export class Replayer {
     return this.#now;
   }
 
-  /** Runs the next input; `undefined` when all have been. */
+  /** Replays the next input. Returns `undefined` after the last input. */
   step(): ReplayStep | undefined {
     const recorded = this.#inputs[this.#number];
     if (recorded === undefined) return undefined;
