@@ -56,8 +56,8 @@ export type ErrorCode =
    */
   | "ERR_DISCOVERY"
   /**
-   * A setting of PM2, Railway or Fly.io makes deployments kill this process without a graceful
-   * shutdown. The message names the setting to change.
+   * A setting of PM2, Railway or Fly.io turns a graceful shutdown into a crash. The message
+   * names the setting to change.
    */
   | "ERR_PLATFORM"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */
