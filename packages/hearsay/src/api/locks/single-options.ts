@@ -10,34 +10,45 @@ import type { Resolved, RingOptions } from "../rings/ring-options.ts";
 /** Options of `node.single`. `tags` and `policy` must be the same on every node. */
 export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {
   /**
-   * The ring whose members vote. Jobs that share one share its beats and its record at an arbiter. It must be the same on every node
-   * at all times, or the job runs once in each ring. @default the name of the job
+   * The name of the ring whose members elect the runner. Jobs that share a ring also share its
+   * heartbeats and its arbiter record. Use the same ring on every node at all times, because the
+   * job otherwise runs once in each ring.
+   * @default the name of the job
    */
   readonly ring?: string;
   /**
-   * Ms for which the job may go on after its signal was aborted, before the node reports it and another member starts the job.
+   * Milliseconds that the job may keep running after its signal aborts. After that time, the node
+   * reports the job and another member starts it.
    * @default 10000
    */
   readonly stopWithinMs?: number;
   /**
-   * Whether the job moves to this member while it runs elsewhere, if this one comes first in its line. So jobs spread again over
-   * members that come later. @default false: a running job stays
+   * Whether a job that is running elsewhere moves to this member when this member is the job's
+   * preferred owner. Use it to spread jobs over members that join later.
+   * @default false: a running job does not move
    */
   readonly rebalance?: boolean;
 }
 
-/** One run of a job, or one holding of a lock. */
+/** The argument of a job's function or a lock's function. */
 export interface SingleRun {
-  /** Aborts when the job must end here: the node stops or leaves, another member runs it, or this side of a partition must not act. */
+  /**
+   * Aborts when the work must stop on this node: the node stops or leaves, another member takes
+   * over, or the policy does not let this side of a partition continue.
+   */
   readonly signal: AbortSignal;
   /**
-   * The fencing token: greater than that of every earlier run. Under the policy `all`, only of those on this side of the network.
-   * Hand it to what the job changes, which can refuse a smaller one.
+   * The fencing token, which is greater than the token of every earlier run. With the policy
+   * `"all"`, tokens are ordered only within one side of a partition. Pass the token to the system
+   * that you write to, so that the system can reject smaller tokens.
    */
   readonly token: number;
 }
 
-/** The function of a job. When it returns, the job is done as long as this member lives. When it throws, it runs again after a while. */
+/**
+ * The function of a job. If the function returns, the job does not run again until it moves to
+ * another member. If the function throws, it is retried after a delay.
+ */
 export type SingleFunction = (run: SingleRun) => unknown;
 
 /** @internal */

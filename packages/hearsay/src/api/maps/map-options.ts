@@ -21,36 +21,49 @@ import type { Resolved } from "../rings/ring-options.ts";
 
 export interface MapsOptions {
   /**
-   * Where the node stores snapshots of its maps: a directory, or an object of your own. @default no
-   * snapshots: a node that restarts gets the maps from the others
+   * Where the node saves snapshots of its maps: a directory, or your own `SnapshotStore`.
+   * @default no snapshots: a restarted node gets the maps from other replicas
    */
   readonly snapshots?: string | SnapshotStore;
   /**
-   * Ms between two snapshots of a changing map; `stop` writes a last one.
+   * Milliseconds between snapshots of a map that is changing. The node also saves a final snapshot
+   * when it stops.
    * @default 5000
    */
   readonly snapshotEveryMs?: number;
-  /** Whether this node opens every map that other nodes have open. @default false */
+  /**
+   * Whether this node opens every map that another node has open, and so becomes a replica of all
+   * maps.
+   * @default false
+   */
   readonly holdAll?: boolean;
   /**
-   * Bytes of memory for all maps, sets and counters of this node. Beyond them, its writes that need more are refused with
-   * `ERR_QUEUE_FULL`. It accepts those of other nodes, and snapshots, up to twice as much. @default a quarter of the
-   * heap; 512 MiB in the simulator and in browsers
+   * Bytes of memory that all maps, sets and counters of this node may use. At the limit, local
+   * writes that need more memory reject with `ERR_QUEUE_FULL`. Writes from other nodes and
+   * snapshots are accepted up to twice the limit.
+   * @default a quarter of the heap; 512 MiB in the simulator and in browsers
    */
   readonly maxBytes?: number;
-  /** The same for each map, set or counter. @default `maxBytes` */
+  /** The memory limit for each map, set or counter, in bytes. @default `maxBytes` */
   readonly maxMapBytes?: number;
-  /** Limits of each map; the same on every node. */
+  /** The size limits of each map. Use the same limits on every node. */
   readonly limits?: Partial<CrdtLimits>;
-  /** Ms by which clocks may differ; the same on every node. @default 60000 */
+  /**
+   * The maximum difference between wall clocks, in milliseconds. Use the same value on every node.
+   * @default 60000
+   */
   readonly maxDriftMs?: number;
   /**
-   * Ms for which a deletion is remembered. Later, a node recognises deleted keys by the writes that
-   * it has seen. A counter keeps the sums of all processes of this time apart. The same on every node.
+   * Milliseconds for which the tombstone of a deleted key is kept. After that time, a node
+   * recognizes deleted keys from the writes that it has already seen. A counter keeps a separate
+   * sum for each process that ran within this time. Use the same value on every node.
    * @default 86400000, a day
    */
   readonly forgetAfterMs?: number;
-  /** How often nodes compare their maps, and how much at a time. */
+  /**
+   * How often replicas compare their maps (anti-entropy), and how much data they exchange at a
+   * time.
+   */
   readonly antiEntropy?: Partial<AntiEntropyConfig>;
 }
 

@@ -8,12 +8,14 @@ import type { AbortOptions, AbortSignalLike, OptionTable } from "../../core/kern
 import { SIGNAL_OPTION } from "../rings/ring-options.ts";
 import type { Resolved } from "../rings/ring-options.ts";
 
-/** Options of a write to a shared map, set or counter. */
+/** Options of a write to a replicated map, set or counter. */
 export interface WriteOptions extends AbortOptions {
   /**
-   * Other nodes that must have the write before the promise resolves. With 1, the write survives
-   * the crash of any one node; a node in another zone is preferred. With `"all"`, the write waits for every replica
-   * that answers within 0.75 s, and its result names the others. @default 0: resolves when the write is set on this node and on its way
+   * The number of other replicas that must confirm the write before the promise resolves. With 1,
+   * the write survives the crash of any one node, and a replica in another zone is preferred. With
+   * `"all"`, the write waits up to 0.75 s for every replica, and the result names the replicas that
+   * have not confirmed.
+   * @default 0: resolves as soon as this node has the write
    */
   readonly copies?: number | "all";
   /**
@@ -21,68 +23,82 @@ export interface WriteOptions extends AbortOptions {
    */
   readonly strict?: boolean;
   /**
-   * Ms to wait for the copies. Then the promise rejects with `ERR_TIMEOUT`, and the write stays. In a durable map: ms to wait for the commit, before `ERR_DATABASE`.
+   * Milliseconds to wait for the `copies`, after which the promise rejects with `ERR_TIMEOUT`. The
+   * write is not undone. In a durable map, it limits the wait for the commit, and the error is
+   * `ERR_DATABASE`.
    * @default 10000
    */
   readonly timeoutMs?: number;
 }
 
 /**
- * What a write with `copies: "all"` resolves with. Methods declare it as `WriteResult & void`, so that their promise is still a
- * `Promise<void>`, as in 0.3.
+ * The result of a write with `copies: "all"`. Methods declare it as `WriteResult & void`, so that
+ * their promise is still assignable to `Promise<void>`, as in 0.3.
  */
 export interface WriteResult {
-  /** How many other replicas have confirmed the write. */
+  /** The number of other replicas that have confirmed the write. */
   readonly copies: number;
   /**
-   * The names of the live replicas that have not confirmed it. If no replica has confirmed, it also names those that were declared
-   * dead, because this node may be isolated.
+   * The names of the live replicas that have not confirmed the write. If no replica has confirmed
+   * it, the list also includes the replicas that were declared dead, because this node may be
+   * isolated.
    */
   readonly unconfirmed: readonly string[];
 }
 
-/** Options of a value that is set. */
+/** Options of `map.set` and `set.add`. */
 export interface SetOptions extends WriteOptions {
-  /**
-   * Ms after which the value is deleted on all nodes. @default it
-   * stays
-   */
+  /** Milliseconds after which the value expires on all nodes. @default no expiry */
   readonly ttlMs?: number | undefined;
 }
 
 /** Options of `update` and `add`. */
 export interface UpdateOptions {
-  /** Ms for the whole update, with all its tries and the wait for earlier updates of the key. @default 10000 */
+  /**
+   * The timeout of the whole update in milliseconds, including retries and the wait for earlier
+   * updates of the key.
+   * @default 10000
+   */
   readonly timeoutMs?: number;
-  /** Ends the wait: the promise rejects with the signal's `reason`. The value may change all the same. @default none */
+  /**
+   * Cancels the wait, so that the promise rejects with the signal's `reason`. The update may still
+   * be applied.
+   * @default none
+   */
   readonly signal?: AbortSignalLike | undefined;
-  /** Ms after which the new value is deleted on all nodes. @default it stays */
+  /** Milliseconds after which the new value expires on all nodes. @default no expiry */
   readonly ttlMs?: number;
   /**
-   * `update` runs its function on this node's value first, which saves a round trip unless that value is stale. The function then
-   * runs again, so it must tolerate stale values. Durable maps always do this. @default false
+   * Makes `update` try its function on the local value first, which saves a round trip if that
+   * value is current. If the value is stale, the function runs again, so it must tolerate stale
+   * values. Durable maps always work this way.
+   * @default false
    */
   readonly optimistic?: boolean;
 }
 
-/** Options of `latest`. */
+/** Options of `latest` and `take`. */
 export type ReadOptions = Omit<UpdateOptions, "ttlMs" | "optimistic">;
 
-/** Chooses keys of a map, or elements of a set. */
+/** Selects keys of a map or elements of a set. */
 export interface KeyOptions {
-  /** Only those that begin with this string. The call still looks at every key. @default all */
+  /**
+   * Selects only the keys that start with this string. The call still scans every key.
+   * @default all keys
+   */
   readonly prefix?: string;
 }
 
-/** Options of `clear`. `timeoutMs` holds for each deletion. */
+/** Options of `clear`. `timeoutMs` applies to each deletion separately. */
 export interface ClearOptions extends KeyOptions, WriteOptions {}
 
 /** Options of `close`. */
 export interface CloseOptions {
   /**
-   * Whether the snapshot stays on this node's disk. `false` deletes it in any case. @default it stays
-   * if the map has a policy with votes on this disk, or the snapshot store is shared; otherwise it is
-   * deleted once another node confirms that it holds the map and has the latest writes
+   * Whether the map's snapshot stays on this node's disk. With `false`, the snapshot is always
+   * deleted.
+   * @default kept if this disk has votes of the map's policy or the snapshot store is shared;
+   *   otherwise deleted once another replica confirms that it has the latest writes
    */
   readonly keepSnapshot?: boolean;
 }

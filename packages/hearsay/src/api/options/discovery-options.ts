@@ -5,7 +5,10 @@
 import { HearsayError, optionError, splitHostPort } from "../../core/kernel/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 
-/** A text such as `"auto"` or `"dns:app.internal"`, a list of `host[:port]`, a function that returns such a list, or a provider. */
+/**
+ * How a node finds other members: a string such as `"auto"` or `"dns:app.internal"`, a list of
+ * `host[:port]` addresses, a function that returns such a list, or a provider.
+ */
 export type DiscoveryOption = string | readonly string[] | Discovery["find"] | Discovery;
 
 /** Whether this names one node: a host, with or without a port. @internal */

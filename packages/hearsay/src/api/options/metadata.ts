@@ -9,11 +9,14 @@
 import { describeThrown, HearsayError, optionError } from "../../core/kernel/index.ts";
 import { jsonText } from "../topics/topic-encoding.ts";
 
-/** Two functions between a value and its text. JSON is the default. */
+/** Functions that convert metadata to a string and back. The default is JSON. */
 export interface MetadataCodec<Metadata> {
-  /** The shorter the better: tags and metadata share 512 bytes. */
+  /**
+   * Converts metadata to a string. Keep the string short, because tags and metadata share 512
+   * bytes.
+   */
   encode(value: Metadata): string;
-  /** May throw, or return `undefined`, for text that it does not understand. */
+  /** Parses metadata. It may throw or return `undefined` if the string is invalid. */
   decode(text: string): Metadata | undefined;
 }
 

@@ -15,18 +15,24 @@ import type { AbortOptions, OptionTable } from "../../core/kernel/index.ts";
 import { MAX_MATCHED_FILTERS, MAX_PATTERN_BYTES } from "../../protocols/serf/index.ts";
 import type { PatternMatcher, QueryFilter } from "../../protocols/serf/index.ts";
 
-/** Options of a query. Its `signal` ends the iteration, which then throws the signal's `reason`. */
+/** Options of a Serf query. If its `signal` aborts, the iteration throws the signal's `reason`. */
 export interface SerfQueryOptions extends AbortOptions {
-  /** Which members are asked. All conditions must match. @default all */
+  /**
+   * Selects the members that receive the query. A member must match all conditions.
+   * @default all members
+   */
   readonly filter?: QueryFilter;
   /**
-   * Ms to wait for answers. @default 16 rounds of gossip, longer in large clusters: 3.2 s for up to
-   * nine members
+   * Milliseconds to wait for responses.
+   * @default 16 gossip rounds (3.2 s) for up to nine members, and longer in larger clusters
    */
   readonly timeoutMs?: number;
-  /** Whether members confirm that they have the query, before they answer. @default false */
+  /** Whether members acknowledge the query before they respond. @default false */
   readonly acks?: boolean;
-  /** Other members that pass on each answer, in case it is lost on the direct way. @default 0 */
+  /**
+   * The number of other members that relay each response, in case the direct response is lost.
+   * @default 0
+   */
   readonly relayFactor?: number;
 }
 

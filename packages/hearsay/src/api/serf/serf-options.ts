@@ -11,31 +11,39 @@ import type { PatternMatcher, SerfConfig } from "../../protocols/serf/index.ts";
 /** Options of `node.serf`. */
 export interface SerfOptions {
   /**
-   * Bytes of the largest event, encoded; the same on every node. Events above 1,300
-   * bytes arrive late. @default 512
+   * Bytes of the largest encoded event. Events larger than 1,300 bytes arrive late. Use the same
+   * limit on every node.
+   * @default 512
    */
   readonly maxEventBytes?: number;
-  /** Bytes of the largest query and answer, encoded. @default 1024 */
+  /** Bytes of the largest encoded query or response. @default 1024 */
   readonly maxQueryBytes?: number;
   /**
-   * Whether the node keeps network coordinates like Serf agents, from which `node.serf.rtt`
-   * estimates round-trip times. They add 134 bytes to each ack, and the node emits events `probed`.
+   * Whether the node maintains network coordinates as Serf agents do, so that `node.serf.rtt` can
+   * estimate round-trip times. Coordinates add 134 bytes to each ack, and make the node emit
+   * `probed` events.
    * @default false
    */
   readonly coordinates?: boolean;
   /**
-   * Finds a regular expression of RE2 in a text, for filters of queries by tag. Expressions come
-   * from other members, so it must take linear time: use `re2js`, not `RegExp`. For what it does not
-   * understand it returns `undefined`, and such a query is refused. Without a matcher, only plain text
-   * matches; other filters match no node, and are counted as `unreadableFilter`.
+   * Matches an RE2 regular expression against a string, for queries that filter by tag. The
+   * expressions come from other members, so matching must take linear time: use `re2js`, not
+   * `RegExp`. Return `undefined` for an unsupported expression, which rejects the query. Without a
+   * matcher, only literal strings match; other filters match no node, and are counted as
+   * `unreadableFilter`.
    */
   readonly matchPattern?: PatternMatcher;
   /**
-   * Ms after which `members()` no longer lists a dead member, like Serf's `reconnect_timeout`.
-   * `membership.goneMs` limits it. @default Infinity
+   * Milliseconds after which `members()` stops listing a dead member, like Serf's
+   * `reconnect_timeout`. The time is capped by `membership.goneMs`.
+   * @default Infinity
    */
   readonly reapDeadMs?: number;
-  /** The same for a member that has left, like Serf's `tombstone_timeout`. @default Infinity */
+  /**
+   * Milliseconds after which `members()` stops listing a member that has left, like Serf's
+   * `tombstone_timeout`.
+   * @default Infinity
+   */
   readonly reapLeftMs?: number;
 }
 

@@ -33,22 +33,26 @@ import {
 import type { HyParViewConfig, RandomLinksConfig } from "../../protocols/topics/overlay/index.ts";
 import type { PubSubConfig } from "../../protocols/topics/pubsub/index.ts";
 
-/** How a topic's publications travel, which decides the guarantees: see docs/topics.md. */
+/**
+ * The protocol that delivers a topic's messages, which determines the guarantees; see
+ * docs/topics.md.
+ */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
 
-/** Options of all topics of a node. */
+/** Options that apply to all topics of a node. */
 export interface TopicsOptions {
   /**
-   * Which links carry floods; the same on every node. `randomLinks`: a few links to random members.
-   * `hyparview`: partial views, for thousands of nodes. No link opens until a node opens a topic
-   * with the delivery `flood`. @default "randomLinks"
+   * The overlay network that carries topics with `delivery: "flood"`. `randomLinks` connects to a
+   * few random members, and `hyparview` uses partial views that scale to thousands of nodes. No
+   * link opens until a node opens such a topic. Use the same overlay on every node.
+   * @default "randomLinks"
    */
   readonly overlay?: "randomLinks" | "hyparview";
-  /** Options of the overlay `randomLinks`. */
+  /** Options of the `randomLinks` overlay. */
   readonly randomLinks?: Partial<RandomLinksConfig>;
-  /** Options of the overlay `hyparview`. */
+  /** Options of the `hyparview` overlay. */
   readonly hyparview?: Partial<HyParViewConfig>;
-  /** Options of the delivery `tree`. Only `announceEveryMs` and `graftAfterMs` have an effect. */
+  /** Options of `delivery: "tree"`. Only `announceEveryMs` and `graftAfterMs` have an effect. */
   readonly plumtree?: Partial<PlumtreeConfig>;
   /**
    * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
@@ -58,13 +62,13 @@ export interface TopicsOptions {
   /** @deprecated Has no effect, like `order`. */
   readonly ordered?: Omit<OrderOptions, "topics">;
   /**
-   * Limits of the log from which missed messages are repaired. Only `maxCount` and `maxBytes` have
-   * an effect, and the default of `maxCount` is 16,384.
+   * Limits of the log from which missed messages are retransmitted. Only `maxCount` and `maxBytes`
+   * have an effect, and `maxCount` defaults to 16,384.
    */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
-  /** Options of the delivery `rumor`. */
+  /** Options of `delivery: "rumor"`. */
   readonly rumor?: Partial<RumorConfig>;
-  /** Options of the delivery `mail`. */
+  /** Options of `delivery: "mail"`. */
   readonly mail?: Partial<MailConfig>;
 }
 
