@@ -53,5 +53,5 @@ export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNodeOpti
 export function resolveNodeOptions<Metadata = unknown>(
   options: NodeOptions<Metadata>,
 ): ResolvedNodeOptions<Metadata> {
-  return { ...checkNodeOptions(options), engine: ENGINE };
+  return { engine: ENGINE, ...checkNodeOptions(options) };
 }

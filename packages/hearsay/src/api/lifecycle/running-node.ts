@@ -135,8 +135,8 @@ export function compose(
   const { machine, membership, messaging, ...others } = made;
   const seeds = seedSourceOf(options, ports, made, driver, host);
   const exits = new ExitWitnesses({
-    ...ports,
     provider: options.discovery,
+    ...ports,
     bound: options.transport === undefined ? bound : undefined,
     address,
     command: (command) => driver.command(EXITS_TENANT, command),

@@ -29,13 +29,12 @@ export class Exchanges implements StreamOwner {
   readonly #call: NodeCall;
   private readonly byStream = new LazyMap<StreamId, Exchange>();
   /** Index: tenant. */
-  private readonly byExchange: readonly Map<ExchangeId, StreamId>[];
+  private readonly byExchange: (Map<ExchangeId, StreamId> | undefined)[] = [];
 
   constructor(tenants: readonly Tenant[], streams: Streams, call: NodeCall) {
     this.#call = call;
     this.#tenants = tenants;
     this.#streams = streams;
-    this.byExchange = tenants.map(() => new LazyMap<ExchangeId, StreamId>());
   }
 
   dial(tenant: number, id: ExchangeId, to: Address): void {
@@ -115,7 +114,7 @@ export class Exchanges implements StreamOwner {
 
   #remember(stream: StreamId, exchange: Exchange): void {
     this.byStream.set(stream, exchange);
-    this.byExchange[exchange.tenant]?.set(exchange.id, stream);
+    (this.byExchange[exchange.tenant] ??= new Map()).set(exchange.id, stream);
   }
 
   #forget(stream: StreamId): void {

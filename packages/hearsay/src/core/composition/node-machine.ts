@@ -286,6 +286,7 @@ export class NodeMachine {
   restore({ tenants, ...state }: SavedNode): void {
     checkTenants(this.#tenants, [...tenants.keys()]);
     for (const tenant of this.#tenants) tenant.restore?.(tenants.get(tenant.name));
+    this.outbox.prepareRestore();
     restoreState(this, state);
     this.#call.restored();
   }

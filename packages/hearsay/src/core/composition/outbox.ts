@@ -8,6 +8,7 @@ import type { Address, Audience, ChannelSet, Message, NodeSignal } from "../kern
 import type { PeerId, Peers, QueueLimits, Tenant } from "../kernel/index.ts";
 import type { NodeCall } from "./node-call.ts";
 import { Packer } from "./packer.ts";
+import type { PackerQueue } from "./packer.ts";
 import { Outgoing, Packet } from "./packet.ts";
 import type { QueueStats } from "./stats.ts";
 import type { TcpFallback } from "./tcp-fallback.ts";
@@ -20,14 +21,18 @@ export interface OutboxConfig {
   readonly queue: QueueLimits;
 }
 
+const NO_QUEUE = { length: 0, bytes: 0, dropped: 0 };
+
 export class Outbox {
   readonly #tenants: readonly Tenant[];
   readonly #registry: WireRegistry;
   readonly #peers: Peers;
   readonly #fallback: TcpFallback;
   readonly #call: NodeCall;
-  /** Indexed by tenant, like the arrays below. */
-  private readonly queues: readonly TransmitQueue[];
+  readonly #limits: QueueLimits;
+  /** Indexed by tenant, like the arrays below. A tenant gets its queue with its first gossip. */
+  private readonly queues: (TransmitQueue | undefined)[];
+  readonly #packerQueues: (PackerQueue | undefined)[];
   /** The channel that a receiver needs for the tenant's gossip. */
   readonly #channels: readonly ChannelSet[];
   /** The known members, if a tenant has them. */
@@ -37,7 +42,7 @@ export class Outbox {
   /** Tenants whose news is only for present members. */
   readonly #forPresent: readonly number[];
   /** Keys of messages that the last packet sent for the last time. */
-  readonly #spent: readonly string[][];
+  readonly #spent: (string[] | undefined)[] = [];
   private readonly packer: Packer;
   packetsSent = 0;
   bytesSent = 0;
@@ -57,10 +62,9 @@ export class Outbox {
     this.#tenants = tenants;
     this.#registry = registry;
     this.#peers = peers;
-    this.queues = tenants.map(({ wire }, i) => {
-      return new TransmitQueue(wire.queue ?? config.queue, registry.codecsOf(i));
-    });
-    this.#spent = tenants.map(() => []);
+    this.#limits = config.queue;
+    this.queues = tenants.map(() => undefined);
+    this.#packerQueues = tenants.map(() => undefined);
     this.#audienceTenant = tenants.findIndex(({ audience }) => audience !== undefined);
     this.#audience = tenants[this.#audienceTenant]?.audience;
     this.#forPresent = [...tenants.keys()].filter((i) => {
@@ -69,10 +73,7 @@ export class Outbox {
     this.#channels = tenants.map(({ wire }) => {
       return wire.channel === undefined ? NO_CHANNELS : channelBit(wire.channel);
     });
-    const queues = tenants.map(({ wire }, i) => {
-      return { queue: this.queues[i] as TransmitQueue, share: wire.share ?? "shared" };
-    });
-    this.packer = new Packer(queues, config.packetBytes);
+    this.packer = new Packer(this.#packerQueues, config.packetBytes);
   }
 
   /**
@@ -84,7 +85,7 @@ export class Outbox {
       return;
     }
     const type = this.#registry.typeOf(tenant, message);
-    this.queues[tenant]?.offer(type, message, transmits, key);
+    (this.queues[tenant] ?? this.#addQueue(tenant)).offer(type, message, transmits, key);
     this.#updateHasNews();
   }
 
@@ -94,7 +95,8 @@ export class Outbox {
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
     if (!this.hasNews) return;
     for (const tenant of this.#forPresent) {
-      const queue = this.queues[tenant] as TransmitQueue;
+      const queue = this.queues[tenant];
+      if (queue === undefined) continue;
       if (type === "peerUp") queue.addPeer(peer);
       else if (type === "peerDown") queue.removePeer(peer);
       if (queue.length === 0 || this.#hasReaders(tenant)) continue;
@@ -132,7 +134,7 @@ export class Outbox {
 
   eachQueue(visit: (tenant: string, messages: number, bytes: number) => void): void {
     for (const [i, { name }] of this.#tenants.entries()) {
-      const { length, bytes } = this.queues[i] as TransmitQueue;
+      const { length, bytes } = this.queues[i] ?? NO_QUEUE;
       visit(name, length, bytes);
     }
   }
@@ -140,10 +142,24 @@ export class Outbox {
   /** Depth and losses of each queue, by tenant name. */
   queueStats(): Record<string, QueueStats> {
     const rows = this.#tenants.map(({ name }, i) => {
-      const { length, bytes, dropped } = this.queues[i] as TransmitQueue;
+      const { length, bytes, dropped } = this.queues[i] ?? NO_QUEUE;
       return [name, { messages: length, bytes, dropped }] as const;
     });
     return Object.fromEntries(rows);
+  }
+
+  /** Creates all queues, because `restoreState` can only fill in parts that exist. */
+  prepareRestore(): void {
+    for (const tenant of this.#tenants.keys()) this.#addQueue(tenant);
+  }
+
+  #addQueue(tenant: number): TransmitQueue {
+    const { queue: limits = this.#limits, share = "shared" } = (this.#tenants[tenant] as Tenant)
+      .wire;
+    const queue = new TransmitQueue(limits, this.#registry.codecsOf(tenant));
+    this.queues[tenant] = queue;
+    this.#packerQueues[tenant] = { queue, share };
+    return queue;
   }
 
   #hasReaders(tenant: number): boolean {
@@ -177,7 +193,7 @@ export class Outbox {
       peer,
       first ?? addressee,
       (tenant) => hears && includesChannels(channels, this.#channels[tenant] as ChannelSet),
-      (tenant) => this.#spent[tenant] as string[],
+      (tenant) => (this.#spent[tenant] ??= []),
       first === undefined ? undefined : (second ?? addressee),
     );
     this.#updateHasNews();
@@ -192,13 +208,13 @@ export class Outbox {
   }
 
   #updateHasNews(): void {
-    this.hasNews = this.queues.some((queue) => queue.length > 0);
+    this.hasNews = this.queues.some((queue) => queue !== undefined && queue.length > 0);
   }
 
   #reportSpent(): void {
     for (let tenant = 0; tenant < this.#spent.length; tenant++) {
-      const keys = this.#spent[tenant] as string[];
-      if (keys.length === 0) continue;
+      const keys = this.#spent[tenant];
+      if (keys === undefined || keys.length === 0) continue;
       for (const key of keys) this.#call.deliver(tenant, { type: "spent", key });
       keys.length = 0;
     }

@@ -24,13 +24,16 @@ const PART_OVERHEAD = packetOverhead(3) - packetOverhead(2);
 const BASE_OVERHEAD = packetOverhead(2) - 2 * PART_OVERHEAD;
 
 export class Packer {
-  readonly #queues: readonly PackerQueue[];
+  readonly #queues: readonly (PackerQueue | undefined)[];
   readonly #packetBytes: number;
   private readonly deficits: number[];
   private packets = 0;
 
-  /** `packetBytes` is the size of a datagram without its envelope. */
-  constructor(queues: readonly PackerQueue[], packetBytes: number) {
+  /**
+   * @param queues by tenant; the caller may fill in the missing ones later
+   * @param packetBytes the size of a datagram without its envelope
+   */
+  constructor(queues: readonly (PackerQueue | undefined)[], packetBytes: number) {
     this.#queues = queues;
     this.#packetBytes = packetBytes;
     this.deficits = queues.map(() => 0);
@@ -96,7 +99,7 @@ export class Packer {
     const active: number[] = [];
     for (const share of ["guaranteed", "shared"] as const) {
       for (const [i, tenant] of this.#queues.entries()) {
-        if (tenant.share === share && tenant.queue.length > 0 && readable(i)) active.push(i);
+        if (tenant?.share === share && tenant.queue.length > 0 && readable(i)) active.push(i);
       }
     }
     return active;

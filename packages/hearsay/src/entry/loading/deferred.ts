@@ -44,7 +44,7 @@ async function engine(): Promise<Engine> {
 }
 
 const construct: Construct = (options, ports) => {
-  return new HearsayNode({ ...checkNodeOptions(options), engine }, ports);
+  return new HearsayNode({ engine, ...checkNodeOptions(options) }, ports);
 };
 
 function createDeferredNode<Metadata = unknown>(
