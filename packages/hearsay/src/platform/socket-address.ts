@@ -18,6 +18,27 @@ export function familyOf(address: Address): Family {
 
 /** Canonical address of what the system calls `host` and `port`; `undefined` if it is no IP. */
 export function toAddress(host: string, port: number): Address | undefined {
+  const last = host.length - 1;
+  const slot = (port + host.charCodeAt(last) + 10 * host.charCodeAt(last - 1)) & (SOURCE_SLOTS - 1);
+  const recent = recentSources[slot];
+  if (recent?.port === port && recent.host === host) return recent.address;
+  const address = formatSource(host, port);
+  recentSources[slot] = { host, port, address };
+  return address;
+}
+
+interface Source {
+  readonly host: string;
+  readonly port: number;
+  readonly address: Address | undefined;
+}
+
+/** A power of two. */
+const SOURCE_SLOTS = 256;
+/** Each source is looked up in the peer table, which must flatten and hash a new string first. */
+const recentSources = Array.from<Source | undefined>({ length: SOURCE_SLOTS });
+
+function formatSource(host: string, port: number): Address | undefined {
   // IPv4 has only one spelling. The system's spelling of IPv6 does not always follow RFC 5952.
   if (!host.includes(":")) return `${host}:${port}` as Address;
   const canonical = canonicalHosts.get(host) ?? learnHost(host);

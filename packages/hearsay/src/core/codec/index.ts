@@ -37,7 +37,15 @@ export type { SavedStreamInflater } from "./stream-inflater.ts";
 export { MAX_SEALED_STREAM_BYTES, MAX_UNOPENED_BYTES } from "./stream-opener.ts";
 export * from "./stream-reader.ts";
 export type { HandshakeUse, StreamRole } from "./stream-format.ts";
-export { MAX_STRUCT_ENTRIES, named, omittable, record, struct } from "./struct.ts";
+export {
+  MAX_STRUCT_ENTRIES,
+  named,
+  omittable,
+  passKey,
+  record,
+  struct,
+  structKey,
+} from "./struct.ts";
 export type { NamedField, RecordTable, StructTable } from "./struct.ts";
 export * from "./type-byte.ts";
 export * from "./utf8.ts";

@@ -29,7 +29,7 @@ export interface WireMessage<M extends Message = Message> extends MessageType<M>
 
 /**
  * A message of memberlist, with `fields` in the order of Go's declaration. `sizeOf` is an optional
- * faster way to compute its size.
+ * faster way to compute its size, and `fast` makes a codec that takes the place of the table.
  *
  * @example
  *     const NACK: WireMessage<Nack> = memberlistMessage<Nack>(TYPE_BYTE.nack, "nack", {
@@ -41,9 +41,10 @@ export function memberlistMessage<M extends Message>(
   type: M["type"],
   fields: StructTable<M>,
   sizeOf?: (message: M) => number,
+  fast?: (table: Field<M>) => FastBody<M>,
 ): WireMessage<M> {
-  const body = lazily(() => new StructField<M>(type, namedSlots(fields)));
-  return new TableMessage<M>(type, [typeByte], body, sizeOf);
+  const table = lazily(() => new StructField<M>(type, namedSlots(fields)));
+  return new TableMessage<M>(type, [typeByte], fast?.(table) ?? table, sizeOf);
 }
 
 /**

@@ -83,10 +83,15 @@ export function slots<T>(table: RecordTable<T>): Slot[] {
 export function namedSlots<T>(table: StructTable<T>): Slot[] {
   const fields = table as Readonly<Record<string, NamedField<unknown>>>;
   return Object.entries(fields).map(([property, { name, field, omitEmpty }]) => {
-    const text = encodeUtf8(name);
-    invariant(text.length < 32, `the wire name ${name} is too long for a short header`);
-    return { property, field, omitEmpty, key: new Uint8Array([0xa0 | text.length, ...text]) };
+    return { property, field, omitEmpty, key: structKey(name) };
   });
+}
+
+/** The name of a field with its msgpack header. @internal */
+export function structKey(name: string): Uint8Array {
+  const text = encodeUtf8(name);
+  invariant(text.length < 32, `the wire name ${name} is too long for a short header`);
+  return new Uint8Array([0xa0 | text.length, ...text]);
 }
 
 /** The part that both layouts share: reading, and the zero value with the right shape. */
@@ -287,8 +292,8 @@ export class RecordField<T extends object> extends SlotField<T> {
   }
 }
 
-/** Consumes `key` if the next bytes equal it. */
-function passKey(reader: Reader, key: Uint8Array): boolean {
+/** Consumes `key` if the next bytes equal it. @internal */
+export function passKey(reader: Reader, key: Uint8Array): boolean {
   if (reader.at + key.length > reader.end || !startsWith(reader.bytes, reader.at, key, 0))
     return false;
   reader.at += key.length;

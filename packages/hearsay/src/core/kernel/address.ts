@@ -81,13 +81,24 @@ export function isNamed(parts: AddressParts, ip: Uint8Array, port: number): bool
 
 /** The IP address without brackets, as sockets take it. */
 export function addressHost(address: Address): string {
-  const colon = address.lastIndexOf(":");
+  const colon = lastColon(address);
   return address.charCodeAt(0) === 0x5b ? address.slice(1, colon - 1) : address.slice(0, colon);
 }
 
 /** The port of an address. */
 export function addressPort(address: Address): number {
-  return Number(address.slice(address.lastIndexOf(":") + 1));
+  let port = 0;
+  for (let i = lastColon(address) + 1; i < address.length; i++) {
+    port = 10 * port + address.charCodeAt(i) - 0x30;
+  }
+  return port;
+}
+
+/** Each datagram needs it, and `lastIndexOf` is a call into the engine's runtime. */
+function lastColon(address: Address): number {
+  let at = address.length - 1;
+  while (at >= 0 && address.charCodeAt(at) !== 0x3a) at--;
+  return at;
 }
 
 /** A host and a port, as a user writes them. */

@@ -19,13 +19,15 @@ import {
   named,
   omittable,
   optionalFixedBytes,
+  passKey,
   struct,
+  structKey,
   text,
   TYPE_BYTE,
   uint16,
   uint32,
 } from "../../../core/codec/index.ts";
-import type { Field, WireMessage } from "../../../core/codec/index.ts";
+import type { FastBody, Field, Reader, WireMessage } from "../../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../../../core/kernel/index.ts";
 
@@ -174,6 +176,11 @@ const NAME = /* @__PURE__ */ text(MAX_NAME_BYTES);
 const SOURCE = /* @__PURE__ */ optionalFixedBytes(4, 16);
 const PORT = /* @__PURE__ */ uint16();
 const PAYLOAD = /* @__PURE__ */ bytes(MAX_ACK_PAYLOAD_BYTES);
+const ADDR = /* @__PURE__ */ fixedBytes(4, 16);
+const META = /* @__PURE__ */ bytes(MAX_META_RECEIVED_BYTES);
+const INCARNATION = /* @__PURE__ */ uint32<Incarnation>();
+const STATE = /* @__PURE__ */ int(0, 0xff);
+const VERSIONS = /* @__PURE__ */ optionalFixedBytes(VERSION_BYTES);
 
 /** A probe of a member. */
 export const PING: WireMessage<Ping> = memberlistMessage<Ping>(
@@ -187,6 +194,7 @@ export const PING: WireMessage<Ping> = memberlistMessage<Ping>(
     sourceNode: omittable("SourceNode", NAME),
   },
   sizeOfPing,
+  fastPing,
 );
 
 /** The request to ping a member for another one. */
@@ -211,6 +219,7 @@ export const ACK: WireMessage<Ack> = memberlistMessage<Ack>(
   "ack",
   { seq: named("SeqNo", SEQ), payload: named("Payload", PAYLOAD) },
   sizeOfAck,
+  fastAck,
 );
 
 /** The answer of a relay that got no answer itself. */
@@ -274,15 +283,17 @@ export const PUSH_PULL_HEADER: Field<PushPullHeader> = struct<PushPullHeader>({
 });
 
 /** One member in a state exchange. */
-export const PUSH_NODE_STATE: Field<PushNodeState> = struct<PushNodeState>({
-  name: named("Name", text(MAX_NAME_BYTES)),
-  addr: named("Addr", fixedBytes(4, 16)),
-  port: named("Port", uint16()),
-  meta: named("Meta", bytes(MAX_META_RECEIVED_BYTES)),
-  incarnation: named("Incarnation", uint32()),
-  state: named("State", int(0, 0xff)),
-  versions: named("Vsn", optionalFixedBytes(VERSION_BYTES)),
-});
+export const PUSH_NODE_STATE: Field<PushNodeState> = /* @__PURE__ */ fastRow(
+  struct<PushNodeState>({
+    name: named("Name", NAME),
+    addr: named("Addr", ADDR),
+    port: named("Port", PORT),
+    meta: named("Meta", META),
+    incarnation: named("Incarnation", INCARNATION),
+    state: named("State", STATE),
+    versions: named("Vsn", VERSIONS),
+  }),
+);
 
 // Twice `MAX_META_RECEIVED_BYTES`, the largest field.
 /** Bytes of a header or row on a stream, with room for fields of later versions. */
@@ -291,27 +302,149 @@ export const MAX_STREAM_STRUCT_BYTES = 4096;
 /** First bytes of the streams that membership answers, once any compression has been taken off. */
 export const MEMBERSHIP_STREAMS: readonly number[] = [TYPE_BYTE.ping, TYPE_BYTE.pushPull];
 
-// An idle node sends only pings and acks, so their sizes are computed by hand. The generic tables
-// took a twelfth of a simulated node's time.
+// An idle node sends only pings, acks and the rows of state exchanges, so these have hand-written
+// codecs. They read the usual layout, with all keys in byte order, and leave any other to the table.
 
+const KEY_ADDR = /* @__PURE__ */ structKey("Addr");
+const KEY_INCARNATION = /* @__PURE__ */ structKey("Incarnation");
+const KEY_META = /* @__PURE__ */ structKey("Meta");
+const KEY_NAME = /* @__PURE__ */ structKey("Name");
+const KEY_NODE = /* @__PURE__ */ structKey("Node");
+const KEY_PAYLOAD = /* @__PURE__ */ structKey("Payload");
+const KEY_PORT = /* @__PURE__ */ structKey("Port");
+const KEY_SEQ = /* @__PURE__ */ structKey("SeqNo");
+const KEY_SOURCE_ADDR = /* @__PURE__ */ structKey("SourceAddr");
+const KEY_SOURCE_NODE = /* @__PURE__ */ structKey("SourceNode");
+const KEY_SOURCE_PORT = /* @__PURE__ */ structKey("SourcePort");
+const KEY_STATE = /* @__PURE__ */ structKey("State");
+const KEY_VERSIONS = /* @__PURE__ */ structKey("Vsn");
+
+/** msgpack's header of a map with up to 15 entries, without their number. */
+const SHORT_MAP = 0x80;
 /** Bytes of the type byte and the map header. */
 const HEAD_BYTES = 2;
 
-/** Bytes of a key: its name and a header. */
-const SEQ_KEY = 1 + "SeqNo".length;
-const NODE_KEY = 1 + "Node".length;
-const SOURCE_KEY = 1 + "SourceAddr".length;
-const PAYLOAD_KEY = 1 + "Payload".length;
-
 function sizeOfPing({ seq, node, sourceAddr, sourcePort, sourceNode }: Ping): number {
-  let size = HEAD_BYTES + SEQ_KEY + SEQ.sizeOf(seq) + NODE_KEY + NAME.sizeOf(node);
-  // The three keys have the same length.
-  if (sourceAddr.length > 0) size += SOURCE_KEY + SOURCE.sizeOf(sourceAddr);
-  if (sourcePort !== 0) size += SOURCE_KEY + PORT.sizeOf(sourcePort);
-  if (sourceNode !== "") size += SOURCE_KEY + NAME.sizeOf(sourceNode);
+  let size = HEAD_BYTES + KEY_SEQ.length + SEQ.sizeOf(seq) + KEY_NODE.length + NAME.sizeOf(node);
+  if (sourceAddr.length > 0) size += KEY_SOURCE_ADDR.length + SOURCE.sizeOf(sourceAddr);
+  if (sourcePort !== 0) size += KEY_SOURCE_PORT.length + PORT.sizeOf(sourcePort);
+  if (sourceNode !== "") size += KEY_SOURCE_NODE.length + NAME.sizeOf(sourceNode);
   return size;
 }
 
+function fastPing(table: Field<Ping>): FastBody<Ping> {
+  return {
+    sizeOf: (ping) => table.sizeOf(ping),
+    read: orTable(table, 5, (reader) => {
+      if (!passKey(reader, KEY_NODE)) return undefined;
+      const node = NAME.read(reader);
+      if (!passKey(reader, KEY_SEQ)) return undefined;
+      const seq = SEQ.read(reader);
+      if (!passKey(reader, KEY_SOURCE_ADDR)) return undefined;
+      const sourceAddr = SOURCE.read(reader);
+      if (!passKey(reader, KEY_SOURCE_NODE)) return undefined;
+      const sourceNode = NAME.read(reader);
+      if (!passKey(reader, KEY_SOURCE_PORT)) return undefined;
+      return { type: "ping", seq, node, sourceAddr, sourcePort: PORT.read(reader), sourceNode };
+    }),
+    write(writer, ping) {
+      const { seq, node, sourceAddr, sourcePort, sourceNode } = ping;
+      const omitsField = sourceAddr.length === 0 || sourcePort === 0 || sourceNode === "";
+      if (omitsField) return table.write(writer, ping);
+      writer.uint8(SHORT_MAP | 5);
+      writer.raw(KEY_NODE);
+      NAME.write(writer, node);
+      writer.raw(KEY_SEQ);
+      SEQ.write(writer, seq);
+      writer.raw(KEY_SOURCE_ADDR);
+      SOURCE.write(writer, sourceAddr);
+      writer.raw(KEY_SOURCE_NODE);
+      NAME.write(writer, sourceNode);
+      writer.raw(KEY_SOURCE_PORT);
+      PORT.write(writer, sourcePort);
+    },
+  };
+}
+
 function sizeOfAck({ seq, payload }: Ack): number {
-  return HEAD_BYTES + SEQ_KEY + SEQ.sizeOf(seq) + PAYLOAD_KEY + PAYLOAD.sizeOf(payload);
+  const keyBytes = KEY_SEQ.length + KEY_PAYLOAD.length;
+  return HEAD_BYTES + keyBytes + SEQ.sizeOf(seq) + PAYLOAD.sizeOf(payload);
+}
+
+function fastAck(table: Field<Ack>): FastBody<Ack> {
+  return {
+    sizeOf: (ack) => table.sizeOf(ack),
+    read: orTable(table, 2, (reader) => {
+      if (!passKey(reader, KEY_PAYLOAD)) return undefined;
+      const payload = PAYLOAD.read(reader);
+      return passKey(reader, KEY_SEQ) ? { type: "ack", seq: SEQ.read(reader), payload } : undefined;
+    }),
+    write(writer, { seq, payload }) {
+      writer.uint8(SHORT_MAP | 2);
+      writer.raw(KEY_PAYLOAD);
+      PAYLOAD.write(writer, payload);
+      writer.raw(KEY_SEQ);
+      SEQ.write(writer, seq);
+    },
+  };
+}
+
+function fastRow(table: Field<PushNodeState>): Field<PushNodeState> {
+  return {
+    get zero() {
+      return table.zero;
+    },
+    mandatory: true,
+    isEmpty: () => false,
+    sizeOf: (row) => table.sizeOf(row),
+    read: orTable(table, 7, (reader) => {
+      if (!passKey(reader, KEY_ADDR)) return undefined;
+      const addr = ADDR.read(reader);
+      if (!passKey(reader, KEY_INCARNATION)) return undefined;
+      const incarnation = INCARNATION.read(reader);
+      if (!passKey(reader, KEY_META)) return undefined;
+      const meta = META.read(reader);
+      if (!passKey(reader, KEY_NAME)) return undefined;
+      const name = NAME.read(reader);
+      if (!passKey(reader, KEY_PORT)) return undefined;
+      const port = PORT.read(reader);
+      if (!passKey(reader, KEY_STATE)) return undefined;
+      const state = STATE.read(reader);
+      if (!passKey(reader, KEY_VERSIONS)) return undefined;
+      return { name, addr, port, meta, incarnation, state, versions: VERSIONS.read(reader) };
+    }),
+    write(writer, row) {
+      writer.uint8(SHORT_MAP | 7);
+      writer.raw(KEY_ADDR);
+      ADDR.write(writer, row.addr);
+      writer.raw(KEY_INCARNATION);
+      INCARNATION.write(writer, row.incarnation);
+      writer.raw(KEY_META);
+      META.write(writer, row.meta);
+      writer.raw(KEY_NAME);
+      NAME.write(writer, row.name);
+      writer.raw(KEY_PORT);
+      PORT.write(writer, row.port);
+      writer.raw(KEY_STATE);
+      STATE.write(writer, row.state);
+      writer.raw(KEY_VERSIONS);
+      VERSIONS.write(writer, row.versions);
+    },
+  };
+}
+
+/** Reads a map of `entries` with `readUsual`, and with the table if that returns `undefined`. */
+function orTable<T>(
+  table: Field<T>,
+  entries: number,
+  readUsual: (reader: Reader) => T | undefined,
+): (reader: Reader) => T {
+  return (reader) => {
+    const start = reader.at;
+    const isUsual = reader.left > 2 * entries && reader.uint8() === (SHORT_MAP | entries);
+    const value = isUsual ? readUsual(reader) : undefined;
+    if (value !== undefined) return value;
+    reader.at = start;
+    return table.read(reader);
+  };
 }
