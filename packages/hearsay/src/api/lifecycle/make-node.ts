@@ -13,6 +13,7 @@ import {
 } from "../../protocols/membership/detection/index.ts";
 import { Exits } from "../../protocols/membership/exits/index.ts";
 import { Directory } from "../../core/directory/index.ts";
+import { LivingMembers } from "../../core/kernel/index.ts";
 import type { HearsayError, Incarnation, Tenant } from "../../core/kernel/index.ts";
 import { areSerfs, Membership } from "../../protocols/membership/swim/index.ts";
 import { Messaging } from "../../protocols/messages/messaging/index.ts";
@@ -89,10 +90,12 @@ export function makeNode(
     applicationState: () => serf?.sharedState(),
     ackPayload: () => serf?.ackPayload(),
   });
+  const members = new LivingMembers(peers);
   const messaging = new Messaging({
     name,
     epoch,
     peers,
+    members,
     config: configs.messaging,
   });
   const { gossipIntervalMs, retransmitMult } = configs.membership;
@@ -141,6 +144,7 @@ export function makeNode(
     new Requests({
       name,
       peers,
+      members,
       maxFrameBytes: config.maxFrameBytes,
       config: blueprint.requests,
     });
@@ -165,7 +169,7 @@ export function makeNode(
       config: configs.state,
     });
   if (exchange !== undefined) all.push(exchange);
-  const channels = new Channels(peers);
+  const channels = new Channels(peers, members);
   const { probeIntervalMs } = configs.membership;
   const { hasExternalWork, hasDatabase } = blueprint;
   const agreement = new AgreementProtocol({

@@ -8,7 +8,15 @@
  * @see protocols/maps/anti-entropy/hand-overs.ts
  * @module
  */
-import { DAY_MS, HearsayError, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
+import {
+  DAY_MS,
+  HearsayError,
+  later,
+  LazyMap,
+  LazySet,
+  OUTAGE_MS,
+  RESPONSE_MS,
+} from "../../core/kernel/index.ts";
 import type { WaitDeadline } from "../../core/kernel/index.ts";
 import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
@@ -37,8 +45,8 @@ export class ClosingMaps {
   readonly #writes: MapWrites;
   readonly #slices: WorkSlices;
   /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
-  readonly #handing = new Map<string, Error>();
-  readonly #inFlight = new Set<Promise<void>>();
+  readonly #handing = new LazyMap<string, Error>();
+  readonly #inFlight = new LazySet<Promise<void>>();
   /** The outcome of `beginAll`, until `all` has reported it. */
   #begun: Promise<string[]> | undefined;
   /** A node that shuts down confirms no writes of others, also in maps that it opens later. */

@@ -2,7 +2,7 @@
  * Turns the events of stores that may mean a loss into `trouble`.
  * @module
  */
-import { HearsayError, later, REPORT_INTERVAL_MS } from "../../core/kernel/index.ts";
+import { HearsayError, later, LazySet, REPORT_INTERVAL_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import type { SearchGap } from "../../protocols/maps/anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../../protocols/maps/replication/index.ts";
@@ -17,7 +17,7 @@ export class MapReports {
   readonly #trouble: (error: HearsayError) => void;
   readonly #now: () => Instant;
   readonly #snapshots: Snapshots | undefined;
-  readonly #reportedKinds = new Set<string>();
+  readonly #reportedKinds = new LazySet<string>();
   #quietUntil = 0 as Instant;
 
   constructor(trouble: (error: HearsayError) => void, now: () => Instant, snapshots?: Snapshots) {

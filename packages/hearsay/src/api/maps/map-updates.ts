@@ -6,7 +6,7 @@
  * A map gets its group with its first update here, when another replica asks for the group, or when the program sets a policy.
  * @module
  */
-import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, optionError } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import { listed } from "../../protocols/locks/agreement/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
@@ -43,8 +43,8 @@ export class MapUpdates {
   readonly #node: UpdatingNode;
   readonly #host: NodeMapHost;
   readonly #hosted: HostedMaps;
-  readonly #entries = new Map<string, Entry>();
-  readonly #calls = new Map<number, OpenCall>();
+  readonly #entries = new LazyMap<string, Entry>();
+  readonly #calls = new LazyMap<number, OpenCall>();
   #count = 0;
   #options: ResolvedRingOptions = resolveRingOptions({});
 

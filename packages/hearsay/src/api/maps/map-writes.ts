@@ -16,6 +16,8 @@ import {
   earlier,
   HearsayError,
   later,
+  LazyMap,
+  LazySet,
   NEVER,
   optionError,
 } from "../../core/kernel/index.ts";
@@ -62,7 +64,7 @@ interface Awaited {
 
 export class MapWrites {
   readonly #host: WritingHost;
-  readonly #awaited = new Map<number, Awaited>();
+  readonly #awaited = new LazyMap<number, Awaited>();
   #tickets: number;
   #lastAt: Instant | undefined;
   /** Writes since the event loop last went on. */
@@ -73,7 +75,7 @@ export class MapWrites {
   #turn: Promise<void> | undefined;
   #endTurn: () => void = noop;
   /** Stores whose writes were gathered in this turn. */
-  readonly #gathered = new Set<string>();
+  readonly #gathered = new LazySet<string>();
   /** When the next time limit may end. */
   #checksAt: Instant = NEVER;
   #cancelCheck: () => void = noop;

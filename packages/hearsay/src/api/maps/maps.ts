@@ -9,6 +9,7 @@
 import {
   HearsayError,
   Latch,
+  LazyMap,
   optionError,
   OUTAGE_MS,
   SECOND_MS,
@@ -100,7 +101,7 @@ export class Maps implements Subsystem {
   /** Rejects when the node has stopped. */
   readonly #closed = new Latch();
   /** By name in the cluster. */
-  readonly #open = new Map<string, OpenMap>();
+  readonly #open = new LazyMap<string, OpenMap>();
   #updates: MapUpdates | undefined;
   #oldRings: OldRings | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */

@@ -3,7 +3,7 @@
  * @see protocols/maps/durable/old-votes.ts
  * @module
  */
-import { CONVERGENCE_MS } from "../../core/kernel/index.ts";
+import { CONVERGENCE_MS, LazyMap } from "../../core/kernel/index.ts";
 import { storedRingOf } from "../../protocols/locks/agreement/index.ts";
 import { GROUP_PREFIX } from "../../protocols/maps/updates/index.ts";
 import type { VoterFile } from "../agreement/voter-file.ts";
@@ -26,7 +26,7 @@ interface OldRing {
 export class OldRings {
   readonly #node: UpdatingNode;
   readonly #updates: MapUpdates;
-  readonly #rings = new Map<string, OldRing>();
+  readonly #rings = new LazyMap<string, OldRing>();
 
   constructor(node: UpdatingNode, updates: MapUpdates) {
     this.#node = node;

@@ -7,7 +7,14 @@
  * @module
  */
 import { encodeBase64 } from "../../core/codec/index.ts";
-import { cutText, HearsayError, later, RESPONSE_MS, within } from "../../core/kernel/index.ts";
+import {
+  cutText,
+  HearsayError,
+  later,
+  LazyMap,
+  RESPONSE_MS,
+  within,
+} from "../../core/kernel/index.ts";
 import { UPDATE_REQUESTS, updatedBytes } from "../../protocols/maps/updates/index.ts";
 import type {
   AskedUpdate,
@@ -56,7 +63,7 @@ export class OwnUpdates implements KeyUpdates {
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
    */
-  readonly #last = new Map<string, Promise<readonly string[] | undefined>>();
+  readonly #last = new LazyMap<string, Promise<readonly string[] | undefined>>();
 
   constructor(
     store: string,

@@ -3,7 +3,7 @@
  * declare a paused leader dead, while the next leader is elected within two seconds.
  * @module
  */
-import { later, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { later, LazySet, RESPONSE_MS } from "../../core/kernel/index.ts";
 import { RequestError } from "../requests/request-error.ts";
 import type { Rings } from "../rings/rings.ts";
 
@@ -29,7 +29,7 @@ export class StrandedError extends RequestError {
 
 export class StrandedCalls {
   readonly #rings: Rings;
-  readonly #calls = new Set<AwaitedCall>();
+  readonly #calls = new LazySet<AwaitedCall>();
   #cancelCheck: (() => void) | undefined;
 
   constructor(rings: Rings) {

@@ -3,12 +3,13 @@
  * does the same in virtual time.
  * @module
  */
+import { LazySet } from "../../core/kernel/index.ts";
 
 type Task = readonly [share: number, run: () => void];
 
 export class WorkSlices {
   readonly #nextTurn: (callback: () => void) => void;
-  readonly #waiting = new Set<Task>();
+  readonly #waiting = new LazySet<Task>();
   /** The work done since the last pause, in turns. */
   #done = 0;
   #isBusy = false;

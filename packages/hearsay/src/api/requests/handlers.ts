@@ -9,7 +9,7 @@
  * A key of another member is ours if the machine grants it: all members before this node in line lack the handler.
  * @module
  */
-import { describeThrown, IdTable, optionError } from "../../core/kernel/index.ts";
+import { describeThrown, IdTable, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
 import type { ErrorCode, Thrown } from "../../core/kernel/index.ts";
 import { MAX_HANDLER_BYTES } from "../../protocols/messages/requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../protocols/messages/requests/index.ts";
@@ -69,8 +69,8 @@ export class Handlers {
   readonly #byName = new Map<string, RequestHandler>();
   readonly #running = new IdTable<RunningRequest>();
   /** The running requests as an ending node waits for them, and what ends each wait. */
-  readonly #awaited = new Map<number, { readonly work: Work; readonly end: () => void }>();
-  readonly #withoutKeys = new Set<string>();
+  readonly #awaited = new LazyMap<number, { readonly work: Work; readonly end: () => void }>();
+  readonly #withoutKeys = new LazySet<string>();
 
   constructor(ports: HandlerPorts) {
     this.#ports = ports;

@@ -3,7 +3,14 @@
  * @module
  */
 import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
-import { HearsayError, later, optionError, Waiters } from "../../core/kernel/index.ts";
+import {
+  HearsayError,
+  later,
+  LazyMap,
+  LazySet,
+  optionError,
+  Waiters,
+} from "../../core/kernel/index.ts";
 import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
 import type {
   MessagesLost,
@@ -54,13 +61,13 @@ export class Topics implements Subsystem, TopicOwner {
   readonly #readiness: Readiness | undefined;
   readonly #open = new Map<string, OpenTopic>();
   /** Counts of received messages on topics that are not open here. */
-  readonly #unopenedCounts = new Map<string, number>();
+  readonly #unopenedCounts = new LazyMap<string, number>();
   /** The callers of `ready`, by topic. */
-  readonly #unready = new Map<string, Waiters>();
+  readonly #unready = new LazyMap<string, Waiters>();
   /** Topics that may have begun or ceased to want messages in the code that runs now. */
-  readonly #undeclared = new Set<string>();
+  readonly #undeclared = new LazySet<string>();
   /** Closed topics whose last publications wait for an asynchronous schema. */
-  readonly #closing = new Set<OpenTopic>();
+  readonly #closing = new LazySet<OpenTopic>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
 

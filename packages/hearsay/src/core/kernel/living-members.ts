@@ -1,5 +1,8 @@
 /**
  * The living members by name, built from the signals of membership.
+ *
+ * The tenants of a node may share one object: they all get a signal before any gets its next input,
+ * and `handle` and `restore` are idempotent.
  * @module
  */
 import type { PeerId } from "./ids.ts";

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { later, NEVER } from "../../../core/kernel/index.ts";
+import { later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { HostedMap } from "./hosted-map.ts";
 import type { HostedMapOptions } from "./hosted-map.ts";
@@ -40,9 +40,9 @@ export class HostedMaps {
   readonly #host: MapHost;
   readonly #options: HostedMapsOptions;
   /** By name in the cluster. */
-  readonly #maps = new Map<string, HostedMap>();
+  readonly #maps = new LazyMap<string, HostedMap>();
   /** Maps that are being closed, and may still be taking up their snapshots. */
-  readonly #closing = new Set<HostedMap>();
+  readonly #closing = new LazySet<HostedMap>();
   /** Stores that wait for the next step of their snapshots. All of them share one step in each event-loop iteration. */
   readonly #loading: string[] = [];
   readonly #lag: LoopLag;

@@ -89,9 +89,9 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   private readonly unreported = new LazySet<number>();
   private reportAt: Instant = NEVER;
 
-  constructor(peers: Peers) {
+  constructor(peers: Peers, members: LivingMembers = new LivingMembers(peers)) {
     this.#peers = peers;
-    this.members = new LivingMembers(peers);
+    this.members = members;
   }
 
   get deadline(): Instant {

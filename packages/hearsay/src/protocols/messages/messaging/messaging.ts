@@ -55,6 +55,8 @@ export interface MessagingOptions {
   readonly peers: Peers;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MessagingConfig>;
+  /** The living members, if several tenants of a node share them. @internal */
+  readonly members?: LivingMembers;
 }
 
 /** No key: broadcasts do not replace each other. */
@@ -80,7 +82,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     this.#name = options.name;
     this.epoch = options.epoch;
     this.#peers = options.peers;
-    this.members = new LivingMembers(options.peers);
+    this.members = options.members ?? new LivingMembers(options.peers);
     this.#config = resolveMessagingConfig(options.config);
     this.wire = wiring({
       channel: MESSAGING_CHANNEL,

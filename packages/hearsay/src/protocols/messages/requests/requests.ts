@@ -65,6 +65,8 @@ export interface RequestsOptions {
   readonly maxFrameBytes?: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RequestsConfig>;
+  /** The living members, if several tenants of a node share them. @internal */
+  readonly members?: LivingMembers;
 }
 
 interface HandledRequest {
@@ -111,7 +113,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   private readonly running = new LazyMap<string, number>();
   private handlings = 0;
 
-  constructor({ name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config: given }: RequestsOptions) {
+  constructor(options: RequestsOptions) {
+    const { name, peers, maxFrameBytes = MAX_REQUEST_BYTES, config: given } = options;
     const config = resolveRequestsConfig(given);
     const { maxWaitingBytes: fullBytes, maxMembers: maxLinks } = config;
     const sessions = { fullBytes, maxLinks };
@@ -120,7 +123,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     this.#name = name;
     this.#peers = peers;
     this.#config = config;
-    this.members = new LivingMembers(peers);
+    this.members = options.members ?? new LivingMembers(peers);
     this.servers = new KeyServers(name, peers, this.members, this.partners);
   }
 
