@@ -46,7 +46,9 @@ export function watchForStart(node: HearsayNode): void {
     firstUse ??= "";
     clearTimeout(timer);
     if (pending.delete(warn) && pending.size === 0) process.off("beforeExit", warnOfAll);
-    for (const restore of restorers.splice(0)) restore();
+    expectations.delete(node);
+    // Deleting any but the last property would turn the node into a slow dictionary.
+    for (const restore of restorers.splice(0).toReversed()) restore();
   };
   const warn = (): void => {
     end();

@@ -236,8 +236,8 @@ function seedSourceOf(
   const startedAt = clock.now();
   const hasOthers = (): boolean => knowsOthers(membership);
   return new Seeds({
-    ...shared,
     seeds,
+    ...shared,
     retryMs: seedRetryMs,
     logger,
     unanswered: (failed, retryMs) => {

@@ -112,8 +112,8 @@ export class NodeRequests implements Subsystem {
   constructor(ports: NodeRequestsPorts) {
     this.#ports = ports;
     this.handlers = new Handlers({
-      ...ports,
       isMine: (name, key) => ports.checksOwner(name) || ports.ring(name).isMine(key),
+      ...ports,
       before: (name, key) => this.#before(name, key),
       changed: (handler, isPresent) => {
         if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });

@@ -595,3 +595,18 @@ describe("our own news", () => {
     ]);
   });
 });
+
+test.each<[string, (scene: ClaimsScene) => void]>([
+  ["a higher incarnation", (scene) => scene.alive("b", 2)],
+  ["a suspicion", (scene) => scene.suspect("b", 2, "c")],
+  ["a death", (scene) => scene.dead("b", 2, "c")],
+  ["a move", (scene) => [scene.alive("b", 2, { address: elsewhere }), scene.silence()]],
+])("the history still has a member's join as it was after %s", (_, change) => {
+  const scene = new ClaimsScene();
+  const [join] = scene.claims.history.of("b");
+  expect(join).toMatchObject({ type: "join", state: "alive", incarnation: 1 });
+  scene.wait(10);
+  change(scene);
+  expect(scene.table.get("b")?.incarnation).toBe(2);
+  expect(scene.claims.history.of("b")[0]).toEqual(join);
+});
