@@ -17,8 +17,9 @@ import { RecentChanges } from "./recent-changes.ts";
 /** Options of a message bus for caches. */
 export interface ChannelsOptions {
   /**
-   * Instances with the same name share their messages. Give each application its own if several
-   * share a cluster. @default "cache"
+   * Instances with the same name share their messages. If several applications share a cluster, give each application
+   * its own name.
+   * @default "cache"
    */
   readonly name?: string;
 }
@@ -76,7 +77,7 @@ export function closedChannels(
   name: string,
 ): Pick<Channels, "publish" | "close"> {
   const unsent = unsentReporter(program, `channels ${name}`);
-  const publish = (): void => unsent(new HearsayError("ERR_STATE", "it was closed"));
+  const publish = (): void => unsent(new HearsayError("ERR_STATE", "the adapter is closed"));
   return { publish, close: () => Promise.resolve() };
 }
 

@@ -8,7 +8,7 @@
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
-/** Where Effect reaches a runner. A `RunnerAddress` fits. */
+/** The address at which Effect reaches a runner, such as a `RunnerAddress`. */
 export interface RunnerPlace {
   readonly host: string;
   readonly port: number;
@@ -19,7 +19,7 @@ const RUNNER_TAG = "effect-runner";
 
 export class Runners {
   readonly #program: ProgramNode;
-  /** Resolves when this node knows its cluster, and the cluster its runner. */
+  /** Resolves when this node knows its cluster, and the cluster knows this runner. */
   readonly ready: Promise<void>;
   readonly #close: () => Promise<void>;
   #isReady = false;
@@ -36,8 +36,8 @@ export class Runners {
   }
 
   /**
-   * Whether a runner is alive. Before this node knows its cluster, and after `close`, all are: a wrong "dead" moves shards from a
-   * runner that works on them.
+   * Returns whether a runner is alive. Before this node knows its cluster and after `close`, all runners count as
+   * alive, because a false report would move shards away from a working runner.
    */
   isAlive(runner: RunnerPlace): boolean {
     if (!this.#isReady || this.#isClosed) return true;
@@ -48,9 +48,8 @@ export class Runners {
   }
 
   /**
-   * The runners that `RunnerStorage.getRunners` lists, with dead ones marked as unhealthy.
-   * Otherwise only one runner of a cluster asks for the health of all, and its own death goes
-   * unnoticed for half a minute.
+   * Marks the dead runners in the result of `RunnerStorage.getRunners` as unhealthy. Without this, a single runner
+   * checks the health of all runners, and its own crash goes unnoticed for half a minute.
    */
   withHealth<R extends { readonly address: RunnerPlace }>(
     listed: readonly (readonly [runner: R, isHealthy: boolean])[],
@@ -58,7 +57,7 @@ export class Runners {
     return listed.map(([runner, isHealthy]) => [runner, isHealthy && this.isAlive(runner.address)]);
   }
 
-  /** Ends the node, if it is not the program's own. */
+  /** Closes the node if the adapter created it. */
   close(): Promise<void> {
     return this.#close();
   }

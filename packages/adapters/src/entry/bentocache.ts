@@ -63,12 +63,12 @@ export class HearsayTransport {
     );
   }
 
-  /** bentocache names its bus. Messages never come back to their sender here, so the name is not needed. */
+  /** Ignores bentocache's id for the bus, because messages never return to their sender. */
   setId(_id: string): this {
     return this;
   }
 
-  /** Calls back when a lost instance is reachable again. */
+  /** Registers a callback for when an unreachable instance is reachable again. */
   onReconnect(callback: () => void): void {
     this.#returned.push(callback);
   }
@@ -88,7 +88,7 @@ export class HearsayTransport {
     this.#handlers.delete(channel);
   }
 
-  /** Ends the transport, and its node if it is the transport's own. */
+  /** Closes the transport. Also closes the node if the adapter created it. */
   async close(): Promise<void> {
     this.#handlers.clear();
     await this.#channels.close();
@@ -104,8 +104,8 @@ export class HearsayTransport {
   }
 
   /**
-   * Invalidates the first layer when a change arrives in the second. The writer's own invalidation can arrive earlier: at `clear`,
-   * and after a fault. A read in between would put the old value into the first layer for good.
+   * Invalidates the first layer when a change arrives in the second layer. After `clear` or a failure, the writer's
+   * own invalidation can arrive earlier, and a read in between would cache the old value indefinitely.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {
     if (isLocal && type === "set") return;
@@ -117,29 +117,32 @@ export class HearsayTransport {
 
 /** The value for `useBus`. */
 export interface HearsayBus {
-  /** For bentocache. */
+  /** Used by bentocache. */
   options: object;
-  /** bentocache calls this at the first use of the store. */
+  /** Called by bentocache when the store is first used. */
   factory: () => HearsayTransport;
-  /** Ends the bus, and its node if it is the bus's own. */
+  /** Closes the bus. Also closes the node if the adapter created it. */
   close: () => Promise<void>;
 }
 
 /** The value for `useL2Layer`. */
 export interface HearsaySecondLayer {
-  /** For bentocache. */
+  /** Used by bentocache. */
   options: object;
-  /** bentocache calls this at the first use of the store. */
+  /** Called by bentocache when the store is first used. */
   factory: (config?: { readonly prefix?: string }) => SecondLayer;
-  /** Resolves when this instance has what the others have. Reads and writes wait for that by themselves. */
+  /** Resolves when this instance has a copy of the values. Reads and writes wait for that automatically. */
   ready: (options?: ReadyOptions) => Promise<void>;
-  /** Waits for the writes that were begun, and ends the layer, and its node if it is the layer's own. The others keep the values. */
+  /**
+   * Waits for pending writes and closes the store. The other instances keep the values. Also closes the node if the
+   * adapter created it.
+   */
   close: () => Promise<void>;
 }
 
 /**
- * Makes the value for `useBus` of a store. Each store needs a `name` of its own.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the bus makes
+ * Creates a bus for `useBus`. Each bentocache store needs its own `name`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}): HearsayBus {
@@ -167,8 +170,8 @@ export function hearsayBus(node?: NodeOrOptions, options: ChannelsOptions = {}):
 }
 
 /**
- * Makes the value for `useL2Layer` of a store: all instances share its values. Give it the node and the `name` of the store's bus.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the layer makes
+ * Creates a shared second layer for `useL2Layer`. Give it the same node and `name` as the store's bus.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function hearsayDriver(

@@ -1,5 +1,5 @@
 /**
- * `@hearsay/adapters/cacheable`: caches of `cacheable` on several instances stay in step, without Redis.
+ * `@hearsay/adapters/cacheable`: keeps `cacheable` caches on several instances in sync, without Redis.
  *
  * @example
  * ```ts
@@ -43,15 +43,15 @@ export interface QifiedHandler {
 
 /** A message provider of qified. */
 export class HearsayProvider {
-  /** Names this provider in its messages. */
+  /** Identifies this provider in its messages. */
   readonly id: string = `hearsay ${randomUUID()}`;
   /** Handlers by topic. */
   subscriptions: Map<string, QifiedHandler[]> = new Map();
   readonly #channels: Channels;
   readonly #writes = new LatestWrites();
-  /** By key: the handlers of the latest change, while they run. */
+  /** The running handlers of the latest change to each key. */
   readonly #running = new Map<string, Promise<unknown>>();
-  /** The topics for deletions of those caches whose secondary store is ours. */
+  /** The deletion topics of the caches whose secondary store is a hearsay store. */
   readonly #followed = new Set<string>();
   readonly #now: () => number;
 
@@ -88,7 +88,7 @@ export class HearsayProvider {
     this.subscriptions.set(topic, [...(this.subscriptions.get(topic) ?? []), handler]);
   }
 
-  /** Removes a handler, or all of a topic. */
+  /** Removes one handler, or all handlers of a topic. */
   async unsubscribe(topic: string, id?: string): Promise<void> {
     const left = (this.subscriptions.get(topic) ?? []).filter(
       (one) => id !== undefined && one.id !== id,
@@ -97,7 +97,7 @@ export class HearsayProvider {
     else this.subscriptions.set(topic, left);
   }
 
-  /** Ends the provider, and its node if it is the provider's own. */
+  /** Closes the provider. Also closes the node if the adapter created it. */
   async close(): Promise<void> {
     this.subscriptions.clear();
     await this.#channels.close();
@@ -109,8 +109,8 @@ export class HearsayProvider {
   }
 
   /**
-   * Drops the primary copy of what has changed in the secondary store. cacheable sends nothing for `clear`, and after a fault a
-   * notice can come before the store has the change.
+   * Drops the primary copy of a key that has changed in the secondary store. cacheable sends nothing for `clear`, and
+   * after a failure an invalidation can arrive before the store has the change.
    */
   #follow({ type, key: stored, isLocal }: StoreChange): void {
     const [namespace, prefixed] = splitKey(stored);
@@ -152,7 +152,7 @@ export class HearsayProvider {
   }
 }
 
-/** A missed value may be stale when it is sent again. So the receivers only delete their copy. */
+/** A missed value may be stale when it is resent, so the receivers only delete their copy. */
 function* dropping(
   topic: string,
   message: unknown,
@@ -165,8 +165,8 @@ function* dropping(
 }
 
 /**
- * Makes the value for the option `sync.qified` of a cache.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the provider makes
+ * Creates a provider for the cache option `sync.qified`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createProvider(

@@ -24,13 +24,13 @@ export type { RunnerPlace } from "../effect-cluster/runners.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 
 /**
- * Says which runners are alive, for the service `RunnerHealth`. Every runner needs it.
- * @param node by default `sharedNode()`; or a node that your program has started, or options of one that is made and started here
- * @param runner the address at which other runners reach this one
+ * Tracks which runners are alive, for the `RunnerHealth` service. Call it on every runner.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
+ * @param runner the address at which other runners reach this runner
  * @throws HearsayError `ERR_OPTION`
  */
 export function createRunners(node: NodeOrOptions, runner: RunnerPlace): Runners;
-/** The same on `sharedNode()`. */
+/** Tracks which runners are alive, using `sharedNode()`. */
 export function createRunners(runner: RunnerPlace): Runners;
 export function createRunners(...args: [NodeOrOptions, RunnerPlace] | [RunnerPlace]): Runners {
   const [node, runner] = args.length === 1 ? [undefined, ...args] : args;

@@ -20,16 +20,16 @@ import type { StoreOptions } from "../rate-limit/store-options.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { StoreOptions } from "../rate-limit/store-options.ts";
 
-/** Hits of a client, as express-rate-limit wants them. */
+/** A client's hits, in the format of express-rate-limit. */
 export interface ClientHits {
   readonly totalHits: number;
   readonly resetTime: Date;
 }
 
-/** What the store needs of the limiter's options. */
+/** The limiter options that the store receives. */
 export interface LimiterOptions {
   readonly windowMs: number;
-  /** Not used: the limiter compares the hits with it. */
+  /** Unused, because the limiter itself compares the hits with the limit. */
   readonly limit?: unknown;
 }
 
@@ -54,7 +54,7 @@ export class HearsayStore {
     this.#windowMs = windowMs;
   }
 
-  /** The hits of a client, without a new one. */
+  /** Returns a client's hits without counting a new hit. */
   async get(key: string): Promise<ClientHits | undefined> {
     const hits = await this.#hits.get(key);
     return hits && clientHits(hits.total, hits.leftMs);
@@ -66,27 +66,27 @@ export class HearsayStore {
     return clientHits(total, leftMs);
   }
 
-  /** Takes a hit back, whichever instance has counted it. */
+  /** Refunds a hit, whichever instance counted it. */
   async decrement(key: string): Promise<void> {
     await this.#hits.refund(key);
   }
 
-  /** Forgets the hits of a client. When it resolves, that holds at all instances. */
+  /** Resets a client's hits. Resolves when the reset applies on all instances. */
   resetKey(key: string): Promise<void> {
     return this.#hits.reset(key);
   }
 
-  /** Forgets all hits. Resolves when all instances have done so, or after a second. */
+  /** Resets all hits. Resolves when all instances have done so, or after a second. */
   resetAll(): Promise<void> {
     return this.#hits.resetAll();
   }
 
-  /** Ends the store, and its node if it is the store's own. */
+  /** Closes the store. Also closes the node if the adapter created it. */
   close(): Promise<void> {
     return this.#hits.close();
   }
 
-  /** The same as `close`, by the name that express-rate-limit uses. */
+  /** An alias of `close`, which express-rate-limit calls. */
   shutdown(): Promise<void> {
     return this.close();
   }
@@ -102,8 +102,8 @@ function clientHits(totalHits: number, leftMs: number): ClientHits {
 }
 
 /**
- * Makes a store for one limiter.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes
+ * Creates a store for one limiter.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createExpressStore(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStore {

@@ -25,12 +25,15 @@ import type { SessionJson } from "../sessions/stored-session.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { SessionOptions } from "../sessions/sessions.ts";
 
-/** A store of express-session, with all its optional methods. `all` gives a list, because the store keeps no ids. */
+/** An express-session store with all optional methods. `all` returns an array, because session ids are not stored. */
 export interface ExpressSessionStore
   extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
-  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  /** Resolves when this instance has a copy of all sessions and can serve requests. */
   ready(options?: ReadyOptions): Promise<void>;
-  /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
+  /**
+   * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created
+   * it.
+   */
   close(): Promise<void>;
 }
 
@@ -91,8 +94,8 @@ class Store extends session.Store {
 }
 
 /**
- * The value for the option `store` of express-session.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
+ * Creates a store for the option `store` of express-session.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createExpressSessionStore(

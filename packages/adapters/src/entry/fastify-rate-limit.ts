@@ -25,15 +25,15 @@ export type HitsCallback = (
   hits?: { readonly current: number; readonly ttl: number },
 ) => void;
 
-/** What the store needs of the options of @fastify/rate-limit. */
+/** The options of @fastify/rate-limit that the store uses. */
 export interface LimitOptions {
-  /** The window in ms, or a function that gives it for each request. */
+  /** The window in milliseconds, or a function that returns it for each request. */
   readonly timeWindow?: unknown;
-  /** The limit, or a function that gives it for each request. */
+  /** The limit, or a function that returns it for each request. */
   readonly max?: unknown;
-  /** Whether each hit beyond the limit begins the window again. Takes precedence over `exponentialBackoff`. */
+  /** Whether each hit above the limit restarts the window. Takes precedence over `exponentialBackoff`. */
   readonly continueExceeding?: boolean;
-  /** Whether each hit beyond the limit doubles the window, from the second one on. */
+  /** Whether each hit above the limit doubles the window, starting with the second such hit. */
   readonly exponentialBackoff?: boolean;
 }
 
@@ -45,19 +45,19 @@ export interface RouteOptions extends LimitOptions {
 
 /** A store, as @fastify/rate-limit uses it. */
 export interface FastifyStore {
-  /** Counts a hit. Version 9 passes other numbers, and has the window in its options. */
+  /** Counts a hit. Version 9 passes different arguments, and has the window in its options. */
   incr(key: string, callback: HitsCallback, timeWindow?: number, max?: number): void;
-  /** Reports the hits without a new one, for `{ increment: false }`. */
+  /** Reports the hits without counting a new hit, for `{ increment: false }`. */
   read(key: string, callback: HitsCallback): void;
-  /** Takes a hit back, for `{ refund: true }`. */
+  /** Refunds a hit, for `{ refund: true }`. */
   decr(key: string, callback: HitsCallback, timeWindow?: number): void;
-  /** The store of a route with a limit of its own. The plugin's types declare the route itself here. */
+  /** Returns the store for a route with its own limit. The plugin's types declare the argument as the route itself. */
   child(options: RouteOptions | { readonly url: string }): FastifyStore;
 }
 
 /**
- * Makes the value for the option `store` of @fastify/rate-limit, which is a class.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes; `close` ends that
+ * Creates a store class for the option `store` of @fastify/rate-limit.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createFastifyStore(
@@ -106,7 +106,9 @@ function answer(counted: Promise<Hits | undefined>, callback: HitsCallback): voi
   }, callback);
 }
 
-/** A limiter without a route is known by its numbers, not by its order: a program may make it anew for each request. */
+/**
+ * A limiter without a route is identified by its limit and window, because a program may create it for each request.
+ */
 function nameOf({ routeInfo: { method, url }, max, timeWindow }: RouteOptions): string {
   if (url !== undefined) return `${String(method)} ${url}`;
   return [max, timeWindow].map((value) => (typeof value === "number" ? value : "*")).join(" in ");

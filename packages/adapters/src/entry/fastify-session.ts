@@ -39,15 +39,18 @@ export interface FastifySessionStore {
   ): void;
   /** Calls back when no instance accepts the session any more. */
   destroy(id: string, callback: (error?: unknown) => void): void;
-  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  /** Resolves when this instance has a copy of all sessions and can serve requests. */
   ready(options?: ReadyOptions): Promise<void>;
-  /** Hands the sessions over to the other instances, and closes the node if it is the store's own. */
+  /**
+   * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created
+   * it.
+   */
   close(): Promise<void>;
 }
 
 /**
- * The value for the option `store` of `@fastify/session`.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes and starts
+ * Creates a store for the option `store` of `@fastify/session`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createFastifySessionStore(

@@ -19,8 +19,8 @@ export type { HearsayPubSub, PubSubOptions } from "../graphql/pub-sub.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 
 /**
- * Makes a `PubSubEngine` for graphql-subscriptions 2 and 3.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * Creates a `PubSubEngine` for graphql-subscriptions 2 and 3.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createPubSub(node?: NodeOrOptions, options: PubSubOptions = {}): HearsayPubSub {

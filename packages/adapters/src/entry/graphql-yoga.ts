@@ -23,8 +23,8 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 requireVersion("graphql-yoga", installedVersion("graphql-yoga"), "5.2.0");
 
 /**
- * Makes the value for the option `eventTarget` of Yoga's `createPubSub`.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * Creates an event target for the option `eventTarget` of Yoga's `createPubSub`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createEventTarget(

@@ -25,14 +25,16 @@ export type { DurableStoreOptions, SharedStoreOptions } from "../stores/store-op
 
 /* oxlint-disable typescript/no-explicit-any -- Keyv 5 and 6 declare different results */
 
-/** A storage adapter for Keyv 5 and 6. Give each Keyv its own: Keyv writes its namespace into it. */
+/**
+ * A storage adapter for Keyv 5 and 6. Give each Keyv its own store, because Keyv writes its namespace into the store.
+ */
 export class HearsayKeyvStore {
   /** Set by Keyv. */
   namespace: string | undefined = undefined;
-  /** Asks Keyv 6 for times of expiry instead of times to live. */
+  /** Asks Keyv 6 to pass expiry times instead of times to live. */
   readonly capabilities: any = { expires: true };
   readonly #open: OpenStore;
-  /** Keyv 5 iterates only over stores whose address names one of some databases. */
+  /** Keyv 5 iterates only over stores whose URL names a database that it knows. */
   readonly #opts = { dialect: "hearsay", url: "hearsay, in the place of redis" };
   #isKeyv5 = false;
 
@@ -42,23 +44,23 @@ export class HearsayKeyvStore {
     this.#open = new OpenStore(programNode(node), "keyv", resolved);
   }
 
-  /** Keyv 5 reads this when it takes a store, and Keyv 6 never does. That is how the store knows which of them calls it. */
+  /** Keyv 5 reads this property when it receives a store, and Keyv 6 does not, which reveals the version. */
   get opts(): any {
     this.#isKeyv5 = true;
     return this.#opts;
   }
 
-  /** Resolves when this instance has what the others have. All other methods wait for that by themselves. */
+  /** Resolves when this instance has a copy of the values. Reads and writes wait for that automatically. */
   async ready(options?: ReadyOptions): Promise<void> {
     await this.#open.store.ready(options);
   }
 
-  /** The value as it was set, or `undefined`. */
+  /** Returns the stored value, or `undefined`. */
   async get(key: string): Promise<any> {
     return this.#open.store.get(this.#prefix + key);
   }
 
-  /** The values in the order of the keys. */
+  /** Returns the values in the order of the keys. */
   async getMany(keys: string[]): Promise<any[]> {
     return Promise.all(keys.map((key) => this.get(key)));
   }
@@ -68,14 +70,14 @@ export class HearsayKeyvStore {
     return this.#open.store.has(this.#prefix + key);
   }
 
-  /** The answers in the order of the keys. */
+  /** Returns whether each key has a value, in the order of the keys. */
   async hasMany(keys: string[]): Promise<boolean[]> {
     return Promise.all(keys.map((key) => this.has(key)));
   }
 
   /**
    * Resolves when the other instances have the value.
-   * @param time from Keyv 5, ms to live; from Keyv 6, ms since 1970
+   * @param time the time to live in milliseconds (Keyv 5), or the expiry in milliseconds since 1970 (Keyv 6)
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE`
    */
   async set(key: string, value: unknown, time?: number): Promise<boolean> {
@@ -84,7 +86,7 @@ export class HearsayKeyvStore {
     return true;
   }
 
-  /** Sets each entry as `set` does. After an error, some may be set. */
+  /** Sets each entry as `set` does. After an error, some entries may have been set. */
   async setMany(
     entries: { key: string; value: unknown; ttl?: number; expires?: number }[],
   ): Promise<any> {
@@ -93,23 +95,23 @@ export class HearsayKeyvStore {
     });
   }
 
-  /** Resolves when the value is gone at all instances, with whether there was one. */
+  /** Deletes the value on all instances, and resolves with whether it existed. */
   async delete(key: string): Promise<boolean> {
     return this.#open.store.delete(this.#prefix + key);
   }
 
-  /** Resolves with a result for each key; for Keyv 5, with whether one of them had a value. */
+  /** Deletes the keys. Resolves with a result for each key, or for Keyv 5 with whether any key had a value. */
   async deleteMany(keys: string[]): Promise<any> {
     const results = await inBatches(keys, (key) => this.delete(key));
     return this.#isKeyv5 ? results.includes(true) : results;
   }
 
-  /** Deletes the values of this namespace at all instances. */
+  /** Deletes the values of this namespace on all instances. */
   async clear(): Promise<void> {
     await this.#open.store.clear(this.#prefix);
   }
 
-  /** The keys that this namespace has now, with their values. */
+  /** Iterates over the current keys and values of this namespace. */
   async *iterator(): AsyncGenerator<any[], void> {
     const prefix = this.#prefix;
     for (const key of await this.#open.store.keys(prefix)) {
@@ -118,12 +120,15 @@ export class HearsayKeyvStore {
     }
   }
 
-  /** Keyv listens for errors. The store has no events: each error rejects its call. */
+  /** Keyv registers an error listener here. The store emits no events, because each error rejects its call. */
   on(_event: string, _listener: (...values: any[]) => void): this {
     return this;
   }
 
-  /** Waits for the writes that were begun, and ends the store, and its node if it is the store's own. The others keep the values. */
+  /**
+   * Waits for pending writes and closes the store. The other instances keep the values. Also closes the node if the
+   * adapter created it.
+   */
   close(): Promise<void> {
     return this.#open.close();
   }
@@ -139,8 +144,8 @@ export class HearsayKeyvStore {
 }
 
 /**
- * Makes the value for the option `store` of Keyv, or `secondary` of cacheable.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the store makes
+ * Creates a store for the option `store` of Keyv, or the option `secondary` of cacheable.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createKeyvStore(

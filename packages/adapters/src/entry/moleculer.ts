@@ -1,5 +1,5 @@
 /**
- * `@hearsay/adapters/moleculer`: moleculer brokers find each other and talk, without NATS or Redis.
+ * `@hearsay/adapters/moleculer`: connects moleculer brokers without NATS or Redis.
  *
  * @example
  * ```ts
@@ -35,9 +35,9 @@ const TRANSPORTER_OPTIONS: OptionTable<Required<TransporterOptions>> = optionTab
 );
 
 /**
- * The value for the option `transporter` of a broker. Each broker needs its own.
- * @param node by default `sharedNode()`; or a node that your program has started; or options of one that the transporter makes, starts
- *   and stops with the broker, and names after it
+ * Creates a transporter for the broker option `transporter`. Each broker needs its own transporter.
+ * @param node your node, or options for a node that is named after the broker, and starts and closes with it; by
+ * default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createTransporter(

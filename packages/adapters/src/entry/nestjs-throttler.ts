@@ -25,7 +25,7 @@ import type { StoreOptions } from "../rate-limit/store-options.ts";
 export type { NodeOrOptions } from "../node/program-node.ts";
 export type { StoreOptions } from "../rate-limit/store-options.ts";
 
-/** What @nestjs/throttler wants to know of a client. Times are in seconds. */
+/** A client's state, in the format of @nestjs/throttler. Times are in seconds. */
 export interface ThrottledClient {
   readonly totalHits: number;
   readonly timeToExpire: number;
@@ -44,8 +44,9 @@ export class HearsayStorage {
   }
 
   /**
-   * Counts a hit. A client beyond the limit is blocked for `blockMs` at all instances, and its hits do not prolong that. With 0, it is
-   * blocked until its window ends. Version 5 of the throttler passes only the first two arguments, and compares by itself.
+   * Counts a hit. A client above the limit is blocked on all instances for `blockMs`, or until its window ends if
+   * `blockMs` is 0. Further hits do not extend the block. Throttler 5 passes only the first two arguments, and checks
+   * the limit itself.
    * @throws HearsayError `ERR_OPTION` with a version before 5
    */
   async increment(
@@ -75,12 +76,12 @@ export class HearsayStorage {
     };
   }
 
-  /** Ends the storage, and its node if it is the storage's own. */
+  /** Closes the storage. Also closes the node if the adapter created it. */
   close(): Promise<void> {
     return this.#hits.close();
   }
 
-  /** The same as `close`. Called by Nest when the application ends. */
+  /** An alias of `close`, which Nest calls when the application shuts down. */
   onApplicationShutdown(): Promise<void> {
     return this.close();
   }
@@ -92,8 +93,8 @@ export class HearsayStorage {
 }
 
 /**
- * Makes the storage for a module.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the storage makes
+ * Creates a storage for `ThrottlerModule`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createStorage(node?: NodeOrOptions, options: StoreOptions = {}): HearsayStorage {

@@ -26,8 +26,8 @@ export type { CoordinatorOptions } from "../node-cron/coordinator.ts";
 requireVersion("node-cron", installedVersion("node-cron"), "4.4.0");
 
 /**
- * The value for `setRunCoordinator` of node-cron, or for the option `runCoordinator` of a task.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * Creates a coordinator for node-cron's `setRunCoordinator`, or for the task option `runCoordinator`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, also for a second coordinator with the same key on one node
  */
 export function createCoordinator(

@@ -25,13 +25,13 @@ import type { PointsStep } from "../rate-limit/window-steps.ts";
 /** The options of rate-limiter-flexible's store limiters, with a node in place of the store's client. */
 export interface RateLimiterHearsayOptions extends Omit<IRateLimiterStoreOptions, "storeClient"> {
   /**
-   * The node through which the instances count together.
+   * The node through which the instances share their counts.
    * @default sharedNode()
    */
   storeClient?: HearsayNode | undefined;
 }
 
-/** Replaces `RateLimiterRedis`. Limiters with the same `keyPrefix` count together on all instances. */
+/** Replaces `RateLimiterRedis`. Limiters with the same `keyPrefix` share their counts across all instances. */
 export class RateLimiterHearsay extends BaseLimiter {
   readonly #counters: SharedHits;
 

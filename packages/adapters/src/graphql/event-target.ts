@@ -18,13 +18,13 @@ import type { TriggerListener } from "./triggers.ts";
 
 /* oxlint-disable typescript/no-explicit-any -- Yoga gives payloads their types */
 
-/** Options of `createEventTarget`. Give all instances the same. */
+/** Options of `createEventTarget`. Use the same options on every instance. */
 export interface EventTargetOptions extends TriggerOptions {
-  /** Two functions between a payload and its text, such as those of superjson. @default JSON */
+  /** Converts payloads to and from strings, as superjson does. @default JSON */
   readonly serializer?: { stringify(payload: any): string; parse(text: string): unknown };
 }
 
-/** Gets events whose `detail` is the payload. */
+/** Receives events whose `detail` is the payload. */
 export type YogaListener = ((event: any) => void) | { handleEvent(event: any): void };
 
 export const EVENT_TARGET_OPTIONS: OptionTable<Required<EventTargetOptions>> = optionTable<
@@ -81,7 +81,8 @@ export class HearsayEventTarget {
   }
 
   /**
-   * Sends an event to the listeners of its type on all instances. One that cannot be sent is a `trouble`.
+   * Sends an event to the listeners of its type on all instances. If the event cannot be sent, the node emits
+   * `trouble`.
    * @throws what the serializer throws
    */
   dispatchEvent(event: { readonly type: string; readonly detail?: unknown }): boolean {
@@ -89,7 +90,7 @@ export class HearsayEventTarget {
     return true;
   }
 
-  /** Removes all listeners, sends the last events, and closes the node if the adapter has made it. */
+  /** Removes all listeners and flushes the last events. Also closes the node if the adapter created it. */
   close(): Promise<void> {
     this.#listeners.clear();
     return this.#triggers.close();

@@ -6,11 +6,11 @@ import { HearsayError } from "hearsay";
 import type { OptionRow } from "hearsay/kernel";
 import { topicKeyOption } from "../node/option-rows.ts";
 
-/** What the options of both adapters for GraphQL have. */
+/** The options that both GraphQL adapters have. */
 export interface TriggerOptions {
   /**
-   * Instances with the same key share their events. Give each application its own if several share a cluster. Up to 64 letters,
-   * digits, and `_.:/-`.
+   * Instances with the same key share their events. If several applications share a cluster, give each application
+   * its own key. A key has up to 64 letters, digits and the characters `_.:/-`.
    * @default "graphql"
    */
   readonly key?: string;

@@ -15,15 +15,18 @@ import type { TriggerListener } from "./triggers.ts";
 
 /* oxlint-disable typescript/no-explicit-any -- payloads have no type in graphql-subscriptions */
 
-/** Options of `createPubSub`. Give all instances the same. */
+/** Options of `createPubSub`. Use the same options on every instance. */
 export interface PubSubOptions extends TriggerOptions {
-  /** Makes the text of a payload. @default JSON; a value that JSON would lose is refused */
+  /** Converts a payload to a string. @default JSON; a value that JSON would lose is rejected */
   readonly serializer?: (payload: any) => string;
-  /** Makes the payload of a text. `channel` is the trigger. @default JSON.parse */
+  /** Converts a string to a payload. `channel` is the trigger. @default JSON.parse */
   readonly deserializer?: (text: string, context: { channel: string }) => unknown;
-  /** The second argument of `JSON.parse`, to restore dates, for example. Not together with `deserializer`. */
+  /** The second argument of `JSON.parse`, for example to restore dates. Cannot be combined with `deserializer`. */
   readonly reviver?: (key: string, value: any) => unknown;
-  /** Bytes of events that can wait for the reader of one iterator. With more, it ends with `ERR_MISSED`. @default 16 MiB */
+  /**
+   * The bytes of events that can wait in one iterator. Above this limit, the iterator throws `ERR_MISSED`.
+   * @default 16 MiB
+   */
   readonly maxQueuedBytes?: number;
 }
 
@@ -38,7 +41,7 @@ export const PUB_SUB_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
     deserializer: option.function(undefined),
     reviver: option.function(undefined),
     maxQueuedBytes: option.rule(
-      "a whole number above 0",
+      "a positive integer",
       (value) => Number.isSafeInteger(value) && (value as number) > 0,
       16 << 20,
     ),
@@ -58,7 +61,7 @@ export class HearsayPubSub {
     const { key, serializer, deserializer, reviver, maxQueuedBytes } =
       PUB_SUB_OPTIONS.resolve(options);
     if (deserializer !== undefined && reviver !== undefined) {
-      throw refusedArgument("reviver", "none beside a deserializer", "both");
+      throw refusedArgument("reviver", "no reviver when a deserializer is set", "both");
     }
     // The same as the default of a node's `eventBuffer`. More survives a longer stall of a reader,
     // and takes more memory for each.
@@ -71,7 +74,8 @@ export class HearsayPubSub {
   }
 
   /**
-   * Sends an event to the subscribers of its trigger on all instances. Resolves when there is room for the next one.
+   * Sends an event to the subscribers of its trigger on all instances. Resolves when there is room for the next
+   * event.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`; what the serializer throws
    */
   async publish(trigger: string, payload: unknown): Promise<void> {
@@ -79,7 +83,8 @@ export class HearsayPubSub {
   }
 
   /**
-   * Calls `onMessage` for each event from now on. Resolves with a number for `unsubscribe`, when the other instances know of it.
+   * Calls `onMessage` for each event from now on. Resolves with an id for `unsubscribe` when the other instances know
+   * about the subscription.
    * @throws HearsayError `ERR_OPTION`, also for the option `pattern`; `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   async subscribe(
@@ -108,7 +113,8 @@ export class HearsayPubSub {
   }
 
   /**
-   * The events of one trigger or several, from the first `next()` on. After a loss, it throws `ERR_MISSED`.
+   * Iterates over the events of one or more triggers, starting at the first `next()`. The iterator throws
+   * `ERR_MISSED` if an event is lost.
    * @throws HearsayError `ERR_OPTION`
    */
   asyncIterableIterator<T>(
@@ -131,7 +137,7 @@ export class HearsayPubSub {
     return this.asyncIterableIterator<T>(triggers, options);
   }
 
-  /** Ends all subscriptions, sends the last events, and closes the node if the adapter has made it. */
+  /** Ends all subscriptions and flushes the last events. Also closes the node if the adapter created it. */
   close(): Promise<void> {
     this.#subscriptions.clear();
     return this.#triggers.close();
@@ -147,6 +153,6 @@ function nameOf(trigger: unknown): string {
 /** A program that comes from Redis would wait for events that never come. */
 function refusePatterns(options: { readonly pattern?: unknown } | undefined): void {
   if (!options?.pattern) return;
-  const expected = "none: list the triggers, or use one trigger and withFilter";
+  const expected = "no pattern (list the triggers, or use one trigger and withFilter)";
   throw refusedArgument("pattern", expected, options.pattern);
 }

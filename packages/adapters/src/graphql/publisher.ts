@@ -63,7 +63,8 @@ export class EventPublisher {
     const buffered = this.#buffered;
     if (buffered === undefined) return this.#send(name, text);
     if (this.#bufferedBytes > MAX_BUFFERED_EVENT_BYTES) {
-      const message = "too many events wait for the cluster already: await node.ready()";
+      const message =
+        "too many events are already waiting for the cluster: await node.ready() before you publish";
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     this.#bufferedBytes += BUFFERED_OVERHEAD_BYTES + text.length;

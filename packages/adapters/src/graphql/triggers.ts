@@ -63,7 +63,8 @@ export class Triggers {
   publish(trigger: string, value: unknown): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#closed());
     const text = this.#format.stringify(value);
-    if (typeof text !== "string") throw refusedArgument("serializer", "a text as its result", text);
+    if (typeof text !== "string")
+      throw refusedArgument("serializer", "a function that returns a string", text);
     return this.#publisher.publish(this.#topicName(trigger), text);
   }
 
@@ -105,7 +106,7 @@ export class Triggers {
     const listeners = new Set<TriggerListener>();
     const unsubscribe = topic.subscribe(({ value }) => this.#deliver(trigger, value, listeners), {
       onMissed: ({ count }) => {
-        const why = `its server was cut off or too slow for ${count} of them`;
+        const why = `its server was partitioned or too slow to receive ${count} of them`;
         this.#lose(missedEvents(trigger, why), listeners);
       },
     });
@@ -119,7 +120,10 @@ export class Triggers {
     try {
       value = this.#format.parse(text, trigger);
     } catch (cause) {
-      return this.#lose(missedEvents(trigger, "its server cannot parse one", cause), listeners);
+      return this.#lose(
+        missedEvents(trigger, "its server could not parse an event", cause),
+        listeners,
+      );
     }
     callEach(listeners, (listener) => listener.event(value, text.length));
   }
@@ -154,7 +158,7 @@ export class Triggers {
   }
 
   #closed(): HearsayError {
-    const message = `the adapter for GraphQL "${this.#key}" was closed: stop the server before it`;
+    const message = `the GraphQL adapter "${this.#key}" is closed: stop the server before you close the adapter`;
     return new HearsayError("ERR_STATE", message);
   }
 }

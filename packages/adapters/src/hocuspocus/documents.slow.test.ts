@@ -259,6 +259,8 @@ test("bad options, an old Hocuspocus and another copy of yjs are refused", async
     expect(() => hooks.onConfigure({ instance: {}, version: "2.13.7" })).toThrow(
       /2\.15\.3 or later/u,
     );
-    await expect(hooks.onLoadDocument({ document: {} })).rejects.toThrow(/another copy of yjs/u);
+    await expect(hooks.onLoadDocument({ document: {} })).rejects.toThrow(
+      /different copies of yjs/u,
+    );
   });
 });

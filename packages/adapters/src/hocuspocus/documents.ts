@@ -51,7 +51,8 @@ export class SharedDocuments {
   configure(instance: HocuspocusInstance, version: string): void {
     if (this.#instance === instance) return;
     if (this.#instance !== undefined) {
-      const message = "the extension belongs to another Hocuspocus: create one for each";
+      const message =
+        "the extension belongs to another Hocuspocus server: create one extension for each server";
       throw new HearsayError("ERR_OPTION", message);
     }
     requireVersion("@hocuspocus/server", version, "2.15.3");
@@ -102,15 +103,16 @@ export class SharedDocuments {
     await this.#replicas.ready();
     if (this.#ports === undefined || instance !== this.#instance) {
       const message =
-        "the extension is not set up: pass it in the option extensions of one Hocuspocus";
+        "the extension is not set up: pass it in the option extensions of one Hocuspocus server";
       throw new HearsayError("ERR_STATE", message);
     }
     if (this.#isClosed) {
-      const message = "it was closed, and shares no document any more: stop the server before it";
+      const message =
+        "the extension is closed and no longer shares documents: stop the server before you close the extension";
       this.#unsent(new HearsayError("ERR_STATE", message));
     }
     if (this.#documents.size >= MAX_OPEN_DOCUMENTS) {
-      const message = `${MAX_OPEN_DOCUMENTS} documents are open already: add an instance`;
+      const message = `${MAX_OPEN_DOCUMENTS} documents are already open, which is the limit: add an instance`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const shared = new SharedDocument(payload, this.#ports);
@@ -174,7 +176,7 @@ export class SharedDocuments {
 
 function twoCopiesOfYjs(): HearsayError {
   const message =
-    "Hocuspocus uses another copy of yjs than @hearsay/adapters, which would damage documents: " +
+    "Hocuspocus and @hearsay/adapters use different copies of yjs, which would corrupt documents: " +
     "install one version of yjs, and load both packages by import or both by require";
   return new HearsayError("ERR_OPTION", message, { expected: "one copy of yjs" });
 }

@@ -184,6 +184,6 @@ export class DocumentReplicas {
 }
 
 function tooLarge(name: string, member: string): HearsayError {
-  const message = `${member} cannot send the document ${JSON.stringify(name)}, which has more than 64 MiB: split it`;
+  const message = `${member} cannot send the document ${JSON.stringify(name)}, because it exceeds 64 MiB: split the document`;
   return new HearsayError("ERR_MESSAGE_TOO_LARGE", message, { received: name });
 }

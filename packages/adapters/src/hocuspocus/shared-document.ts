@@ -62,7 +62,7 @@ export class SharedDocument {
     const updates: Uint8Array[] = (this.#unverified = []);
     const result = await runHooks();
     if (updates.length > 0 && !(await storage.hasBinaryState())) {
-      const message = `another instance stored the document ${JSON.stringify(this.#name)} while onLoadDocument was building it, which would double its content: open it again`;
+      const message = `another instance stored the document ${JSON.stringify(this.#name)} while onLoadDocument was building it, which would duplicate its content: open the document again`;
       const error = new HearsayError("ERR_STATE", message);
       // Hocuspocus logs only the errors of hooks.
       this.#ports.report(error);

@@ -41,6 +41,6 @@ export class PendingAcks {
 }
 
 function fail({ member, reject }: Wait): void {
-  const message = `the connection to ${member} has ended before it had read the whole stream`;
+  const message = `the connection to ${member} closed before that member had read the whole stream`;
   reject(new HearsayError("ERR_SEND", message, { received: member }));
 }

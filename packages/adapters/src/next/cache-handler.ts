@@ -13,16 +13,19 @@ export interface CacheEntry {
   revalidate: number;
 }
 
-/** With `expire`, entries may be served that many seconds more while they are made anew; without it, no more. */
+/**
+ * With `expire`, stale entries may be served for that many seconds while they are recomputed. Without it, they expire
+ * immediately.
+ */
 export interface TagDurations {
   expire?: number;
 }
 
 /** What Next.js keeps of a revalidated tag, in ms since 1970. Each revalidation replaces the times that it sets. */
 export interface TagTimes {
-  /** Older entries are made anew while they are served. */
+  /** Entries older than this time are served while they are recomputed. */
   readonly stale?: number;
-  /** From then on, older entries are not served. */
+  /** From this time on, older entries are not served. */
   readonly expired?: number;
 }
 

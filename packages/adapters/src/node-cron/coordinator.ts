@@ -16,10 +16,11 @@ import { ReloadedTasks } from "./reloaded-tasks.ts";
 import { findTask, hasNoOverlap, watchRun } from "./scheduled-tasks.ts";
 import type { Task } from "./scheduled-tasks.ts";
 
-/** Options of `createCoordinator`. The same on every instance. */
+/** Options of `createCoordinator`. Use the same options on every instance. */
 export interface CoordinatorOptions extends Pick<RingOptions, "tags" | "policy"> {
   /**
-   * Instances with the same key share their tasks. Give each application its own if several share a cluster.
+   * Instances with the same key share their tasks. If several applications share a cluster, give each application its
+   * own key.
    * @default "node-cron"
    */
   readonly key?: string;
@@ -62,7 +63,10 @@ export class Coordinator {
     });
   }
 
-  /** Whether this instance runs the task. `slot` is its name and time: `report:2026-12-24T03:00:00.000Z`. */
+  /**
+   * Resolves with whether this instance runs the task. `slot` is the task's name and time:
+   * `report:2026-12-24T03:00:00.000Z`.
+   */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
     const { name, time = "" } = SLOT.exec(slot)?.groups ?? {};
     if (name !== undefined && this.#reloaded?.keepLatest(name, new Date(time)) === false) {
@@ -79,7 +83,7 @@ export class Coordinator {
     return isChosen;
   }
 
-  /** Leaves all further runs to the other instances, and closes the node if the coordinator has made it. */
+  /** Leaves all further runs to the other instances. Also closes the node if the adapter created it. */
   close(): Promise<void> {
     return this.#close();
   }
@@ -120,7 +124,7 @@ export class Coordinator {
     if (this.#hasReportedUnknown) return;
     this.#hasReportedUnknown = true;
     const message =
-      `the adapter of node-cron cannot find the task ${name}, so noOverlap holds only within each instance. ` +
+      `the node-cron adapter cannot find the task ${name}, so noOverlap applies only within each instance. ` +
       "Install one copy of node-cron, and load it in the same way as the adapter: by import or by require";
     reportTrouble(this.#program, new HearsayError("ERR_OPTION", message, { received: name }));
   }

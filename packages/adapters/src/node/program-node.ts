@@ -1,5 +1,5 @@
 /**
- * The node that an adapter uses: that of the process, one of the program, or one that the adapter makes from options and ends with itself.
+ * The node that an adapter uses: the shared node, the program's node, or a node that the adapter creates and closes.
  * @module
  */
 import { createNode, HearsayNode, sharedNode } from "hearsay";
@@ -7,7 +7,7 @@ import type { NodeOptions } from "hearsay";
 import { PROCESS } from "./platform.ts";
 import type { Platform } from "./platform.ts";
 
-/** A node of the program, started by it; or options, from which the adapter makes and starts one. `undefined` is `sharedNode()`. */
+/** A node that you start, or options for a node that the adapter starts. `undefined` selects `sharedNode()`. */
 export type NodeOrOptions = HearsayNode | Partial<NodeOptions> | undefined;
 
 export interface ProgramNode {

@@ -33,7 +33,7 @@ export function reportLoss(
   lost: number,
 ): void {
   if (lost === 0) return;
-  const text = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": it has ended, is cut off, or is too slow`;
+  const text = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": that member has exited, is unreachable, or is too slow`;
   node.dispatchEvent({
     type: "trouble",
     error: new HearsayError("ERR_SEND", text, { received: member }),

@@ -55,7 +55,7 @@ export class SharedHits {
     this.name = name;
     this.#program = program;
     const adapter = `rate limit ${name}`;
-    const full = `it has ${MAX_CLIENTS} clients, and forgets one for each new one: use a shorter window`;
+    const full = `it tracks the maximum of ${MAX_CLIENTS} clients, and forgets one client for each new client: use a shorter window`;
     this.#table = new WindowTable(
       () => program.platform.wallMs(),
       () => this.#report("ERR_QUEUE_FULL", full),
@@ -146,7 +146,7 @@ export class SharedHits {
     }
     if (mayEstimate) return this.#estimate(request);
     const text = "the instances that count a client do not answer";
-    this.#report("ERR_TIMEOUT", `${text}, so it uses its insuranceLimiter`);
+    this.#report("ERR_TIMEOUT", `${text}, so the insuranceLimiter decides`);
     throw new HearsayError("ERR_TIMEOUT", text);
   }
 
@@ -177,7 +177,10 @@ export class SharedHits {
    */
   #estimate(request: CountRequest): Hits | undefined {
     const { key, step } = request;
-    this.#report("ERR_TIMEOUT", "the instances that count a client do not answer, so it estimates");
+    this.#report(
+      "ERR_TIMEOUT",
+      "the instances that count a client do not answer, so this instance estimates the count",
+    );
     const { window, hits } = this.#countHere(request);
     if (!isRead(step)) this.#copies.share(key, this.#program.node.name);
     if (hits === undefined || (step.type !== "hit" && step.type !== "add")) return hits;
@@ -209,7 +212,7 @@ function shortKey(given: unknown): string {
 function lengthOf(windowMs: number): number {
   const ms = Math.min(LONGEST_MS, Math.max(1, windowMs));
   if (!Number.isNaN(ms)) return ms;
-  const expected = "a number of ms";
+  const expected = "a number of milliseconds";
   const text = `the window of a rate limit: expected ${expected}, got ${String(windowMs)}`;
   throw new HearsayError("ERR_OPTION", text, { expected, received: windowMs });
 }

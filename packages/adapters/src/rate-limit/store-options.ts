@@ -11,8 +11,8 @@ import { handlerOf, SharedHits } from "./shared-hits.ts";
 /** Options of a store. */
 export interface StoreOptions {
   /**
-   * Stores with the same name count together, so each limiter of a node needs its own. Stores without one are numbered in the order
-   * in which the program makes them: `"default"`, `"default #2"` and so on. At most 108 bytes.
+   * Stores with the same name share their counts, so each limiter of a node needs its own name. Stores without a name
+   * are numbered in the order of their creation: `"default"`, `"default #2"` and so on. A name has at most 108 bytes.
    */
   readonly name?: string;
 }
@@ -34,7 +34,7 @@ export function sharedHits(node: NodeOrOptions, options: StoreOptions): SharedHi
   const program = programNode(node);
   if (name === undefined) return new SharedHits(program, freeName(program.node));
   if (isFree(program.node, name)) return new SharedHits(program, name);
-  throw refusal("name", "one that no other rate limit of this node has", name);
+  throw refusal("name", "a name that no other rate limit of this node has", name);
 }
 
 function checkedName(options: StoreOptions): string | undefined {
@@ -46,7 +46,7 @@ function checkedName(options: StoreOptions): string | undefined {
   const { name } = options;
   if (name === undefined) return undefined;
   if (typeof name === "string" && Buffer.byteLength(name) <= MAX_NAME_BYTES) return name;
-  throw refusal("name", `text of at most ${MAX_NAME_BYTES} bytes`, name);
+  throw refusal("name", `a string of at most ${MAX_NAME_BYTES} bytes`, name);
 }
 
 function freeName(node: HearsayNode): string {
@@ -54,7 +54,7 @@ function freeName(node: HearsayNode): string {
     const name = number === 1 ? "default" : `default #${number}`;
     if (isFree(node, name)) return name;
   }
-  const expected = `a name, because the node has ${MAX_UNNAMED} stores without one (make each store once, not for each request)`;
+  const expected = `a name, because the node has ${MAX_UNNAMED} unnamed stores (create each store once, not for each request)`;
   throw refusal("name", expected, undefined);
 }
 

@@ -25,16 +25,19 @@ import type { Cookie, SessionJson, StoredSession } from "./stored-session.ts";
 
 /** Options of a store for sessions. */
 export interface SessionOptions {
-  /** Instances with the same name share their sessions. Give each application its own if several share a cluster. @default "sessions" */
+  /**
+   * Instances with the same name share their sessions. If several applications share a cluster, give each application its own name.
+   * @default "sessions"
+   */
   readonly name?: string;
   /**
-   * Keeps the sessions in memory, and says which side of a partition continues.
+   * Keeps the sessions in memory, and decides which side of a partition continues.
    * @default none if the node has a `database`, which then keeps the sessions; otherwise "listed-majority"
    */
   readonly policy?: RingPolicy;
-  /** Ms for which an unused session stays if its cookie has no `maxAge`. @default 86400000, a day */
+  /** The lifetime in milliseconds of an unused session whose cookie has no `maxAge`. @default 86400000, a day */
   readonly ttlMs?: number;
-  /** Ms after which a call fails that neither the database nor a quorum has answered. @default 10000 */
+  /** How long a call waits for the database or a quorum, in milliseconds. @default 10000 */
   readonly timeoutMs?: number;
 }
 

@@ -12,7 +12,7 @@ export const BaseAdapter: typeof adapters.Adapter = usableAdapter(adapters);
 export function usableAdapter({ Adapter }: Partial<typeof adapters>): typeof adapters.Adapter {
   if (Adapter !== undefined && "restoreSession" in Adapter.prototype) return Adapter;
   const message =
-    "@hearsay/adapters needs socket.io-adapter 2.5.2 or later, but the program has one before 2.5: " +
+    "@hearsay/adapters needs socket.io-adapter 2.5.2 or later, but the program has a version before 2.5: " +
     "update socket.io to 4.7 or later, and socket.io-adapter with it";
   throw new HearsayError("ERR_OPTION", message, {
     expected: "socket.io-adapter 2.5.2 or later",

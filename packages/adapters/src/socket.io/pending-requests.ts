@@ -56,7 +56,7 @@ export class PendingRequests {
   /** Returns whether the request is to be sent. */
   open(id: number, servers: readonly string[], timeoutMs: number, requester: Requester): boolean {
     if (this.#open.size >= MAX_PENDING_REQUESTS) {
-      const message = `${MAX_PENDING_REQUESTS} calls wait for other servers already: await them before you make more`;
+      const message = `${MAX_PENDING_REQUESTS} calls are already waiting for other servers: await them before you make more calls`;
       requester.end(new HearsayError("ERR_QUEUE_FULL", message), 0);
       return false;
     }

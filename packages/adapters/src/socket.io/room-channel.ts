@@ -254,8 +254,8 @@ export class RoomChannel {
 
   #reportMissed(server: string): void {
     const text =
-      `clients that have just joined a room may have missed events of ${server} (adapter "${this.#name}"): ` +
-      "it has not learned of the room in time, because it was cut off, overloaded or killed";
+      `clients that have just joined a room may have missed events from ${server} (adapter "${this.#name}"): ` +
+      "that server did not learn about the room in time, because it was unreachable, was overloaded or crashed";
     const error = new HearsayError("ERR_MISSED", text, { received: server });
     this.#program.node.dispatchEvent({ type: "trouble", error });
   }

@@ -119,7 +119,7 @@ export class SharedStore {
     if (ttlMs <= 0) return void (await this.delete(key));
     const isText = typeof value === "string";
     if (!isText && !(value instanceof Uint8Array)) {
-      throw optionError("value", "text or bytes: serialize it first", typeof value);
+      throw optionError("value", "a string or bytes (serialize the value first)", typeof value);
     }
     // A copy: the caller may change its bytes while the write waits.
     const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
@@ -188,7 +188,7 @@ export class SharedStore {
     const expected = isAbsolute ? MAX_STORE_VALUE_BYTES : this.maxBytes;
     const received = isAbsolute ? value.length : weight;
     const advice = isAbsolute ? "keep it elsewhere" : "raise maxBytes, or keep it elsewhere";
-    const message = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this one needs ${received}: ${advice}`;
+    const message = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this value needs ${received}: ${advice}`;
     throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, {
       option: "maxBytes",
       expected: `at most ${expected} bytes`,

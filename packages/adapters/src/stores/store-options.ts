@@ -7,11 +7,12 @@ import type { OptionTable } from "hearsay/kernel";
 
 /** Options of a store that all instances share. */
 export interface SharedStoreOptions {
-  /** Instances with the same name share their values. Text of 1 to 48 bytes. @default "cache" */
+  /** Instances with the same name share their values. A string of 1 to 48 bytes. @default "cache" */
   readonly name?: string | undefined;
   /**
-   * Bytes of memory for the values, at each instance. Beyond them, the values that were written first are evicted. The same on all
-   * instances. At least 1024. @default 33554432, 32 MiB
+   * The memory for values on each instance, in bytes, at least 1024. Above this limit, the values that were written
+   * first are evicted. Use the same value on every instance.
+   * @default 33554432, 32 MiB
    */
   readonly maxBytes?: number | undefined;
 }
