@@ -59,7 +59,7 @@ test.each([
   [["experiment", "swim", "--n", "1"], /--n: expected 2\.\.65536, got 1/u],
   [["experiment", "swim", "--n", "4.5"], /--n: expected a whole number of 0 or more, got "4\.5"/u],
   [["experiment", "swim", "--loss", "-1"], /--loss/u],
-  [["experiment", "swim", "--loss", "110%"], /--loss: expected a share in 0\.\.1, got 1\.1/u],
+  [["experiment", "swim", "--loss", "110%"], /--loss: expected a fraction in 0\.\.1, got 1\.1/u],
   [
     ["experiment", "swim", "--latency-ms", "9..1"],
     /--latency-ms: expected the smaller value first/u,
@@ -71,7 +71,7 @@ test.each([
   [["experiment", "flood", "--n", "1"], /--n: expected 2 or more, got 1/u],
   [["experiment", "flood", "--n", "9..2"], /--n: expected the smaller value first/u],
   [["experiment", "flood", "--n", "2..60000"], /--n: expected fewer steps/u],
-  [["experiment", "flood", "--kill-share", "150%"], /--kill-share: expected a share in 0\.\.1/u],
+  [["experiment", "flood", "--kill-share", "150%"], /--kill-share: expected a fraction in 0\.\.1/u],
   [["experiment", "flood", "--senders", "one,none"], /--senders: expected one of one, any/u],
   [["experiment", "plumtree", "--active-size", "65"], /activeSize/u],
   [["experiment", "plumtree", "--announce-every-ms", "2000"], /announceEveryMs/u],

@@ -36,6 +36,7 @@ beforeAll(async () => {
   await b.start();
   await sees(a, "alive");
   await until(async () => void (await a.ping("b")));
+  await until(async () => void (await b.ping("a")));
   await b.send("a", new TextEncoder().encode("hello"));
   await b.stop();
   await sees(a, "dead");
@@ -162,7 +163,7 @@ describe("hearsay replay", () => {
   });
 
   it.each([
-    ["--break died", "--break: expected the number of an input, or [member=]change", 2],
+    ["--break died", "--break: expected the number of an input, or [member=]event", 2],
     ["--break =fail", 'got "=fail"', 2],
   ])("refuses what makes no sense: %s", async (args, message, code) => {
     const { status, stderr } = await replay([file, ...args.split(" ")]);

@@ -17,9 +17,9 @@ function table(usages: readonly ScenarioUsage[]): string {
 }
 
 test("docs/scenarios.md is made from the usage of the commands", async () => {
-  const page = `# Commands of scenarios
+  const page = `# Scenario commands
 
-For [scenario files](simulator.md#scenario-files). Times are \`ms\`, \`s\`, \`m\` or \`h\`. \`n1..n8\` stands for all names from n1 to n8. \`hearsay sim run --help\` lists the same. This page is generated: \`npx vitest run reference -u\`.
+This page lists the commands of [scenario files](simulator.md#scenario-files). Durations have the unit \`ms\`, \`s\`, \`m\` or \`h\`. \`n1..n8\` stands for all names from n1 to n8. \`hearsay sim run --help\` prints the same list. To regenerate this page, run \`npx vitest run reference -u\`.
 
 ${table(CLUSTER_USAGE)}
 

@@ -154,10 +154,14 @@ const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
   ],
   ["compares, and writes later", "conditional writes at once", inTwoSteps],
   ["stamps imports anew", "an import", writing(() => ({ stamp: undefined }))],
-  ["folds the case of keys", "any string", writing(({ key }) => ({ key: key.toLowerCase() }))],
+  [
+    "folds the case of keys",
+    "may be any string",
+    writing(({ key }) => ({ key: key.toLowerCase() })),
+  ],
   [
     "drops NUL from writers",
-    "any string",
+    "may be any string",
     writing(({ writer }) => ({ writer: writer.replaceAll("\0", "") })),
   ],
   [
