@@ -90,7 +90,7 @@ describe("a shared counter", () => {
   test("has nothing to delete, and counts by whole numbers", () => {
     const cluster = "cluster a b maps=counter preset=local";
     expect(() => told(`${cluster}\ndelete a x`)).toThrow(/a counter has no keys to delete/);
-    expect(() => told(`${cluster}\nset a x=many`)).toThrow(/whole numbers, not by many/);
+    expect(() => told(`${cluster}\nset a x=many`)).toThrow(/whole numbers, got many/);
   });
 });
 
