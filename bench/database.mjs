@@ -1,9 +1,9 @@
 /**
  * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
  *
- * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover] [--sessions]`. It needs PostgreSQL and Linux, and takes about
+ * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
  * two minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
- * With `--sessions`, it compares only the session stores, in half a minute.
+ * With `--sessions`, it compares only the session stores, in half a minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
  * @see docs/results/database.md
  * @module
  */
@@ -49,7 +49,11 @@ async function compare(args) {
   const rounds = Number(option(args, "rounds", 5));
   const instances = Number(option(args, "instances", 3));
   printMachine();
-  const server = await PostgresServer.create(DURABLE);
+  const server = await PostgresServer.create({
+    ...DURABLE,
+    commit_delay: String(1000 * Number(option(args, "commit-ms", 0))),
+    commit_siblings: "0",
+  });
   const standby = args.includes("--failover")
     ? await server.synchronousStandby(DURABLE)
     : undefined;
