@@ -12,4 +12,6 @@ if (process.env["npm_config_global"] && !existsSync(join(root, "node_modules", "
   process.exit(1);
 }
 
-build("build");
+// `npx hearsay` in a clone links this package, which runs `prepare` each time.
+const isBuilt = existsSync(join(root, "packages", "agent", "dist", "hearsay.js"));
+if (process.env["npm_command"] !== "exec" || !isBuilt) build("build");

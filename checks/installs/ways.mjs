@@ -60,6 +60,7 @@ async function checkFreshClone() {
   }
 
   const inClone = (/** @type {string} */ command) => ["sh", "-ec", `cd clone; ${command}`];
+  await project.runs("the demo's hints work in the clone", inClone("npx hearsay --version"));
   const hasPacks = await project.runs("npm run packs succeeds", inClone("npm run packs"));
   const installed = readFileSync(join(clone, "node_modules", ".package-lock.json"), "utf8");
   checkNoTestTools("a fresh clone", Object.keys(JSON.parse(installed).packages).join("\n"));
