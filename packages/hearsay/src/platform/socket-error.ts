@@ -35,14 +35,14 @@ function explainBind(
     case "EADDRINUSE":
       return [
         "ERR_ADDRESS_IN_USE",
-        `something on this machine has ${protocol} port ${port}`,
-        "stop it, choose another port, or use port 0 for a free one",
+        `another socket on this machine is using ${protocol} port ${port}`,
+        "stop its process, choose another port, or use port 0 for a free one",
       ];
     case "EADDRNOTAVAIL":
       return [
         "ERR_ADDRESS_UNAVAILABLE",
         "this machine has no such address",
-        `bind to one of its own, or to ${any}:${port} for all of them, and advertise the other`,
+        `bind to a local address, or to ${any}:${port} for all of them, and set \`advertise\` to the external address`,
       ];
     case "EAFNOSUPPORT":
       return [
@@ -62,16 +62,16 @@ function explainBind(
       return [
         "ERR_SOCKET",
         "too many files are open",
-        "raise the limit (ulimit -n) or close something",
+        "raise the limit (ulimit -n) or close unused files and sockets",
       ];
     default: {
       const detail = error instanceof Error ? error.message : String(error);
-      return ["ERR_SOCKET", `the system refused (${detail})`, "look this up under its code"];
+      return ["ERR_SOCKET", `the system refused (${detail})`, "look up this error code in the manual of the operating system"];
     }
   }
 }
 
 export function stateError(state: string): HearsayError {
   const happened = state === "closed" ? "was closed" : "is bound already";
-  return new HearsayError("ERR_STATE", `this transport ${happened}; make a new one to bind`);
+  return new HearsayError("ERR_STATE", `this transport ${happened}; create a new transport to bind again`);
 }

@@ -185,7 +185,7 @@ export class TcpStreams implements StreamTransport {
       return;
     }
     if (this.#accepted >= this.#maxAccepted) {
-      const rule = `${this.#maxAccepted} are open already (maxAcceptedStreams)`;
+      const rule = `${this.#maxAccepted} are already open (maxAcceptedStreams)`;
       this.#troubles.note("acceptedStreams", "ERR_SOCKET", () => `a stream from ${from}: ${rule}`);
       stream.abort();
       return;

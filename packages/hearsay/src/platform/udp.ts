@@ -149,7 +149,7 @@ export class UdpDatagrams implements DatagramTransport {
       return;
     }
     if (this.#sendsInFlight >= this.#maxSends) {
-      const rule = `${this.#maxSends} are on their way already (maxSendsInFlight)`;
+      const rule = `${this.#maxSends} are already in flight (maxSendsInFlight)`;
       this.#troubles.note("sendsInFlight", "ERR_SEND", () => `a datagram to ${to}: ${rule}`);
       return;
     }

@@ -53,7 +53,7 @@ export interface AggregateOptions {
 
 export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<AggregateOptions>(
   {
-    bounds: option.rule("two numbers, the lesser first", isRange, undefined),
+    bounds: option.rule("two numbers, the smaller first", isRange, undefined),
     onDemand: option.unchecked("true or false", false),
   },
   { ignoresUnknown: true },
@@ -95,7 +95,7 @@ export class Aggregates implements Subsystem {
       throw optionError("aggregate", "a name that this node has not defined yet", name);
     }
     if (this.#defined.size >= MAX_AGGREGATES) {
-      throw new HearsayError("ERR_QUEUE_FULL", `${MAX_AGGREGATES} aggregates are defined already`);
+      throw new HearsayError("ERR_QUEUE_FULL", `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`);
     }
     const aggregate = new Aggregate(name, {
       result: (inProgress) => this.#ports.result(name, inProgress),
@@ -189,7 +189,7 @@ export class Aggregates implements Subsystem {
 
 /** @throws HearsayError `ERR_OPTION` */
 function checkName(name: unknown): void {
-  const expected = `text of 1 to ${MAX_AGGREGATE_NAME} bytes`;
+  const expected = `a string of 1 to ${MAX_AGGREGATE_NAME} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("aggregate", expected, name);
   if (utf8Size(name) > MAX_AGGREGATE_NAME) throw optionError("aggregate", expected, name);
 }

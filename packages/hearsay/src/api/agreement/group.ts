@@ -201,7 +201,7 @@ export class Group {
    */
   claim(options: ClaimOptions): ClaimHandle {
     if (this.isFull) {
-      const message = `${MAX_CLAIMS} calls wait in ring ${this.name} already: await some of them`;
+      const message = `${MAX_CLAIMS} calls are already waiting in ring ${this.name}: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const release = (): void => this.#release(claim);

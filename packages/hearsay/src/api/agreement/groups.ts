@@ -283,7 +283,7 @@ export class Groups implements Subsystem {
     const own = String(group.options.rule);
     const message =
       `${member} has ring ${group.name} open with the policy ${rule}, and this node with ${own}. ` +
-      "Those that came later wait until the others have closed it. Set the same policy on all nodes";
+      "The members that opened the ring later wait until the others have closed it. Set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
     this.host.trouble(new HearsayError("ERR_OPTION", message, details));
   }

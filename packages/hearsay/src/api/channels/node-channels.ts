@@ -83,7 +83,7 @@ export class NodeChannels implements Subsystem {
     if (this.#error !== undefined) throw this.#error;
     if (this.#open.has(name)) throw optionError("name", "a channel that is not open yet", name);
     if (this.#open.size >= MAX_OPEN_CHANNELS) {
-      const message = `${MAX_OPEN_CHANNELS} channels are open already: close some`;
+      const message = `${MAX_OPEN_CHANNELS} channels are already open: close those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const channel = new ReliableChannel<T>(name, listener, {
@@ -178,9 +178,9 @@ export class NodeChannels implements Subsystem {
     const { host, clock } = this.#ports;
     if (!this.#reported.passes(member, clock.now())) return;
     const address = host.running?.membership.member(member)?.address ?? "its address";
-    const what = `the link to ${member} is broken: it lives, but TCP to ${address} does not work`;
+    const what = `the link to ${member} is broken: the member is alive, but TCP to ${address} does not work`;
     const cure = "Check the firewall and the routes between the two machines";
-    const message = `${what}. Requests, channels and writes go through ${relay} meanwhile. ${cure}`;
+    const message = `${what}. Requests, channels and writes are relayed through ${relay} meanwhile. ${cure}`;
     host.trouble(new HearsayError("ERR_LINK_BROKEN", message, { received: member }));
   }
 }

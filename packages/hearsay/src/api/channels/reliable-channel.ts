@@ -54,10 +54,10 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
   closed: ["ERR_SEND", "the channel was closed first"],
   notOpen: ["ERR_NO_HANDLER", "it does not have the channel open: call node.channel there"],
   dead: ["ERR_SEND", "it was declared dead"],
-  refused: ["ERR_SEND", "its process has ended"],
+  refused: ["ERR_SEND", "its process has exited"],
   replaced: ["ERR_SEND", "it has restarted, or had declared this node dead"],
   linkDown: ["ERR_SEND", "its connection broke"],
-  overLimit: ["ERR_QUEUE_FULL", "it is too far behind: await what publish returns"],
+  overLimit: ["ERR_QUEUE_FULL", "it is too far behind: await each publish()"],
   incapable: ["ERR_PEER_INCAPABLE", "it runs a version without channels: upgrade it"],
 };
 
@@ -185,7 +185,7 @@ export class ReliableChannel<T = unknown> {
     const unsent = this.#buffered?.values.length ?? 0;
     this.#buffered = undefined;
     if (unsent > 0) {
-      const message = `channel ${this.name}: ${unsent} values were never sent: it ended before the node knew its cluster`;
+      const message = `channel ${this.name}: ${unsent} values were never sent: the channel closed before the node had joined its cluster`;
       this.#ports.trouble(new HearsayError("ERR_SEND", message));
     }
     for (const waiter of this.#waits.keys()) waiter.reject(error);
@@ -222,7 +222,7 @@ export class ReliableChannel<T = unknown> {
   #buffer(to: string | undefined, value: ChannelValue): void {
     const buffered = (this.#buffered ??= { values: [], bytes: 0 });
     if (buffered.bytes >= MAX_CHANNEL_VALUE_BYTES) {
-      const message = `channel ${this.name}: too much waits for the cluster already: await node.ready()`;
+      const message = `channel ${this.name}: too many values are waiting for the node to join its cluster: await node.ready()`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     buffered.bytes += 128 + (value.payload?.length ?? 0);

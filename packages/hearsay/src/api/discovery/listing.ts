@@ -24,7 +24,7 @@ export interface Listing {
  * above normal use.
  */
 const MAX_LISTED = 16_384;
-const EXPECTED = "an array of texts such as 10.0.0.7:7946";
+const EXPECTED = "an array of strings such as 10.0.0.7:7946";
 
 /** @throws HearsayError `ERR_DISCOVERY` */
 export async function askProvider(

@@ -156,8 +156,8 @@ export class Emitter<E extends Typed> {
   #reportCycle(event: E): void {
     this.#depth = -1;
     this.#nested = undefined;
-    const reason = `it causes the next event each time, ${MAX_NESTED_EVENTS} times in a row`;
-    this.#onError(new RangeError(`${reason}: let it pass over its own`), event);
+    const reason = `the listener has triggered its own event ${MAX_NESTED_EVENTS} times in a row`;
+    this.#onError(new RangeError(`${reason}: make it ignore the events that it causes`), event);
   }
 
   #toChange(type: string): Map<Listener, Listener> {

@@ -29,7 +29,7 @@ export class OpenCommands {
 
   #start(command: OpenCommand<never>, send: (id: number) => void): void {
     if (this.#open.size >= MAX_OPEN) {
-      const message = `${MAX_OPEN} calls are under way already: wait for some of them`;
+      const message = `${MAX_OPEN} calls are already in flight: await some of them`;
       return command.reject(new HearsayError("ERR_QUEUE_FULL", message));
     }
     const id = ++this.#count;

@@ -89,7 +89,7 @@ class TransportPair implements Transport {
     this.#expect("binding");
     if (beside !== at) {
       const found = `streams are at ${at}, datagrams at ${beside}`;
-      throw new HearsayError("ERR_SOCKET", `both halves must be at one address: ${found}`);
+      throw new HearsayError("ERR_SOCKET", `both transports must have the same address: ${found}`);
     }
     return at;
   }
@@ -115,7 +115,7 @@ class TransportPair implements Transport {
   #expect(state: "fresh" | "binding"): void {
     if (this.#state === state) return;
     const happened = this.#state === "closed" ? "was closed" : "is bound already";
-    throw new HearsayError("ERR_STATE", `this transport ${happened}; make a new one to bind`);
+    throw new HearsayError("ERR_STATE", `this transport ${happened}; create a new transport to bind again`);
   }
 
   /** Lets nothing through while only one half is up. */

@@ -30,7 +30,7 @@ export class CloseHooks {
     if (typeof name !== "string" || name === "") throw optionError("name", "some text", name);
     if (typeof end !== "function") throw optionError("end", "a function", end);
     if (this.#hooks.size >= MAX_CLOSING_PARTS) {
-      const message = `onClose has ${MAX_CLOSING_PARTS} functions already: remove those of parts that have ended`;
+      const message = `onClose already has ${MAX_CLOSING_PARTS} hooks: remove those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const hook = { name, end };

@@ -89,7 +89,7 @@ export class Lifecycle implements ShutdownNode {
     if (this.#state !== "new") {
       throw new HearsayError(
         "ERR_STATE",
-        `start() on a node that is ${this.#state}: make a new one`,
+        `start() on a node that is ${this.#state}: a node starts only once, so create a new node`,
       );
     }
     this.#state = "starting";

@@ -17,7 +17,7 @@ export function logChosenAddress(
   address: Address,
 ): void {
   const others = ports.otherAddresses?.(bound) ?? [];
-  const message = "announced the address that seems right; `advertise` sets another";
+  const message = "chose the address to advertise; set `advertise` to override it";
   logger.info({ address, others }, message);
 }
 
@@ -27,7 +27,7 @@ export function reportRefusal(troubles: Troubles, reason: string, from: Address)
   if (described === undefined) return;
   const host = splitHostPort(from)?.host ?? from;
   troubles.reportThrottled(`${reason} ${host}`, () => {
-    const message = `refused what ${host} sends: ${described.why}. ${described.cure}`;
+    const message = `rejected traffic from ${host}: ${described.why}. ${described.cure}`;
     return new HearsayError("ERR_STRANGER", message, { received: host });
   });
 }
@@ -36,7 +36,7 @@ export function reportRefusal(troubles: Troubles, reason: string, from: Address)
 export function reportConflict(troubles: Troubles, { member, claimed }: ConflictEvent): void {
   const { name, address } = member;
   troubles.reportThrottled(`conflict ${name}`, () => {
-    const cure = "Give one of them another name and start it again";
+    const cure = "Restart one of them with a different name";
     const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
     return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
   });

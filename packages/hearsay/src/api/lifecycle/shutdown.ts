@@ -325,7 +325,7 @@ export class Shutdown {
       // Serf agents consider a member failed if its leave was not announced before.
       const announced = node.request("serf", (id) => ({ type: "announceLeave", id }));
       const isAnnounced = await this.#deadline.wait(announced, this.#limit("intent"));
-      if (!isAnnounced) run.cut(["the goodbye to Serf agents"]);
+      if (!isAnnounced) run.cut(["the leave message to Serf agents"]);
     }
     const isKnown = node.request("membership", (id) => ({ type: "leave", id }));
     if (await this.#deadline.wait(isKnown, this.#limit("goodbye"))) return (await isKnown) === true;

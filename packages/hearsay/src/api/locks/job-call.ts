@@ -59,7 +59,7 @@ export class JobCall {
 }
 
 export function overdueError(name: string, stopWithinMs: number): HearsayError {
-  const message = `${name} has not ended ${stopWithinMs} ms after its signal was aborted: another member can start it now`;
+  const message = `${name} has not returned ${stopWithinMs} ms after its signal was aborted, so another member can start it now. Make the function return when its signal aborts`;
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
@@ -72,7 +72,7 @@ export function reasonOf(name: string, why: ClaimEnd): HearsayError {
     );
   }
   let detail = "it moves to another member";
-  if (why === "leaseEnded") detail = "the lease of this node has ended";
+  if (why === "leaseEnded") detail = "the lease of this node has expired";
   if (why === "olderMember") detail = "a member with hearsay 0.1 or 0.2 has joined the cluster";
   return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
 }

@@ -171,7 +171,7 @@ export class Locks implements Subsystem {
     const { options: known, allowsLocks } = open ?? {};
     const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
     if (chosen === "all" && allowsLocks !== true) {
-      const expected = 'one that lets only one side act, such as "majority" or { arbiter }';
+      const expected = 'a policy that lets only one side of a partition act, such as "majority" or { arbiter }';
       throw optionError("policy", expected, policy ?? known?.policy);
     }
     // Comparing the options with those of the ring costs more than a claim.
@@ -187,7 +187,7 @@ export class Locks implements Subsystem {
 }
 
 function closingError(): HearsayError {
-  return new HearsayError("ERR_STATE", "the node is ending, and holds no locks any more");
+  return new HearsayError("ERR_STATE", "the node is shutting down, and no longer takes locks");
 }
 
 function heldError(group: Group, name: string): HearsayError {
@@ -200,7 +200,7 @@ function timeoutError(group: Group, name: string, timeoutMs: number): HearsayErr
   const holder = group.holderOf(`lock:${name}`);
   const start = `lock ${name} was not granted within ${timeoutMs} ms`;
   if (holder !== undefined) {
-    return new HearsayError("ERR_TIMEOUT", `${start}: ${holder} has it`, { received: "held" });
+    return new HearsayError("ERR_TIMEOUT", `${start}: ${holder} holds it`, { received: "held" });
   }
   const why = group.mayAct
     ? "the ring's leader has not answered yet. To take a lock only if it is free, use timeoutMs: 0"

@@ -56,7 +56,7 @@ export class RowTicks {
   /** @throws HearsayError `ERR_QUEUE_FULL`; the signal's reason */
   async once(group: Group, tick: Tick, { signal }: AbortOptions): Promise<boolean> {
     if (this.#calls.size >= MAX_CLAIMS) {
-      const message = `${MAX_CLAIMS} calls of once() wait for the database already: await some of them`;
+      const message = `${MAX_CLAIMS} calls of once() are already waiting for the database: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const { clock } = this.#groups;

@@ -69,8 +69,8 @@ const NO_TAGS = {
 };
 const NOT_GRANTED = {
   why: "notGranted",
-  words: "this node waits for the coordinator to give the job to a member",
-  cure: "If it lasts, check that the members can reach each other by TCP, and that none hangs",
+  words: "this node is waiting for the leader to assign the job to a member",
+  cure: "If this persists, check that the members can reach each other over TCP, and that none is blocked",
   missing: [],
 };
 
@@ -263,7 +263,7 @@ export class SingleJob {
 
   #reportIdle(): void {
     const { words, cure } = this.#whyIdle;
-    const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as far as this node sees: ${words}. ${cure}`;
+    const message = `job ${this.name} has had no runner for ${Math.round(this.#idle.forMs / 1000)} s, as seen from this node: ${words}. ${cure}`;
     this.#ports.rings.reportHalt(message, "noRunner");
   }
 }

@@ -42,16 +42,16 @@ export class Singles implements Subsystem {
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
   add(name: string, fn: SingleFunction, options: SingleOptions): SingleJob {
     if (typeof fn !== "function") throw optionError("fn", "a function", fn);
-    if (this.#jobs.has(name)) throw optionError("name", "one that has no function yet", name);
+    if (this.#jobs.has(name)) throw optionError("name", "a job name that is not in use on this node", name);
     if (this.#jobs.size >= MAX_SINGLES) {
-      const message = `${MAX_SINGLES} jobs are here already: stop those that you no longer need`;
+      const message = `${MAX_SINGLES} jobs already exist on this node: stop those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const resolved = SINGLE_OPTIONS.resolve(options);
     const rings = this.#rings;
     // Other members ask for the halts of jobs by requests.
     if (rings.requests() === undefined) {
-      const message = "jobs on one member need requests: remove the option `requests: false`";
+      const message = "single() needs requests: remove the option `requests: false`";
       throw new HearsayError("ERR_STATE", message);
     }
     checkRingName(name);

@@ -274,7 +274,7 @@ export class DurableMaps {
     }
     this.#limits.check(machine, map, key, operation);
     if (this.#waiting.size >= MAX_DURABLE_OPERATIONS) {
-      const message = `${MAX_DURABLE_OPERATIONS} operations wait for the database already: await some of them`;
+      const message = `${MAX_DURABLE_OPERATIONS} operations are already waiting for the database: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     if (!this.#isFlushDue) host.nextTurn(this.#flush);

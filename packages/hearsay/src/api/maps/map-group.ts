@@ -94,7 +94,7 @@ export class MapGroup {
   }
 
   #noOwner({ why, words }: Refused<NoOwnerReason>): HearsayError {
-    const message = `map ${this.#name} has no owner here: ${words}`;
+    const message = `map ${this.#name} has no leader that this node can use: ${words}`;
     return new HearsayError("ERR_NO_OWNER", message, { received: why });
   }
 
@@ -103,7 +103,7 @@ export class MapGroup {
     const ring = this.#rings.find(UPDATE_REQUESTS);
     if (this.#followsRing && ring?.group.isHalted !== false) return;
     const { why, words, cure } = this.group.halt;
-    const since = `have halted here for ${Math.round(forMs / 1000)} s`;
+    const since = `have been unavailable on this node for ${Math.round(forMs / 1000)} s`;
     const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
     this.#rings.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
   }

@@ -254,7 +254,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     if (this.#form.encoding !== undefined) {
       throw optionError(
         "encoding",
-        "none: the owner adds to numbers in JSON",
+        "none, because add() works only on JSON numbers",
         "a schema or an encoding",
       );
     }
@@ -337,10 +337,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
     const known = this.#form;
     if (known.encoding !== undefined && encoding !== known.encoding) {
-      throw optionError("encoding", "that with which the map was opened", "another");
+      throw optionError("encoding", "the value that the map was opened with", "another");
     }
     if (known.merge !== undefined && merge !== known.merge) {
-      throw optionError("merge", "that with which the map was opened", "another");
+      throw optionError("merge", "the value that the map was opened with", "another");
     }
     this.#form = { encoding, merge };
   }
@@ -431,12 +431,12 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     } catch (error) {
       if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
       const why = error instanceof Error ? `: ${error.message}` : "";
-      const message = `the encoding of map ${this.name} does not take this value${why}`;
+      const message = `the encoding of map ${this.name} cannot encode this value${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
     // An application's encoding may reuse its buffer.
     if (bytes instanceof Uint8Array) return this.#form.encoding ? copyOf(bytes) : bytes;
-    const message = `the encoding of map ${this.name} gives ${typeof bytes} instead of bytes`;
+    const message = `the encoding of map ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
 }

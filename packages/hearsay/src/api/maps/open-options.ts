@@ -60,7 +60,7 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
       if (forwardUpdates === true && policy === undefined) {
         throw optionError(
           "policy",
-          "that of the old replicas, because forwardUpdates is set",
+          "the policy of the old replicas, because forwardUpdates is set",
           policy,
         );
       }
@@ -70,7 +70,7 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
         throw optionError("conflict", expected, conflict);
       }
       if (merge === undefined || conflict === "observed-remove") return;
-      throw optionError("merge", "none where the last writer wins", "a function");
+      throw optionError("merge", "none, unless conflict is \"observed-remove\"", "a function");
     },
   },
 );

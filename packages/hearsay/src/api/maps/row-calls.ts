@@ -40,7 +40,7 @@ export class RowCalls implements Subsystem {
         return true;
       case "databaseFailing": {
         if (!this.#reports.passes("", this.#clock.now())) return true;
-        const message = `calls of the database fail: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
+        const message = `database calls are failing: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
         this.#node.trouble(new HearsayError("ERR_DATABASE", message));
         return true;
       }

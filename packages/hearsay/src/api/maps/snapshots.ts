@@ -121,7 +121,7 @@ export class Snapshots implements MapSnapshots {
     try {
       await this.#ports.store.close?.();
     } catch (error) {
-      this.#report("the store of snapshots cannot be closed", error);
+      this.#report("the snapshot store cannot be closed", error);
     }
   }
 
@@ -180,12 +180,12 @@ export class Snapshots implements MapSnapshots {
     }
     const { head, damage, rowCount } = snapshot;
     if (head !== undefined && head.of !== map) {
-      await this.#setAside(map, `is one of map ${head.of}`);
+      await this.#setAside(map, `belongs to map ${head.of}`);
       return contentsOf(await this.#previous(store));
     }
     if (damage === undefined) return contentsOf(snapshot);
     const older = await this.#previous(store);
-    const rest = older === undefined ? "" : ", and the snapshot before it completes them";
+    const rest = older === undefined ? "" : ", and the previous snapshot supplies the rest";
     await this.#setAside(map, `is damaged (${damage}): ${rowCount} keys could be read${rest}`);
     return contentsOf(older, snapshot);
   }
@@ -244,7 +244,7 @@ export class Snapshots implements MapSnapshots {
     if (isReported) return;
     const then =
       act === "read"
-        ? "it stays as it is, and the node tries again; until then the map has no new snapshot"
+        ? "the node leaves it unchanged and retries, and saves no new snapshot of the map until then"
         : "the node tries again";
     const what = map === ALL ? "the snapshots of maps" : `the snapshot of map ${map}`;
     this.#report(`${what} cannot be ${PARTICIPLES[act]}: ${then}`, error);

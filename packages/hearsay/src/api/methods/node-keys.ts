@@ -55,7 +55,7 @@ export class NodeKeys {
       if (this.#hasSecret) checkKeysOfSecret(this.#keyring, action, key);
       return this.#keyring;
     }
-    const expected = "a node that was made with the option encryption";
+    const expected = "a node that was created with the option encryption";
     throw new HearsayError("ERR_KEY", `no keyring to modify: expected ${expected}`, {
       option: "encryption",
       expected,

@@ -122,12 +122,12 @@ export class NodeState implements Subsystem {
     const { maxKeyBytes, maxValueBytes } = this.#config;
     checkKey(key, maxKeyBytes);
     const bytes = this.#encode(key, value);
-    checkPayload(bytes, maxValueBytes, "keep it elsewhere, and where it is in the state");
+    checkPayload(bytes, maxValueBytes, "store the value elsewhere, and put a reference to it into the state");
     const refusal = this.#ports.machine().refusal(key, bytes, this.#ports.now());
     if (refusal !== undefined) {
       const { maxKeys, maxOwnerBytes } = this.#config;
       const limit = refusal === "tooManyKeys" ? `${maxKeys} keys` : `${maxOwnerBytes} bytes`;
-      throw new HearsayError("ERR_QUEUE_FULL", `this node's state is at its limit of ${limit}`);
+      throw new HearsayError("ERR_QUEUE_FULL", `this node's state is at its limit of ${limit}: delete keys first`);
     }
     this.#ports.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });
   }
@@ -269,11 +269,11 @@ export class NodeState implements Subsystem {
       bytes = this.#encoding.encode(value);
     } catch (error) {
       const why = error instanceof Error ? `: ${error.message}` : "";
-      const message = `the encoding of the state does not take the value of ${key}${why}`;
+      const message = `the encoding of the state cannot encode the value of ${key}${why}`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
     if (bytes instanceof Uint8Array) return copyOf(bytes);
-    const message = `the encoding of the state gives ${typeof bytes} instead of bytes`;
+    const message = `the encoding of the state returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
 }
@@ -318,7 +318,7 @@ function isWatched(change: StateChange<unknown>, { member, key }: StateWatchOpti
 
 /** @throws HearsayError `ERR_OPTION` */
 function checkKey(key: unknown, maxBytes: number): void {
-  const expected = `text of 1 to ${maxBytes} bytes`;
+  const expected = `a string of 1 to ${maxBytes} bytes`;
   if (typeof key !== "string" || key === "") throw optionError("key", expected, key);
   if (utf8Size(key) > maxBytes) throw optionError("key", expected, key);
 }

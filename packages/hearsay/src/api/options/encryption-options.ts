@@ -131,7 +131,7 @@ export const WIRE_OPTIONS: OptionTable<FilledWireOptions> = optionTable<FilledWi
   skipInboundLabelCheck: option.boolean(false),
   compression: option.boolean(false),
   allow: option.rule(
-    "an array of ranges such as 10.0.0.0/8, one at least",
+    "an array of ranges such as 10.0.0.0/8, with at least one entry",
     (value) => Array.isArray(value) && value.length > 0,
     undefined,
   ),
@@ -146,7 +146,7 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
   const { requireHandshake } = options;
   const encryption = encryptionOf(options);
   if (requireHandshake && !(encryption?.verifyIncoming === true && encryption.verifyOutgoing)) {
-    const expected = "a secret beside it, or keys with verifyIncoming and verifyOutgoing";
+    const expected = "the option secret as well, or keys with verifyIncoming and verifyOutgoing";
     throw optionError("requireHandshake", expected, requireHandshake);
   }
   return {
@@ -161,7 +161,7 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
 function encryptionOf(options: FilledWireOptions): ResolvedWireOptions["encryption"] {
   const { secret, encryption } = options;
   if (secret !== undefined && secret !== false) {
-    if (encryption !== undefined) throw keysError("encryption", "none beside a secret", encryption);
+    if (encryption !== undefined) throw keysError("encryption", "none when a secret is set", encryption);
     const secrets = secretsIn(secret);
     return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
   }

@@ -234,7 +234,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     database: option.parsed<Database | undefined>(EXPECTED_DATABASE, checkDatabase, undefined),
     discovery: checkedLater("a string, a list, a function, or a provider"),
     cluster: option.rule(
-      `text of 1 to ${MAX_CLUSTER_BYTES} bytes`,
+      `a string of 1 to ${MAX_CLUSTER_BYTES} bytes`,
       (value) => isName(value) && utf8Size(value) <= MAX_CLUSTER_BYTES,
       undefined,
     ),

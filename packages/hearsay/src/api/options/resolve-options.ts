@@ -184,7 +184,7 @@ export function checkTags(
   for (const [key, value] of Object.entries(tags)) {
     if (typeof value !== "string") throw optionError(`tags.${key}`, "a string", value);
     if (key === CAPABILITY_TAG || key === CLUSTER_TAG) {
-      throw optionError(`tags.${key}`, `another name: ${key} is hearsay's own`, value);
+      throw optionError(`tags.${key}`, `another name: ${key} is reserved by hearsay`, value);
     }
   }
   const map = new Map(Object.entries(tags));
@@ -210,7 +210,7 @@ function metadataTag<Metadata>(
 }
 
 function checkName(name: unknown, maxBytes: number): string {
-  const expected = `text of 1 to ${maxBytes} bytes`;
+  const expected = `a string of 1 to ${maxBytes} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
   if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
   return name;

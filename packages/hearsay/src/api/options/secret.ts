@@ -16,7 +16,7 @@ const MIN_SECRET_LENGTH = 24;
 const MAX_SECRETS = 4;
 
 /** @internal */
-export const MAKE_SECRET = "Make one with `openssl rand -base64 32`";
+export const MAKE_SECRET = "Generate a secret with `openssl rand -base64 32`";
 
 /**
  * The secrets in a text, the newest first. A sentence that has a comma is one secret.
@@ -38,13 +38,13 @@ export function secretsIn(text: unknown, option = "secret"): string[] {
   }
   const isSentence = parts.some((part) => /\s/u.test(part));
   if (isSentence && whole.length >= MIN_SECRET_LENGTH) return [whole];
-  if (short === undefined) throw secretError(option, `more than ${MAX_SECRETS} of them`);
-  const where = parts.length > 1 ? " beside a comma, which separates the new from the old" : "";
+  if (short === undefined) throw secretError(option, `more than ${MAX_SECRETS} secrets`);
+  const where = parts.length > 1 ? " next to a comma, which separates the new secret from the old secret" : "";
   throw secretError(option, `${short.length} characters${where}`);
 }
 
 function secretError(option: string, received: string): HearsayError {
-  const expected = `a text of at least ${MIN_SECRET_LENGTH} characters`;
+  const expected = `a string of at least ${MIN_SECRET_LENGTH} characters`;
   const message = `${option}: expected ${expected}, got ${received}. ${MAKE_SECRET}`;
   return new HearsayError("ERR_KEY", message, { option, expected, received });
 }

@@ -140,7 +140,7 @@ function textOf(meta: unknown): string {
   try {
     text = meta === undefined ? "" : jsonText(meta);
   } catch (cause) {
-    const details = { option: "meta", expected: "a value that JSON keeps", cause };
+    const details = { option: "meta", expected: "a value that JSON can represent", cause };
     throw new HearsayError("ERR_OPTION", `meta: ${(cause as Error).message}`, details);
   }
   if (text.length <= MAX_META_LENGTH) return text;

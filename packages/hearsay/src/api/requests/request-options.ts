@@ -73,5 +73,5 @@ function isSignal(value: unknown): boolean {
 /** @throws HearsayError `ERR_OPTION` */
 export function checkShortText(name: string, text: unknown, maxBytes: number): void {
   if (typeof text === "string" && text !== "" && utf8Size(text) <= maxBytes) return;
-  throw optionError(name, `text of 1 to ${maxBytes} bytes`, text);
+  throw optionError(name, `a string of 1 to ${maxBytes} bytes`, text);
 }

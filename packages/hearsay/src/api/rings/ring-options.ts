@@ -98,7 +98,7 @@ export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOpt
 
 /** The row of the option `ring` of jobs and locks. @internal */
 export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<string | undefined>(
-  `text of 1 to ${MAX_RING_BYTES} bytes`,
+  `a string of 1 to ${MAX_RING_BYTES} bytes`,
   (_, name) => (checkRingName(name), name as string),
   undefined,
 );
@@ -190,7 +190,7 @@ export function checkSameRing(
 ): void {
   const { fingerprint } = resolveRingOptions(asked, defaultPolicy);
   if (Object.keys(asked).length === 0 || fingerprint === open.fingerprint) return;
-  const message = `ring ${name} is open already with other options: use the same, or another name`;
+  const message = `ring ${name} is already open with different options: use the same options, or another name`;
   const details = { option: "options", expected: open.fingerprint, received: fingerprint };
   throw new HearsayError("ERR_OPTION", message, details);
 }

@@ -68,7 +68,7 @@ export interface RingChange {
 
 const PAUSED: Refused<NoOwnerReason> = {
   why: "paused",
-  words: "this node was paused, and has not read yet what has happened since",
+  words: "this node was paused, and has not caught up with the cluster yet",
 };
 
 /** Owners that one call returns. Above any cluster. */
@@ -299,7 +299,7 @@ export class Ring {
   #report(forMs: number): void {
     const halt = this.#halt;
     if (halt === undefined) return;
-    const since = `has halted here for ${Math.round(forMs / 1000)} s`;
+    const since = `has been unavailable on this node for ${Math.round(forMs / 1000)} s`;
     this.#rings.reportHalt(`ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`, halt.why);
   }
 
@@ -313,7 +313,7 @@ export class Ring {
     this.#isWarned = true;
     const least = Math.floor(length / 2) + 1;
     const message =
-      `ring ${name} has ${length} members and the quorum ${quorum}: when the network is cut, two sides can have it. ` +
+      `ring ${name} has ${length} members and the quorum ${quorum}: during a partition, both sides can reach the quorum. ` +
       `Set at least ${least} on all nodes`;
     const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
     this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));

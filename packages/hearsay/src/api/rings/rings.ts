@@ -242,7 +242,7 @@ export class Rings implements Subsystem {
 
   #make(name: string, options: ResolvedRingOptions): OpenRing {
     if (this.#open.size >= MAX_RINGS) {
-      const message = `${MAX_RINGS} rings are open already: close those that you no longer need`;
+      const message = `${MAX_RINGS} rings are already open: close those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const ring = new Ring(name, options, this, this.groups.open(name, options));

@@ -250,7 +250,7 @@ export class NodeSerf implements Subsystem {
 
   /** The living members within an estimated round-trip time, the nearest first. @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
   within(rttMs: number): Distance[] {
-    if (!(rttMs >= 0)) throw optionError("rttMs", "a number from 0 on", rttMs);
+    if (!(rttMs >= 0)) throw optionError("rttMs", "a non-negative number", rttMs);
     return this.#map()
       .distances()
       .filter((member) => member.rttMs <= rttMs);
@@ -359,5 +359,5 @@ export class NodeSerf implements Subsystem {
 function bytesOf(payload: unknown): Uint8Array {
   if (typeof payload === "string") return encodeUtf8(payload);
   if (payload instanceof Uint8Array) return Uint8Array.from(payload);
-  throw optionError("payload", "text or a Uint8Array", payload);
+  throw optionError("payload", "a string or a Uint8Array", payload);
 }

@@ -138,7 +138,7 @@ function makeState(
       undecodable({ member, key, err }, "a value of a member's state does not decode");
     },
     defended: (generation) => {
-      const message = "others held more for our state than we have written: it begins anew";
+      const message = "a peer has a newer version of this node's state; starting a new generation";
       logger.warn({ generation }, message);
     },
     onError: (error) => host.threw("a watcher of the state", error),

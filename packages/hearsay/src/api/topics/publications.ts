@@ -147,7 +147,7 @@ export class Publications {
   ): Promise<void> | undefined {
     const node = this.#host.need() as TopicNode;
     const limit = Math.min(MAX_PAYLOAD_BYTES, node.broadcast.maxPayloadBytes(delivery));
-    checkPayload(payload, limit, "publish it in parts, or publish where it can be fetched");
+    checkPayload(payload, limit, "publish it in parts, or publish a reference to it");
     if (!this.#hasPublished) {
       this.#hasPublished = true;
       this.command({ type: "wake" });
@@ -158,7 +158,7 @@ export class Publications {
     }
     const bytes = this.#queuedBytes + payload.length;
     if (this.#queue.length >= MAX_WAITING_PUBLICATIONS || bytes > MAX_WAITING_BYTES) {
-      const message = `${this.#queue.length} publications wait for links already: await publish()`;
+      const message = `${this.#queue.length} messages are already waiting to be sent: await publish()`;
       return Promise.reject(new HearsayError("ERR_QUEUE_FULL", message));
     }
     this.#queuedBytes = bytes;

@@ -94,8 +94,8 @@ export function checkSameOptions<T>(
     if (asked[name] === undefined || asked[name] === open[name]) continue;
     const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
     const message =
-      `topic ${topic} is open already with another ${name}: ` +
-      `use the same, or a topic with another name`;
+      `topic ${topic} is already open with a different ${name}: ` +
+      `use the same options, or another topic name`;
     throw new HearsayError("ERR_OPTION", message, {
       option: name,
       expected: shown(open[name]),
@@ -106,7 +106,7 @@ export function checkSameOptions<T>(
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkTopicName(name: unknown): void {
-  const expected = `text of 1 to ${MAX_TOPIC_BYTES} bytes`;
+  const expected = `a string of 1 to ${MAX_TOPIC_BYTES} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("topic", expected, name);
   if (utf8Size(name) > MAX_TOPIC_BYTES) throw optionError("topic", expected, name);
 }

@@ -279,8 +279,8 @@ export class Topic<T = unknown, Input = any> {
     if (this.#withoutOnMissed === 0) return;
     const message =
       `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
-      "it was further behind than topics.repair keeps, or their delivery repairs nothing. " +
-      "Pass onMissed to subscribe() to make up for such losses";
+      "the node fell further behind than topics.repair allows, or the topic's delivery does not repair losses. " +
+      "Pass onMissed to subscribe() to recover from such losses";
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
@@ -389,11 +389,11 @@ export class Topic<T = unknown, Input = any> {
       bytes = this.options.encoding.encode(value);
     } catch (error) {
       if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
-      const message = `the encoding of topic ${this.name} does not take this value`;
+      const message = `the encoding of topic ${this.name} cannot encode this value`;
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
     if (bytes instanceof Uint8Array) return bytes;
-    const message = `the encoding of topic ${this.name} gives ${typeof bytes} instead of bytes`;
+    const message = `the encoding of topic ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
 }

@@ -90,15 +90,15 @@ function sourceOf(
   { env }: Launch,
   platform: Platform,
 ): Source {
-  const reason = "the program says so";
+  const reason = "the program's options specify it";
   if (discovery !== "auto") return { source: discovery, option: "discovery", reason };
   if (seeds !== undefined && seeds.length > 0) return { source: seeds, option: "seeds", reason };
   const [text, joined] = [env["HEARSAY_DISCOVERY"], env["HEARSAY_JOIN"]];
   if (text && text !== "auto") {
-    return { source: text, option: "HEARSAY_DISCOVERY", reason: "HEARSAY_DISCOVERY says so" };
+    return { source: text, option: "HEARSAY_DISCOVERY", reason: "HEARSAY_DISCOVERY is set" };
   }
   if (joined) {
-    return { source: `list:${joined}`, option: "HEARSAY_JOIN", reason: "HEARSAY_JOIN says so" };
+    return { source: `list:${joined}`, option: "HEARSAY_JOIN", reason: "HEARSAY_JOIN is set" };
   }
   if (database !== undefined) {
     return { source: undefined, option: "database", reason: "the option `database` is set" };
@@ -150,7 +150,7 @@ function requireSecret(
   if (typeof bind !== "string" || isLoopback(bind)) return;
   const expected = "a secret, for a node that listens on the network";
   const why = `It would find others by ${providerName}, because ${reason}`;
-  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, say \`secret: false\`; for this machine alone, ${localHint}`;
+  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, pass \`secret: false\`; for this machine alone, ${localHint}`;
   const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }

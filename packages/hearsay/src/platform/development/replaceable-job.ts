@@ -48,7 +48,7 @@ export class ReplaceableJob {
   #awaitBriefly(settled: Promise<unknown>): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        const message = `the old code of job ${this.#name} has not returned ${RETURN_MS} ms after a reload, and runs beside the new code. Make the job return when its signal aborts, and restart the development server`;
+        const message = `the old code of job ${this.#name} has not returned ${RETURN_MS} ms after a reload, and is running alongside the new code. Make the job return when its signal aborts, and restart the development server`;
         process.emitWarning(message, { type: "HearsayWarning", code: "ERR_TIMEOUT" });
         resolve();
       }, RETURN_MS);

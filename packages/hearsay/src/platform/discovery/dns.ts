@@ -108,7 +108,7 @@ async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
     const received = systemCode(cause);
     if (NO_RECORDS.has(received)) return [];
     const cure = "check this machine's network and DNS settings";
-    throw new ServiceFailure({ expected: "an answer of a name server", received, cure, cause });
+    throw new ServiceFailure({ expected: "an answer from a name server", received, cure, cause });
   }
 }
 

@@ -140,7 +140,7 @@ function inFolder<T>(act: (folder: string) => T): T {
   } catch (cause) {
     throw new ServiceFailure({ expected, received: systemCode(cause), cure, cause });
   }
-  throw new ServiceFailure({ expected, received: "one that others can use", cure });
+  throw new ServiceFailure({ expected, received: "a folder that other users can access", cure });
 }
 
 /** Whether a socket has this address. Binding it sends nothing, and works while its owner is paused. */

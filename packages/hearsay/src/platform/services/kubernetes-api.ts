@@ -48,7 +48,7 @@ const WRONG_HOST = "ERR_TLS_CERT_ALTNAME_INVALID";
 export class OversizedAnswer extends ServiceFailure {
   constructor(server: string) {
     super({
-      expected: `an answer of ${server}`,
+      expected: `an answer from ${server}`,
       received: `more than ${MAX_API_ANSWER_BYTES} bytes`,
       cure: "make the object smaller, for example by removing large annotations",
     });
@@ -180,7 +180,7 @@ async function textOf(response: AsyncIterable<Buffer>, server: string): Promise<
 function connectionError(cause: unknown, server: string): Error {
   if (cause instanceof OversizedAnswer) return cause;
   const { message, code } = describeThrown(cause);
-  let cure = "check that the API server runs, and that no NetworkPolicy keeps the pod from it";
+  let cure = "check that the API server runs, and that no NetworkPolicy blocks the pod's access to it";
   if (code === WRONG_HOST) {
     cure =
       "set the option server to a name in its certificate, such as https://kubernetes.default.svc";
@@ -188,5 +188,5 @@ function connectionError(cause: unknown, server: string): Error {
     cure = "check that ca.crt of the service account belongs to this server";
   }
   const received = code === undefined ? `"${message}"` : `"${message}" (${code})`;
-  return new ServiceFailure({ expected: `an answer of ${server}`, received, cure, cause });
+  return new ServiceFailure({ expected: `an answer from ${server}`, received, cure, cause });
 }

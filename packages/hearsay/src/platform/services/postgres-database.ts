@@ -193,7 +193,7 @@ function rowsOf(result: unknown): PostgresRow[] {
   if (!Array.isArray(rows)) throw resultError(`a result of the type ${typeof result} without rows`);
   // Some drivers return [rows, count], which would make each swap look successful.
   if (!rows.every((row) => typeof row === "object" && row !== null && !Array.isArray(row))) {
-    throw resultError("rows that are no objects");
+    throw resultError("rows that are not objects");
   }
   return rows as PostgresRow[];
 }

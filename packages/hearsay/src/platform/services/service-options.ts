@@ -9,7 +9,7 @@ import type { OptionRow } from "../../core/kernel/index.ts";
 const MAX_CLUSTER_LENGTH = 128;
 
 export const CLUSTER_OPTION: OptionRow<string> = option.rule(
-  `a text of at most ${MAX_CLUSTER_LENGTH} characters`,
+  `a string of at most ${MAX_CLUSTER_LENGTH} characters`,
   (value) => typeof value === "string" && value.length <= MAX_CLUSTER_LENGTH,
   "",
 );

@@ -21,9 +21,9 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
 
 /** Names in a sentence about a halt. The others are counted. A message of one line. */
 const MAX_LISTED = 5;
-const REMOVE = "Bring them back. If they have ended for good, remove each with forceLeave";
+const REMOVE = "Bring those members back. If they have exited permanently, remove each with forceLeave";
 const CONNECT =
-  "If it lasts, check that the members can reach each other by TCP, and that none hangs";
+  "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
 const DISK_HALT: Halt = {
   why: "noLease",
@@ -73,7 +73,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
     return { why: whyOf(rule), words, cure: REMOVE, missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
-    const words = `the ring may go on at ${listed(awaited)}, which this node does not see`;
+    const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;
     return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
   }
   const seen = ledger?.members.filter(isHere).length ?? 0;
@@ -86,17 +86,17 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
     return {
       why: whyOf(rule),
       words,
-      cure: "Their own trouble names those that are missing",
+      cure: "The ERR_HALTED error on those members names the missing members",
       missing,
     };
   }
   const unanswered = [...ring.unanswered];
-  const waits = unanswered.length > 0 ? `, and waits for an answer of ${listed(unanswered)}` : "";
+  const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
   if (ring.committed === undefined) {
     const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
     return { why: "notAgreed", words, cure: CONNECT, missing };
   }
-  const lack = isLeased(rule) ? "the lease of this node has ended" : "this node has no coordinator";
+  const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
   return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
 }
 
@@ -121,7 +121,7 @@ function listHalt(obstacle: ListObstacle): Halt {
 function arbitratedHalt({ arbitration: { leader }, run, committed }: Readonly<RingState>): Halt {
   const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
   const words = isOthers
-    ? `this node has no lease: when it last read the arbiter, ${leader.coordinator} was the coordinator`
+    ? `this node has no lease: when it last read the arbiter, ${leader.coordinator} was the leader`
     : "this node has no lease: the arbiter has not confirmed one";
   const cure = "Check that the arbiter answers, and that all members are in one cluster";
   return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };

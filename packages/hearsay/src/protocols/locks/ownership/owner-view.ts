@@ -76,11 +76,11 @@ const NOT_READY: Refused<NoOwnerReason> = {
 };
 const NO_MEMBERS: Refused<NoOwnerReason> = {
   why: "noMembers",
-  words: "no living member has the tags of the ring",
+  words: "no live member has the tags of the ring",
 };
 const HANDOVER: Refused<NoOwnerReason> = {
   why: "handover",
-  words: "this node has just become the owner, and the earlier one may not know yet",
+  words: "this node has just become the owner, and the previous owner may not know yet",
 };
 /** The view before the node has joined. */
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };

@@ -64,7 +64,7 @@ abstract class Counter extends OrderedStore<number> {
   #sumWith(name: string, amount: number): number {
     const sum = this.of(name) + amount;
     if (Math.abs(sum) <= MAX_SUM) return sum;
-    throw new HearsayError("ERR_STATE", `amount: ${amount} more is more than a counter can hold`);
+    throw new HearsayError("ERR_STATE", `amount: adding ${amount} would overflow the counter`);
   }
 }
 

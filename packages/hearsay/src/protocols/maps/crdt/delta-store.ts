@@ -378,7 +378,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   protected checkKey(name: string, key: unknown): void {
     const { maxKeyBytes } = this.limits;
     if (typeof key !== "string" || utf8Size(key) > maxKeyBytes) {
-      throw optionError(name, `text of at most ${maxKeyBytes} bytes`, key);
+      throw optionError(name, `a string of at most ${maxKeyBytes} bytes`, key);
     }
   }
 

@@ -67,7 +67,7 @@ export function* indexSnapshot<V>(
   const isOurs = MAGIC.every((byte, i) => bytes[i] === byte);
   const format = bytes[MAGIC.length];
   if (!isOurs || format === undefined || format === 0) {
-    const damage = "this is no snapshot";
+    const damage = "the file is not a snapshot";
     return { format: 0, head: undefined, pages: [], rowCount: 0, context: [], floor: 0, damage };
   }
   if (format > SNAPSHOT_FORMAT) {
@@ -154,7 +154,7 @@ class Indexer<V> {
       if (committed > 0 && committed === records.length) {
         const start = this.#bytes.subarray(at, at + SEGMENT_START.length);
         if (!start.every((byte, i) => byte === SEGMENT_START[i])) {
-          this.#damage ??= "there is more behind its end";
+          this.#damage ??= "there is data after its end";
         } else if ((at += start.length) === length) return records;
       }
       const here = this.#recordAt(at);

@@ -13,10 +13,10 @@ export function sumOf(key: string, value: Uint8Array | undefined, amount: number
   const before = Number(text);
   if (text.trim() === "" || !Number.isSafeInteger(before)) {
     const shown = text.slice(0, 40);
-    throw new Error(`${JSON.stringify(key)} has another value than a whole number: ${shown}`);
+    throw new Error(`${JSON.stringify(key)} does not hold a whole number: ${shown}`);
   }
   if (Number.isSafeInteger(before + amount)) return before + amount;
   throw new Error(
-    `${JSON.stringify(key)} is ${before}: ${amount} more is more than a number can hold`,
+    `${JSON.stringify(key)} is ${before}: adding ${amount} would exceed the range of safe integers`,
   );
 }

@@ -34,7 +34,7 @@ export class AwaitedWrites {
     if (this.waiting.size < MAX_AWAITED) return;
     throw new HearsayError(
       "ERR_QUEUE_FULL",
-      `${MAX_AWAITED} writes wait for copies already: await some of them`,
+      `${MAX_AWAITED} writes are already waiting for copies: await some of them`,
     );
   }
 

@@ -758,7 +758,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       throw new HearsayError("ERR_UNKNOWN_MEMBER", `${type}: no member is named ${name}`);
     }
     if (member === this.self.member)
-      throw optionError("name", "another member than ourselves", name);
+      throw optionError("name", "a member other than this node", name);
     return member;
   }
 
@@ -780,7 +780,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   #forceLeave(id: number, name: string): void {
     this.#refuseAfterLeave("forceLeave");
     if (this.table.get(name)?.state === "alive") {
-      const advice = "it would refute; stop it, and wait until it is suspected";
+      const advice = "stop its process first, and wait until it is suspected";
       throw new HearsayError("ERR_STATE", `forceLeave: ${name} is alive: ${advice}`);
     }
     this.claims.declareLeft(name);
@@ -807,7 +807,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #refuseAfterLeave(command: string): void {
     if (!this.self.isLeaving) return;
-    const advice = "a node that comes back is a new one";
+    const advice = "create a new node to rejoin the cluster";
     throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
   }
 
@@ -841,7 +841,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
 function refuseTooMany(command: string, waiting: number): void {
   if (waiting < MAX_WAITING_COMMANDS) return;
-  const message = `${command}: ${MAX_WAITING_COMMANDS} of them are under way already`;
+  const message = `${command}: ${MAX_WAITING_COMMANDS} calls are already in flight`;
   throw new HearsayError("ERR_QUEUE_FULL", message);
 }
 

@@ -42,7 +42,7 @@ export function checkStoreName(kind: KindNames, name: unknown): asserts name is 
   if (isName(kind, name)) return;
   const option = kind.label === "set" || kind.label === "counter" ? kind.label : "map";
   const most = MAX_STORE_NAME - kind.prefix.length;
-  const expected = `text of 1 to ${most} bytes that does not begin with ${MARK}`;
+  const expected = `a string of 1 to ${most} bytes that does not begin with ${MARK}`;
   throw optionError(option, expected, name);
 }
 

@@ -65,7 +65,7 @@ export class LocalMember {
  */
 export function checkName(name: string, maxBytes: number): string {
   if (name === "" || utf8Size(name) > maxBytes) {
-    throw optionError("name", `text of 1 to ${maxBytes} bytes`, name);
+    throw optionError("name", `a string of 1 to ${maxBytes} bytes`, name);
   }
   return name;
 }
@@ -88,7 +88,7 @@ export function checkIncarnation(incarnation: Incarnation): Incarnation {
  */
 export function ownMeta(tags: Tags, channels: ChannelSet, cluster?: string): Uint8Array {
   for (const key of [CAPABILITY_TAG, CLUSTER_TAG]) {
-    const rule = `another name: ${key} is hearsay's own`;
+    const rule = `another name: ${key} is reserved by hearsay`;
     if (tags.has(key)) throw optionError(`tags.${key}`, rule, tags.get(key));
   }
   const own = new Map(tags);

@@ -51,7 +51,7 @@ export class Pings {
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   start(id: number, target: Member, now: Instant): void {
     if (this.waiting.size >= MAX_PINGS) {
-      throw new HearsayError("ERR_QUEUE_FULL", `ping: ${MAX_PINGS} of them are under way already`);
+      throw new HearsayError("ERR_QUEUE_FULL", `ping: ${MAX_PINGS} calls are already in flight`);
     }
     const seq = this.#pinger.nextSeq();
     this.waiting.set(seq, { id, name: target.name, startedAt: now });
