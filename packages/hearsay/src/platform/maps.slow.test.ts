@@ -121,7 +121,7 @@ describe("a map", () => {
     await expect(map.set("x", large)).rejects.toMatchObject(refused("ERR_MESSAGE_TOO_LARGE"));
     await expect(map.set("x", 1, { copies: -1 })).rejects.toMatchObject(refused("ERR_OPTION"));
     expect(() => a!.map("")).toThrow(
-      /map: expected text of 1 to 64 bytes that does not begin with ~/,
+      /map: expected a string of 1 to 64 bytes that does not begin with ~/,
     );
     expect(map.size).toBe(0);
   });
@@ -218,7 +218,7 @@ describe("a map", () => {
     await a.start();
     await a.map("flags").set("x", 1);
     await until(() => expect(troubles).toHaveLength(1));
-    expect(troubles[0]).toMatch(/cannot be read: it stays as it is, and the node tries again/);
+    expect(troubles[0]).toMatch(/cannot be read: the node leaves it unchanged and retries/);
     await a.map("flags").set("x", 2);
     // Real time: several attempts at a snapshot fail meanwhile, and more of them change nothing.
     await new Promise((done) => void setTimeout(done, 100));
@@ -358,7 +358,7 @@ describe("a map", () => {
       expect(left!.get("bug")).toEqual(["tea"]);
       expect(a.map("carts", { conflict, merge })).toBe(left);
       const another = { conflict, merge: () => [] } as const;
-      expect(() => a.map("carts", another)).toThrow(/merge: expected that with which/);
+      expect(() => a.map("carts", another)).toThrow(/merge: expected the value that the map was opened with/);
     });
 
     test("who sets the same at once makes no conflict", async () => {

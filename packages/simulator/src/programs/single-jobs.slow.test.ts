@@ -134,7 +134,7 @@ test("a member can stop to take part, and one that ignores its signal is reporte
     const other = b.single("x", () => {});
     await cluster.until(() => other.runner === "a");
     await job.stop();
-    expect(troubles.join()).toContain("has not ended 500 ms after its signal was aborted");
+    expect(troubles.join()).toContain("has not returned 500 ms after its signal was aborted");
     await cluster.until(() => other.isHere);
     expect(() => b.single("x", () => {})).toThrow(expect.objectContaining({ code: "ERR_OPTION" }));
   });

@@ -175,7 +175,7 @@ describe("the options of a topic", () => {
     expect(node.topic("t")).toBe(topic);
     expect(node.topic("t", { order: "sender" })).toBe(topic);
     expect(() => node.topic("t", { order: "none" })).toThrow(
-      /t is open already with another order/,
+      /t is already open with a different order/,
     );
     expect(() => node.topic("t", { history: false })).toThrow(/another history/);
     expect(() => node.topic("u", { oder: "none" } as object)).toThrow(/did you mean order/);
@@ -279,7 +279,7 @@ describe("a handler that", () => {
 
   test("publishes without end is stopped, and named", async () => {
     const heard = await twoHandlers((topic, n) => void topic.publish(n + 1));
-    expect(heard.slice(-2)).toEqual([10_001, expect.stringContaining("causes the next event")]);
+    expect(heard.slice(-2)).toEqual([10_001, expect.stringContaining("has triggered its own event")]);
   });
 
   test("closes the topic is the last one", async () => {

@@ -84,10 +84,10 @@ test("only whole numbers are added to, and a number keeps its limits", async () 
     await map.update("word", () => "seven" as never);
     await expect(map.add("word")).rejects.toMatchObject({
       code: "ERR_HANDLER",
-      message: expect.stringContaining('"word" has another value than a whole number: "seven"'),
+      message: expect.stringContaining('"word" does not hold a whole number: "seven"'),
     });
     await map.add("most", Number.MAX_SAFE_INTEGER);
-    await expect(map.add("most")).rejects.toThrow("more than a number can hold");
+    await expect(map.add("most")).rejects.toThrow("would exceed the range of safe integers");
     await expect(map.add("half", 0.5)).rejects.toMatchObject({ code: "ERR_OPTION" });
     await expect(map.add("x", 1, { ttlMs: 0 })).rejects.toMatchObject({ code: "ERR_OPTION" });
     const encoding = { encode: () => new Uint8Array(1), decode: () => 1 };

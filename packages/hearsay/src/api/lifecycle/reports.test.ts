@@ -12,6 +12,6 @@ test.each([
   const info = vi.fn<Logger["info"]>();
   logChosenAddress({ info } as unknown as Logger, ports as unknown as Ports, BOUND, CHOSEN);
   expect(info.mock.calls).toEqual([
-    [{ address: CHOSEN, others }, expect.stringContaining("`advertise` sets another")],
+    [{ address: CHOSEN, others }, expect.stringContaining("set `advertise` to override it")],
   ]);
 });

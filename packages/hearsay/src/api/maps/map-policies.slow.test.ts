@@ -19,7 +19,7 @@ test("a map that is open gets a policy once, and then the minority reports its h
   await cluster.until(() => troubles.some((one) => one.startsWith("ERR_HALTED")));
   expect(troubles).toContainEqual(
     expect.stringMatching(
-      /^ERR_HALTED: updates of map "stock" have halted here for \d+ s: .*a, b/u,
+      /^ERR_HALTED: updates of map "stock" have been unavailable on this node for \d+ s: .*a, b/u,
     ),
   );
 });

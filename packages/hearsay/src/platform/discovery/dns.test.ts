@@ -70,7 +70,7 @@ test("a name without records has no instances, but a server that fails is an err
   const servers = await nameServer({ "A broken.test": SERVFAIL, "AAAA broken.test": SERVFAIL });
   expect(await dnsDiscovery("app.test", { servers }).find(queryOf())).toEqual([]);
   await expect(dnsDiscovery("broken.test", { servers }).find(queryOf())).rejects.toThrow(
-    "expected an answer of a name server, got ESERVFAIL; check this machine's network",
+    "expected an answer from a name server, got ESERVFAIL; check this machine's network",
   );
 });
 

@@ -107,9 +107,9 @@ describe("a snapshot", () => {
     }
   });
 
-  test("with something behind its end says so", () => {
+  test("with something after its end says so", () => {
     const bytes = Uint8Array.from([...bytesOf(mapOf(3)), 0]);
-    expect(readSnapshot(bytes, FORM).damage).toMatch(/behind its end/);
+    expect(readSnapshot(bytes, FORM).damage).toMatch(/after its end/);
   });
 
   test("of an older format is read", () => {
