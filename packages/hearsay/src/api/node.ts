@@ -344,7 +344,11 @@ export class HearsayNode<Metadata = unknown> {
   setAckPayload(payload: Uint8Array | undefined): void {
     const { driver } = this.#life.need();
     if (payload !== undefined) {
-      checkPayload(payload, MAX_OWN_ACK_PAYLOAD_BYTES, "use a smaller payload, because it is sent with every ping acknowledgement");
+      checkPayload(
+        payload,
+        MAX_OWN_ACK_PAYLOAD_BYTES,
+        "use a smaller payload, because it is sent with every ping acknowledgement",
+      );
     }
     const copy = payload && copyOf(payload);
     const command: MembershipCommand = { type: "setAckPayload", payload: copy };

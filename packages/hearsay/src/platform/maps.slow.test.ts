@@ -358,7 +358,9 @@ describe("a map", () => {
       expect(left!.get("bug")).toEqual(["tea"]);
       expect(a.map("carts", { conflict, merge })).toBe(left);
       const another = { conflict, merge: () => [] } as const;
-      expect(() => a.map("carts", another)).toThrow(/merge: expected the value that the map was opened with/);
+      expect(() => a.map("carts", another)).toThrow(
+        /merge: expected the value that the map was opened with/,
+      );
     });
 
     test("who sets the same at once makes no conflict", async () => {

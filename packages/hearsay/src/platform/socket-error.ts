@@ -66,12 +66,19 @@ function explainBind(
       ];
     default: {
       const detail = error instanceof Error ? error.message : String(error);
-      return ["ERR_SOCKET", `the system refused (${detail})`, "look up this error code in the manual of the operating system"];
+      return [
+        "ERR_SOCKET",
+        `the system refused (${detail})`,
+        "look up this error code in the manual of the operating system",
+      ];
     }
   }
 }
 
 export function stateError(state: string): HearsayError {
   const happened = state === "closed" ? "was closed" : "is bound already";
-  return new HearsayError("ERR_STATE", `this transport ${happened}; create a new transport to bind again`);
+  return new HearsayError(
+    "ERR_STATE",
+    `this transport ${happened}; create a new transport to bind again`,
+  );
 }

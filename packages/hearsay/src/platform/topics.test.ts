@@ -286,7 +286,7 @@ describe("a node", () => {
     for (const name of ["", "x".repeat(129), 7 as never]) {
       expect(() => node.topic(name)).toThrow(expect.objectContaining({ code: "ERR_OPTION" }));
     }
-    expect(() => node.topic("t", { encoding: bytesEncoding as never })).toThrow(/open already/);
+    expect(() => node.topic("t", { encoding: bytesEncoding as never })).toThrow(/already open/);
     expect(() => make("odd", { topics: { overlay: "mesh" as never } })).toThrow(/topics.overlay/);
   });
 });

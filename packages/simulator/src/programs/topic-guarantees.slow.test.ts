@@ -279,7 +279,10 @@ describe("a handler that", () => {
 
   test("publishes without end is stopped, and named", async () => {
     const heard = await twoHandlers((topic, n) => void topic.publish(n + 1));
-    expect(heard.slice(-2)).toEqual([10_001, expect.stringContaining("has triggered its own event")]);
+    expect(heard.slice(-2)).toEqual([
+      10_001,
+      expect.stringContaining("has triggered its own event"),
+    ]);
   });
 
   test("closes the topic is the last one", async () => {

@@ -95,7 +95,10 @@ export class Aggregates implements Subsystem {
       throw optionError("aggregate", "a name that this node has not defined yet", name);
     }
     if (this.#defined.size >= MAX_AGGREGATES) {
-      throw new HearsayError("ERR_QUEUE_FULL", `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`);
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`,
+      );
     }
     const aggregate = new Aggregate(name, {
       result: (inProgress) => this.#ports.result(name, inProgress),

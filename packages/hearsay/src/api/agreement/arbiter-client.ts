@@ -67,9 +67,14 @@ export class ArbiterClient {
       const slowMs = this.#leaseMs / 5;
       if (failure !== undefined) {
         const detail = describeThrown(failure.error).message;
-        this.#report(`has failed: ${detail}. No lease is renewed until the arbiter works again`, failure.error);
+        this.#report(
+          `has failed: ${detail}. No lease is renewed until the arbiter works again`,
+          failure.error,
+        );
       } else if (tookMs > slowMs) {
-        this.#report(`took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`);
+        this.#report(
+          `took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`,
+        );
       }
       if (failure === undefined && (record !== undefined || request.value === undefined)) {
         this.#noteRecord(record !== undefined);

@@ -96,7 +96,10 @@ class AddressSearch {
     const advertise = routed ?? own[0] ?? addresses[0];
     const evidence = own.length > 0 ? "listed" : routed === undefined ? "none" : "route";
     const details = { host: addressHost(advertise), evidence, hosts: addresses.map(addressHost) };
-    this.#options.logger.info(details, "chose the address to advertise; set `advertise` to override it");
+    this.#options.logger.info(
+      details,
+      "chose the address to advertise; set `advertise` to override it",
+    );
     const checkList = (fresh: readonly Address[]): void => this.#checkList(advertise, fresh);
     const composition = this.#fittingComposition(advertise);
     return { advertise, composition, ...(own.length === 0 && { checkList }) };

@@ -304,5 +304,8 @@ function copyOf(bytes: Uint8Array): Uint8Array {
 
 function stateError(state: string): HearsayError {
   const happened = state === "closed" ? "was closed" : "is bound already";
-  return new HearsayError("ERR_STATE", `this transport ${happened}; create a new transport to bind again`);
+  return new HearsayError(
+    "ERR_STATE",
+    `this transport ${happened}; create a new transport to bind again`,
+  );
 }

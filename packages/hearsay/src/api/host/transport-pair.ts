@@ -115,7 +115,10 @@ class TransportPair implements Transport {
   #expect(state: "fresh" | "binding"): void {
     if (this.#state === state) return;
     const happened = this.#state === "closed" ? "was closed" : "is bound already";
-    throw new HearsayError("ERR_STATE", `this transport ${happened}; create a new transport to bind again`);
+    throw new HearsayError(
+      "ERR_STATE",
+      `this transport ${happened}; create a new transport to bind again`,
+    );
   }
 
   /** Lets nothing through while only one half is up. */

@@ -171,7 +171,8 @@ export class Locks implements Subsystem {
     const { options: known, allowsLocks } = open ?? {};
     const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
     if (chosen === "all" && allowsLocks !== true) {
-      const expected = 'a policy that lets only one side of a partition act, such as "majority" or { arbiter }';
+      const expected =
+        'a policy that lets only one side of a partition act, such as "majority" or { arbiter }';
       throw optionError("policy", expected, policy ?? known?.policy);
     }
     // Comparing the options with those of the ring costs more than a claim.

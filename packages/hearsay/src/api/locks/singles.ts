@@ -42,7 +42,8 @@ export class Singles implements Subsystem {
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
   add(name: string, fn: SingleFunction, options: SingleOptions): SingleJob {
     if (typeof fn !== "function") throw optionError("fn", "a function", fn);
-    if (this.#jobs.has(name)) throw optionError("name", "a job name that is not in use on this node", name);
+    if (this.#jobs.has(name))
+      throw optionError("name", "a job name that is not in use on this node", name);
     if (this.#jobs.size >= MAX_SINGLES) {
       const message = `${MAX_SINGLES} jobs already exist on this node: stop those that you no longer need`;
       throw new HearsayError("ERR_QUEUE_FULL", message);

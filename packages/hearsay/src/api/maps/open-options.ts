@@ -70,7 +70,7 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
         throw optionError("conflict", expected, conflict);
       }
       if (merge === undefined || conflict === "observed-remove") return;
-      throw optionError("merge", "none, unless conflict is \"observed-remove\"", "a function");
+      throw optionError("merge", 'none, unless conflict is "observed-remove"', "a function");
     },
   },
 );

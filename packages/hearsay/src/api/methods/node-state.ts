@@ -122,12 +122,19 @@ export class NodeState implements Subsystem {
     const { maxKeyBytes, maxValueBytes } = this.#config;
     checkKey(key, maxKeyBytes);
     const bytes = this.#encode(key, value);
-    checkPayload(bytes, maxValueBytes, "store the value elsewhere, and put a reference to it into the state");
+    checkPayload(
+      bytes,
+      maxValueBytes,
+      "store the value elsewhere, and put a reference to it into the state",
+    );
     const refusal = this.#ports.machine().refusal(key, bytes, this.#ports.now());
     if (refusal !== undefined) {
       const { maxKeys, maxOwnerBytes } = this.#config;
       const limit = refusal === "tooManyKeys" ? `${maxKeys} keys` : `${maxOwnerBytes} bytes`;
-      throw new HearsayError("ERR_QUEUE_FULL", `this node's state is at its limit of ${limit}: delete keys first`);
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `this node's state is at its limit of ${limit}: delete keys first`,
+      );
     }
     this.#ports.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });
   }

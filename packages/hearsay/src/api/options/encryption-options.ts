@@ -161,7 +161,8 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
 function encryptionOf(options: FilledWireOptions): ResolvedWireOptions["encryption"] {
   const { secret, encryption } = options;
   if (secret !== undefined && secret !== false) {
-    if (encryption !== undefined) throw keysError("encryption", "none when a secret is set", encryption);
+    if (encryption !== undefined)
+      throw keysError("encryption", "none when a secret is set", encryption);
     const secrets = secretsIn(secret);
     return { keys: [], secrets, verifyIncoming: true, verifyOutgoing: true, version: 1 };
   }

@@ -39,7 +39,8 @@ export function secretsIn(text: unknown, option = "secret"): string[] {
   const isSentence = parts.some((part) => /\s/u.test(part));
   if (isSentence && whole.length >= MIN_SECRET_LENGTH) return [whole];
   if (short === undefined) throw secretError(option, `more than ${MAX_SECRETS} secrets`);
-  const where = parts.length > 1 ? " next to a comma, which separates the new secret from the old secret" : "";
+  const where =
+    parts.length > 1 ? " next to a comma, which separates the new secret from the old secret" : "";
   throw secretError(option, `${short.length} characters${where}`);
 }
 

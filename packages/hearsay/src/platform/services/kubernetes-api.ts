@@ -180,7 +180,8 @@ async function textOf(response: AsyncIterable<Buffer>, server: string): Promise<
 function connectionError(cause: unknown, server: string): Error {
   if (cause instanceof OversizedAnswer) return cause;
   const { message, code } = describeThrown(cause);
-  let cure = "check that the API server runs, and that no NetworkPolicy blocks the pod's access to it";
+  let cure =
+    "check that the API server runs, and that no NetworkPolicy blocks the pod's access to it";
   if (code === WRONG_HOST) {
     cure =
       "set the option server to a name in its certificate, such as https://kubernetes.default.svc";

@@ -58,7 +58,11 @@ export function resolveKubernetesOptions(given: KubernetesArbiterOptions): Kuber
   const server = originOf(options.server ?? serverOfPod());
   const namespace = options.namespace ?? readAccountFile(serviceAccountDirectory, "namespace");
   if (typeof namespace !== "string" || !/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/u.test(namespace)) {
-    throw optionError("namespace", "up to 63 lowercase letters, digits and inner hyphens", namespace);
+    throw optionError(
+      "namespace",
+      "up to 63 lowercase letters, digits and inner hyphens",
+      namespace,
+    );
   }
   return { ...options, namespace, server };
 }

@@ -101,7 +101,12 @@ export class Queries {
     const { id, name, payload, filter, acks, relayFactor } = command;
     const { address, members, matchPattern } = this.#options;
     if (this.own.size >= MAX_OWN_QUERIES) {
-      return refuse(id, "ERR_QUEUE_FULL", `query: ${MAX_OWN_QUERIES} queries are already in flight`, effects);
+      return refuse(
+        id,
+        "ERR_QUEUE_FULL",
+        `query: ${MAX_OWN_QUERIES} queries are already in flight`,
+        effects,
+      );
     }
     const timeoutMs = command.timeoutMs || this.#spreader.queryTimeoutMs;
     const query: Query = {

@@ -21,7 +21,8 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
 
 /** Names in a sentence about a halt. The others are counted. A message of one line. */
 const MAX_LISTED = 5;
-const REMOVE = "Bring those members back. If they have exited permanently, remove each with forceLeave";
+const REMOVE =
+  "Bring those members back. If they have exited permanently, remove each with forceLeave";
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 

@@ -27,7 +27,8 @@ export class ValueGuard<V> {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE` */
   check(value: V): void {
-    if (value === undefined) throw optionError("value", "a value; use delete() to remove a key", value);
+    if (value === undefined)
+      throw optionError("value", "a value; use delete() to remove a key", value);
     const size = this.#field.sizeOf(value);
     if (size <= this.#maxBytes) return;
     throw new HearsayError(

@@ -72,7 +72,8 @@ const SESSION_ENDS: Readonly<Record<SessionEnd, string>> = {
   refused: "cannot be reached (refused)",
   replaced: "has restarted, or had declared this node dead",
   linkDown: "has lost its connection",
-  overLimit: "exceeds a limit of this node: composition.maxLinks, or the size of the send queue for one member",
+  overLimit:
+    "exceeds a limit of this node: composition.maxLinks, or the size of the send queue for one member",
   incapable:
     "runs hearsay 0.2 or older, which exchanges no requests with this version: upgrade it to 0.3",
 };

@@ -138,7 +138,10 @@ export class PathTrials {
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   start(id: number, member: Member, now: Instant, lessBytes?: number): void {
     if (this.size >= MAX_TRIALS) {
-      throw new HearsayError("ERR_QUEUE_FULL", `tryPath: ${MAX_TRIALS} calls are already in flight`);
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `tryPath: ${MAX_TRIALS} calls are already in flight`,
+      );
     }
     const isDatagramTried = !this.#pinger.areStreamsOnly(member);
     const seqs = Array.from({ length: isDatagramTried ? PINGS : 0 }, () => {
