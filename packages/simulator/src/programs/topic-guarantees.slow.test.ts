@@ -177,7 +177,7 @@ describe("the options of a topic", () => {
     expect(() => node.topic("t", { order: "none" })).toThrow(
       /t is already open with a different order/,
     );
-    expect(() => node.topic("t", { history: false })).toThrow(/another history/);
+    expect(() => node.topic("t", { history: false })).toThrow(/a different history/);
     expect(() => node.topic("u", { oder: "none" } as object)).toThrow(/did you mean order/);
     expect(() => node.topic("u", { askAfterMs: 0 })).toThrow(/askAfterMs/);
   });
