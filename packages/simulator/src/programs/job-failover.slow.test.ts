@@ -220,7 +220,7 @@ test("a lost majority is reported with its cure, which works a day later and fro
   expect(running()).toEqual([]);
   const said = troubles.filter(({ code }) => code === "ERR_HALTED").map(({ message }) => message);
   expect(said).toEqual([
-    expect.stringMatching(/^ring billing has halted .* without a, b\. .* forceLeave$/u),
+    expect.stringMatching(/^ring billing has been unavailable .* without a, b\. .* forceLeave$/u),
     expect.stringMatching(
       /^job billing has had no runner for 30 s.* without a, b\. .* forceLeave$/u,
     ),

@@ -201,7 +201,7 @@ function timeoutError(group: Group, name: string, timeoutMs: number): HearsayErr
   const holder = group.holderOf(`lock:${name}`);
   const start = `lock ${name} was not granted within ${timeoutMs} ms`;
   if (holder !== undefined) {
-    return new HearsayError("ERR_TIMEOUT", `${start}: ${holder} holds it`, { received: "held" });
+    return new HearsayError("ERR_TIMEOUT", `${start}: ${holder} has it`, { received: "held" });
   }
   const why = group.mayAct
     ? "the ring's leader has not answered yet. To take a lock only if it is free, use timeoutMs: 0"

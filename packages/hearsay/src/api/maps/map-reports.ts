@@ -54,8 +54,8 @@ export class MapReports {
     const seconds = Math.round(Math.abs(offMs) / 1000);
     const message =
       offMs > 0
-        ? `this machine's clock is ${seconds} s ahead of the other nodes: writes to maps get their time`
-        : `this machine's clock is ${seconds} s behind the other nodes`;
+        ? `this machine's clock is ${seconds} s ahead of the other nodes, so its map writes use their time instead. Synchronize the clocks`
+        : `this machine's clock is ${seconds} s behind the other nodes. Synchronize the clocks`;
     this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
   }
 
@@ -91,13 +91,16 @@ function fullError(store: string, shortage?: Shortage): HearsayError {
     const message = `map ${shownName(store)} is incomplete on this node, which has no room for the writes of others: expected at most twice ${option} (${limit} bytes), got ${used} and more. ${adviceFor(shortage)}`;
     return new HearsayError("ERR_QUEUE_FULL", message, { option, received: used });
   }
-  const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node takes no new ones of others until some are deleted`;
+  const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node accepts no new keys from other nodes until some are deleted`;
   return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
 }
 
 function separatedError(store: string, addedAgain: number): HearsayError {
-  const what = `counter ${shownName(store)}: this node or its snapshot was separated from the others for so long that they have folded its sums`;
-  const kept = addedAgain === 0 ? "" : ` It has added its own ${addedAgain} of that time again.`;
+  const what = `counter ${shownName(store)}: this node or its snapshot was separated from the others for so long that they have compacted its entries`;
+  const kept =
+    addedAgain === 0
+      ? ""
+      : ` The node has reapplied its own additions from that time (${addedAgain}).`;
   const message = `${what}.${kept} Additions that only one side has seen may be lost: check the value`;
   return new HearsayError("ERR_SEPARATED", message);
 }

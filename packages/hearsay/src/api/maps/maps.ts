@@ -400,7 +400,7 @@ export class Maps implements Subsystem {
     if (!this.#makeRoom()) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
-        `${MAX_MAPS} maps, sets and counters are open already: close those that you no longer need`,
+        `${MAX_MAPS} maps, sets and counters are already open: close those that you no longer need`,
       );
     }
     const store = storeNameOf(kind, name);

@@ -134,7 +134,8 @@ export class OwnUpdates implements KeyUpdates {
     const take = async (): Promise<readonly string[]> =>
       (await ask({ ...read, turn: "take" }, true)).values;
     if (signal?.aborted === true) throw signal.reason;
-    let before = await (earlier && inTime(earlier, "earlier updates of this node have not ended"));
+    let before = await (earlier &&
+      inTime(earlier, "earlier updates of this node have not finished"));
     if (optimistic === true) before ??= this.#localValues(key)?.map((bytes) => encodeBase64(bytes));
     let hasTurn = before === undefined;
     before ??= await take();
@@ -157,7 +158,7 @@ export class OwnUpdates implements KeyUpdates {
         const result: SwapResult = await ask({ ...exchange, isSlow: hasTurn }, false);
         if (result.isDone) return result.values;
         hasTurn = true;
-        if (clock.now() >= endsAt) throw tooLate("others have changed it again and again");
+        if (clock.now() >= endsAt) throw tooLate("other nodes kept changing the key");
         before = result.values;
       }
     } catch (error) {

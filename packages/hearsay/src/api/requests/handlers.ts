@@ -80,7 +80,7 @@ export class Handlers {
   add(name: string, handler: RequestHandler): Unsubscribe {
     checkShortText("name", name, MAX_HANDLER_BYTES);
     if (typeof handler !== "function") throw optionError("handler", "a function", handler);
-    if (this.#byName.has(name)) throw optionError("name", "one that has no handler yet", name);
+    if (this.#byName.has(name)) throw optionError("name", "a name that has no handler yet", name);
     if (this.#byName.size >= MAX_HANDLERS) {
       throw optionError("name", `at most ${MAX_HANDLERS} handlers`, name);
     }
@@ -213,7 +213,7 @@ export class Handlers {
     running: RunningRequest,
   ): Promise<void> {
     if (!isWanted) {
-      const message = "the handler answers with a stream: ask by node.stream or node.streamFrom";
+      const message = "the handler answers with a stream: call node.stream or node.streamFrom";
       return this.#refuse(handling, "ERR_OPTION", message, true);
     }
     for await (const answer of answers) {

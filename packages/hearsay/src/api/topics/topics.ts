@@ -103,7 +103,7 @@ export class Topics implements Subsystem, TopicOwner {
     }
     const resolved = resolveTopicOptions(options, this.#defaultOrder);
     if (this.#open.size >= MAX_TOPICS) {
-      const message = `${MAX_TOPICS} topics are open already: close those that are no longer used`;
+      const message = `${MAX_TOPICS} topics are already open: close those that are no longer used`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const topic = new Topic<T>(name, resolved, this);

@@ -120,7 +120,7 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
       return ["ERR_PEER_INCAPABLE", `${member} has no channels: it runs plain memberlist or Serf`];
     }
     if (!this.full.has(peer) && !(conversation && isOverfull(conversation))) return undefined;
-    return ["ERR_QUEUE_FULL", `too much waits for ${member} already: await what send returns`];
+    return ["ERR_QUEUE_FULL", `too many values are waiting for ${member}: await each send()`];
   }
 
   handle(

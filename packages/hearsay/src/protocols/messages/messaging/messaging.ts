@@ -203,7 +203,7 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     if (!this.sender.send(id, this.#peers.addressOf(peer), message, effects)) {
       const { maxReliableSends, maxOutboundBytes } = this.#config;
       const limits = `${maxReliableSends} reliable messages or ${maxOutboundBytes} bytes of them`;
-      fail("ERR_QUEUE_FULL", `${limits} are on their way`);
+      fail("ERR_QUEUE_FULL", `${limits} are already in flight`);
     }
   }
 

@@ -255,7 +255,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const call = newCall(command, now);
     const max = SHARES * this.#config.maxRequests;
     if (this.calls.size >= max) {
-      const message = `${max} requests are under way already`;
+      const message = `${max} requests are already in flight`;
       return this.#fail(call, { code: "ERR_QUEUE_FULL", message, mayHaveRun: false }, effects);
     }
     this.calls.set(command.id, call);
@@ -407,7 +407,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   #whyUnsendable(to: string, peer: PeerId | undefined): Rejection | undefined {
     if (peer === undefined) return unknownMember(to);
     if (peer !== SELF && !this.#peers.understands(peer, REQUESTS_CHANNEL)) {
-      const what = `${to} does not handle requests: it has them off, or runs hearsay 0.1 or plain memberlist`;
+      const what = `${to} does not handle requests: it has them turned off, or runs hearsay 0.1 or plain memberlist`;
       return ["ERR_PEER_INCAPABLE", what];
     }
     const partner = this.partners.get(peer);
@@ -416,13 +416,13 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     if (partner.asked >= this.#config.maxRequests) {
       return [
         "ERR_QUEUE_FULL",
-        `${this.#config.maxRequests} requests to ${to} are under way already`,
+        `${this.#config.maxRequests} requests to ${to} are already in flight`,
       ];
     }
     if (!partner.isFull) return undefined;
     return [
       "ERR_QUEUE_FULL",
-      `requests of ${this.#config.maxWaitingBytes} bytes wait for ${to} already`,
+      `requests of ${this.#config.maxWaitingBytes} bytes are already waiting for ${to}`,
     ];
   }
 
@@ -502,7 +502,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       this.handled.size >= SHARES * this.#config.maxHandled
     ) {
       effects.drop("tooManyHandled");
-      const reason = `${this.#name} handles ${this.handled.size} requests already, ${running} of this name`;
+      const reason = `${this.#name} is already handling ${this.handled.size} requests, ${running} of them for this handler`;
       return this.#send(peer, refusalOf(id, "ERR_QUEUE_FULL", reason, false), now, effects);
     }
     if (this.handledByPeer.get(peer)?.has(id) === true) return effects.drop("repeatedRequest");
@@ -578,7 +578,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       return refusalOf(id, reply.code, reply.words, reply.hasRun, reply.thrown);
     }
     if (reply.type === "answer" && this.partners.get(peer)?.isFull === true) {
-      const reason = `answers of ${this.#config.maxWaitingBytes} bytes wait at ${this.#name} already`;
+      const reason = `answers of ${this.#config.maxWaitingBytes} bytes are already waiting at ${this.#name}`;
       return refusalOf(id, "ERR_QUEUE_FULL", reason, true);
     }
     return { type: reply.type, id, payload: reply.payload, isJson: reply.isJson };
