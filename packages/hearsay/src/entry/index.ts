@@ -195,8 +195,9 @@ const construct: Construct = (options, ports) =>
   new HearsayNode(resolveNodeOptions(options), ports);
 
 /**
- * A node on UDP and TCP. Without a `name`, it chooses name and address, and finds the other instances of the program: see
- * docs/discovery.md. Checks its options at once; opens nothing before `start`.
+ * Creates a node that communicates over UDP and TCP. Without a `name`, the node chooses its own
+ * name and address, and discovers the other instances of your program; see docs/discovery.md. The
+ * options are validated immediately, but no socket opens before `start`.
  * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
  */
 export function createNode<Metadata = unknown>(
@@ -206,9 +207,10 @@ export function createNode<Metadata = unknown>(
 }
 
 /**
- * The node of this process, which adapters use unless they are given another. It is the first node with `discovery` or a `database`
- * that the program has created. If there is none, it is made by `createNode({ closeOnSignals: true })`, and started.
- * @throws HearsayError as `createNode`
+ * Returns the default node of this process, which adapters use unless you pass them a node. It is
+ * the first node that your program created with `discovery` or a `database`. If there is no such
+ * node, `sharedNode` creates one with `createNode({ closeOnSignals: true })` and starts it.
+ * @throws HearsayError as `createNode` does
  */
 export function sharedNode(): HearsayNode {
   return sharedProcessNode(construct);

@@ -42,15 +42,18 @@ export class Aggregate {
     this.#emitter = new Emitter(ports.onError);
   }
 
-  /** The result of the latest epoch; `undefined` before the first one has ended. */
+  /**
+   * Returns the result of the last completed epoch, or `undefined` before the first epoch has
+   * ended.
+   */
   result(): AggregateResult | undefined {
     const result = this.#ports.result(false);
     return result?.settled === true ? result : undefined;
   }
 
   /**
-   * The estimate of the present epoch: newer than `result()`, but less exact, most of all at the
-   * start of an epoch.
+   * Returns the estimate of the current epoch. It is newer than `result()` but less accurate,
+   * especially early in an epoch.
    */
   estimate(): AggregateResult | undefined {
     return this.#ports.result(true);
@@ -68,17 +71,17 @@ export class Aggregate {
     return this.result()?.sum;
   }
 
-  /** Estimated number of nodes with a value. */
+  /** The estimated number of nodes that contribute a value. */
   get count(): number | undefined {
     return this.result()?.count;
   }
 
-  /** The least value in the latest result. */
+  /** The minimum value in the latest result. */
   get min(): number | undefined {
     return this.result()?.min;
   }
 
-  /** The greatest value in the latest result. */
+  /** The maximum value in the latest result. */
   get max(): number | undefined {
     return this.result()?.max;
   }
@@ -88,16 +91,19 @@ export class Aggregate {
     return this.result()?.variance;
   }
 
-  /** The value below which a share `q` in `0..1` of all values lies, to within `quantileError` of the result. */
+  /**
+   * Returns the `q` quantile of all values, for `q` from 0 to 1. It is accurate to within the
+   * result's `quantileError`.
+   */
   quantile(q: number): number | undefined {
     const result = this.result();
     return result?.sketch && quantileOf(result.sketch, q, result);
   }
 
   /**
-   * The result of the next epoch that ends here. If no node has a value, none comes: give a
-   * `signal` with a time-out.
-   * @throws HearsayError `ERR_STATE` when the aggregate is closed or the node stopped first
+   * Resolves with the result of the next epoch that ends on this node. If no node contributes a
+   * value, the promise stays pending, so pass a `signal` with a timeout.
+   * @throws HearsayError `ERR_STATE` if the aggregate is closed or the node stops first
    */
   next(options: AbortOptions = {}): Promise<AggregateResult> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
@@ -105,7 +111,7 @@ export class Aggregate {
     return this.#waiting.wait(options);
   }
 
-  /** Calls `handler` with every result from now on, until you call the returned function. */
+  /** Calls `handler` with every future result, until you call the returned function. */
   subscribe(handler: (result: AggregateResult) => void): Unsubscribe {
     this.#begin();
     const off = this.#emitter.on("aggregated", ({ result }) => handler(result));
@@ -119,8 +125,9 @@ export class Aggregate {
   }
 
   /**
-   * All results from now on, for `for await`, as events `aggregated`. If the reader is slower than
-   * `buffer` allows, the oldest are dropped, and an item `missed` has their number.
+   * Returns an async iterator over all future results, as `aggregated` events. If the reader is too
+   * slow and the buffer overflows, the oldest results are dropped, and a `missed` item reports
+   * their number.
    */
   results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
     this.#begin();
@@ -133,7 +140,7 @@ export class Aggregate {
     return this.results();
   }
 
-  /** Stops taking part. The value of this node counts until the next epoch. */
+  /** Stops contributing to the aggregate. This node's value still counts until the next epoch. */
   close(): void {
     this.#ports.withdraw();
   }

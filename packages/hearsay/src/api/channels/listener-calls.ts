@@ -10,15 +10,22 @@ import type {
 import type { ChannelValueEvent } from "../../protocols/messages/channels/index.ts";
 import { decodeValue } from "../requests/request-value.ts";
 
-/** What a channel calls. An exception is a `trouble` with the code `ERR_HANDLER`, and costs no other call. */
+/**
+ * The callbacks of a channel. If a callback throws, the node emits `trouble` with `ERR_HANDLER`,
+ * and other calls are not affected.
+ */
 export interface ChannelListener<T = unknown> {
-  /** Gets each value once, in the order of its sender. While a promise that it returns is open, further values of that sender wait. */
+  /**
+   * Receives each value once, in the order in which its sender sent it. If the callback returns a
+   * promise, further values from that sender wait until the promise settles.
+   */
   readonly message?: (value: T, from: string) => unknown;
-  /** This member has the channel open, too. It comes before the member's first value. */
+  /** Called when another member has the channel open, before the first value from that member. */
   readonly up?: (member: string) => void;
   /**
-   * The member has closed the channel, or its process is gone. It comes after the member's last value. `lost` counts the values for
-   * it that it has not confirmed: the last ones that were sent. Without this function, a loss is a `trouble`.
+   * Called when a member has closed the channel or its process is gone, after the last value from
+   * that member. `lost` is the number of values, counted from the last one sent, that the member
+   * has not confirmed. Without this callback, the node reports a loss in a `trouble` event.
    */
   readonly down?: (member: string, lost: number) => void;
 }

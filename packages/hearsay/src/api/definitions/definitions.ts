@@ -11,7 +11,10 @@ import { Validator, valueOf } from "./validator.ts";
 
 export type { Written } from "./schema.ts";
 
-/** Takes the place of a request's name in `handle`, `request`, `requestTo`, `stream` and `streamFrom`. */
+/**
+ * A typed request. Pass it instead of a name to `handle`, `request`, `requestTo`, `stream` and
+ * `streamFrom`.
+ */
 export interface RequestDefinition<
   in out Value,
   in out Answer,
@@ -28,21 +31,21 @@ export interface RequestDefinition<
   readonly checkValue: (value: unknown) => Value;
   /** @internal @deprecated From 0.3; it refuses an asynchronous schema. Use the schema itself. */
   readonly checkAnswer: (answer: unknown) => Answer;
-  /** Only for the compiler. */
+  /** Exists only for type checking. */
   readonly types?: (value: Value, answer: Answer) => [Value, Answer];
-  /** Only for the compiler. */
+  /** Exists only for type checking. */
   readonly inputs?: (value: ValueInput, answer: AnswerInput) => void;
 }
 
-/** Takes the place of a topic's name in `node.topic`, or of a map's name in `node.map`. */
+/** A typed topic or map. Pass it instead of a name to `node.topic` or `node.map`. */
 export interface ValueDefinition<Kind extends "topic" | "map", in out T, in Input = any> {
   readonly kind: Kind;
   readonly name: string;
   /** @internal */
   readonly encoding: TopicEncoding<T> | undefined;
-  /** Only for the compiler. */
+  /** Exists only for type checking. */
   readonly types?: (value: T) => T;
-  /** Only for the compiler. */
+  /** Exists only for type checking. */
   readonly inputs?: (value: Input) => void;
 }
 
@@ -59,7 +62,8 @@ const SCHEMA = option.unchecked("a Standard Schema", undefined);
 const SCHEMAS_OPTIONS = callOptionTable({ value: SCHEMA, answer: SCHEMA }, { group: "schemas" });
 
 /**
- * Defines a request, by type arguments or by schemas. Values travel as JSON, so a `Date` arrives as a string, unless a schema revives it.
+ * Defines a typed request, with type arguments or with schemas. Values are sent as JSON, so a
+ * `Date` arrives as a string unless a schema revives it.
  * @example const due = defineRequest("due", { value: z.string(), answer: z.coerce.date() });
  * @throws HearsayError `ERR_OPTION`
  */
@@ -84,8 +88,9 @@ export function defineRequest<
 }
 
 /**
- * Defines a topic, by a type argument or by a schema. `publish` takes the schema's input, and subscribers get its output.
- * Values travel as JSON, so a `Date` arrives as a string, unless the schema revives it.
+ * Defines a typed topic, with a type argument or with a schema. `publish` takes the schema's input
+ * type, and subscribers receive its output type. Values are sent as JSON, so a `Date` arrives as a
+ * string unless the schema revives it.
  * @example const chat = defineTopic("chat", z.object({ text: z.string(), at: z.coerce.date() }));
  * @throws HearsayError `ERR_OPTION`
  */
@@ -97,9 +102,10 @@ export function defineTopic<T = unknown, Input = any>(
 }
 
 /**
- * Defines a map, by a type argument or by a schema of its values. Writes take the schema's input, and reads return its output.
- * Values are stored as JSON, so a `Date` reads back as a string, unless the schema revives it.
- * With an asynchronous schema, such as Yup's, the synchronous reads throw: use `latest` and `watch`.
+ * Defines a typed map, with a type argument or with a schema for its values. Writes take the
+ * schema's input type, and reads return its output type. Values are stored as JSON, so a `Date`
+ * reads back as a string unless the schema revives it. With an asynchronous schema, such as Yup's,
+ * synchronous reads throw; use `latest` and `watch` instead.
  * @example const logins = defineMap("logins", z.object({ at: z.coerce.date() }));
  * @throws HearsayError `ERR_OPTION`
  */

@@ -14,8 +14,9 @@ export type SchemaResult<T> =
   | { readonly issues: readonly SchemaIssue[] };
 
 /**
- * What hearsay uses of a Standard Schema. Reads return its output `T`, and writes take its `Input`.
- * Wherever a type has an `Input`, the default `any` means that writes take the output type.
+ * The part of the Standard Schema interface that hearsay uses. Reads return the output type `T`,
+ * and writes take the type `Input`. In every type with an `Input` parameter, the default `any`
+ * means that writes take the output type.
  */
 export interface Schema<T, Input = any> {
   readonly "~standard": {

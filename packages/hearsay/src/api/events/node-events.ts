@@ -14,7 +14,10 @@ import type {
 import type { MessageEvent } from "../../protocols/messages/messaging/index.ts";
 import type { NeighbourEvent } from "../../protocols/topics/overlay/index.ts";
 
-/** A problem that belongs to no call, such as a socket error or a seed that does not answer. */
+/**
+ * A background error that does not belong to any call, such as a socket error or a seed that does
+ * not answer.
+ */
 export interface TroubleEvent {
   readonly type: "trouble";
   readonly error: HearsayError;
@@ -32,24 +35,27 @@ export interface MapReadyEvent {
 }
 
 /**
- * How a node became ready: it has `joined` other members, or is the `first` node of its cluster, or is `alone` because no seed has
- * answered within `aloneAfterMs`.
+ * How a node became ready: it has `joined` other members, it is the `first` node of its cluster, or
+ * it is `alone` because no seed answered within `aloneAfterMs`.
  */
 export type ReadyBy = "joined" | "first" | "alone";
 
-/** The node knows its cluster: `ready()` resolves, and rings name owners. Comes once. */
+/**
+ * The node has found its cluster, so `ready()` resolves and rings assign owners. This event is
+ * emitted once.
+ */
 export interface ReadyEvent {
   readonly type: "ready";
   readonly by: ReadyBy;
 }
 
-/** An event of a protocol of your own. */
+/** An event from one of your own protocols. */
 export interface TenantEvent {
   readonly type: "tenant";
   readonly event: NodeEvent;
 }
 
-/** Every event of a node, by its `type`. */
+/** Any event of a node, discriminated by `type`. */
 export type HearsayEvent =
   | MembershipEvent
   | ProbedEvent

@@ -38,11 +38,14 @@ export interface Resolver {
   resolve(seed: string, defaultPort: number): Promise<readonly Address[]>;
 }
 
-/** pino fits as it is; so does `console` with three lines around it. */
+/**
+ * A logger with pino's method signatures. You can pass a pino instance directly, or a small wrapper
+ * around `console`.
+ */
 export interface Logger {
-  /** Logs details for finding faults. */
+  /** Logs details for debugging. */
   debug(details: object, message: string): void;
-  /** Logs what happens in normal use. */
+  /** Logs an event of normal operation. */
   info(details: object, message: string): void;
   /** Logs a problem that a person should look at. */
   warn(details: object, message: string): void;

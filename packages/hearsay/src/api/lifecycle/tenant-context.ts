@@ -4,19 +4,23 @@
  */
 import type { Address, Instant, PeerSampler, Peers } from "../../core/kernel/index.ts";
 
-/** What a protocol of your own gets from its node. */
+/** What a node provides to your own protocols. */
 export interface TenantContext {
   readonly name: string;
   readonly address: Address;
   readonly peers: Peers;
-  /** The live members. */
+  /** Samples the live members. */
   readonly sampler: PeerSampler;
-  /** Seconds since 1970 at boot. */
+  /** The node's start time, in seconds since 1970. */
   readonly epoch: number;
   /**
-   * The monotonic time at the start, in ms, on the clock of all inputs. It differs from run to run: count from here, not from 0.
+   * The monotonic time at the start in milliseconds, on the same clock as all inputs. It differs
+   * from run to run, so measure from this value, not from 0.
    */
   readonly now: Instant;
-  /** The largest message that fits into a datagram: a larger one waits in its queue for ever, or is lost on the way. */
+  /**
+   * The size of the largest message that fits into a datagram. A larger message stays in its queue
+   * forever, or is lost in transit.
+   */
   readonly datagramBytes: number;
 }

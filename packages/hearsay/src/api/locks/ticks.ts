@@ -20,8 +20,10 @@ import type { Resolved } from "../rings/ring-options.ts";
 /** Options of `ring.once`. */
 export interface OnceOptions extends AbortOptions {
   /**
-   * Ms for which a call waits at most, and by which the calls of two members may be apart, as when
-   * their wall clocks differ. The members remember the key for three times as long. @default 300000
+   * The maximum wait for a decision, in milliseconds. It is also the maximum time between the calls
+   * of two members for one tick, including the difference between their clocks. Members remember
+   * the key for three times as long.
+   * @default 300000
    */
   readonly ttlMs?: number;
 }

@@ -16,13 +16,13 @@ import type { WriteOptions, WriteResult } from "./write-options.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 
-/** A change of a shared counter. */
+/** A change of a replicated counter. */
 export interface CounterChange {
   readonly type: "count";
   readonly counter: string;
   /** The new value. */
   readonly value: number;
-  /** Whether this node has counted. */
+  /** Whether this node made the change. */
   readonly isLocal: boolean;
 }
 
@@ -31,20 +31,26 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
     super(name, ports, ["count"]);
   }
 
-  /** The total over all nodes, as far as this node knows; 0 before the node has started. */
+  /**
+   * The total of all nodes' additions that this node has received. It is 0 before the node starts.
+   */
   get value(): number {
     return numberOf(this.store?.values("") ?? []);
   }
 
-  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  /**
+   * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
+   * others.
+   */
   add(
     amount: number,
     options: WriteOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
-   * Adds a whole number, which may be negative.
-   * @throws HearsayError `ERR_OPTION` if `amount` is no whole number; `ERR_TIMEOUT` if there are not enough copies in time;
-   *   `ERR_STATE` if the node does not run, or if its own sum would be too large
+   * Adds an integer, which may be negative.
+   * @throws HearsayError `ERR_OPTION` if `amount` is not an integer; `ERR_TIMEOUT` if too few
+   *   replicas confirm the write in time; `ERR_STATE` if the node is not running, or if this node's
+   *   own sum would overflow
    */
   add(amount?: number, options?: WriteOptions): Promise<void>;
   async add(amount = 1, options?: WriteOptions): Promise<WriteResult | void> {

@@ -15,7 +15,7 @@ import { checkText } from "./map.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 
-/** An element was added, perhaps again, or removed. */
+/** A change of a set: an element was added, possibly again, or removed. */
 export interface SetChange {
   readonly type: "add" | "delete";
   readonly set: string;
@@ -32,7 +32,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     super(name, ports, ["add", "delete"]);
   }
 
-  /** Number of elements. */
+  /** The number of elements. */
   get size(): number {
     return this.store?.size ?? 0;
   }
@@ -42,15 +42,19 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     return (this.store?.values(element).length ?? 0) > 0;
   }
 
-  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  /**
+   * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
+   * others.
+   */
   add(
     element: string,
     options: SetOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
-   * Adds an element. Adding it again protects it from removals by nodes that have not seen this addition.
-   * @throws HearsayError `ERR_OPTION` if the element is no text or too long; `ERR_QUEUE_FULL` if there are too many elements or bytes;
-   *   `ERR_TIMEOUT` if there are not enough copies in time; `ERR_STATE` if the node does not run
+   * Adds an element. Adding an existing element again protects it from concurrent removals.
+   * @throws HearsayError `ERR_OPTION` if the element is not a string or is too long;
+   *   `ERR_QUEUE_FULL` if the set is full; `ERR_TIMEOUT` if too few replicas confirm the write in
+   *   time; `ERR_STATE` if the node is not running
    */
   add(element: string, asked?: SetOptions): Promise<void>;
   async add(element: string, asked?: SetOptions): Promise<WriteResult | void> {
@@ -60,13 +64,16 @@ export class ReplicatedSet extends SharedValue<SetChange> {
     return this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
   }
 
-  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  /**
+   * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
+   * others.
+   */
   delete(
     element: string,
     options: WriteOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
-   * Removes an element. Additions that this node has not seen stay.
+   * Removes an element. A concurrent addition that this node has not seen wins over the removal.
    * @throws HearsayError as `add` does
    */
   delete(element: string, options?: WriteOptions): Promise<void>;
@@ -76,16 +83,17 @@ export class ReplicatedSet extends SharedValue<SetChange> {
   }
 
   /**
-   * Removes the elements that this node has now, or those with a `prefix`, each as `delete` does. Elements that are added
-   * meanwhile stay.
-   * @throws HearsayError as `add` does; some elements may be removed then
+   * Removes all elements that this node currently has, or only the elements with a `prefix`. Each
+   * element is removed as by `delete`. Elements that are added during the call remain.
+   * @throws HearsayError as `add` does; some elements may already have been removed
    */
   clear(options: ClearOptions = {}): Promise<void> {
     return this.deleteChosen(options);
   }
 
   /**
-   * All elements, or those with a `prefix`, at this node. `for (const element of set)` gives all of them, too.
+   * Iterates over the local elements, optionally only those with a `prefix`. You can also write
+   * `for (const element of set)`.
    * @throws HearsayError `ERR_OPTION`
    */
   values(options: KeyOptions = {}): IterableIterator<string> {

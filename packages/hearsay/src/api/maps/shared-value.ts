@@ -27,36 +27,47 @@ import type { KeyUpdates } from "./own-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
 
-/** A map, set or counter that a node has open. */
+/** The status of a map, set or counter that a node has open. */
 export interface MapView {
   readonly name: string;
-  /** Of a map, what it does about conflicts; otherwise `set` or `counter`. */
+  /** The conflict resolution of a map, or else `set` or `counter`. */
   readonly kind: KindLabel;
-  /** How many keys have a value, or how many elements a set has. */
+  /** The number of keys that have a value, or the number of elements in a set. */
   readonly keys: number;
-  /** Memory that it takes, as `maps.maxBytes` estimates it, with deleted keys that are still remembered. */
+  /**
+   * The estimated memory use in bytes, including tombstones, as counted against `maps.maxBytes`.
+   */
   readonly bytes: number;
-  /** Keys with several values. */
+  /** The number of keys that have concurrent values. */
   readonly conflicts: number;
-  /** Deleted keys that are still remembered, because other nodes may not have seen the deletion. */
+  /**
+   * The number of tombstones, which are kept because other nodes may not have seen the deletion.
+   */
   readonly deleted: number;
-  /** The other living members that have it open. */
+  /** The names of the other live replicas. */
   readonly holders: readonly string[];
-  /** Writes of this node since it was opened, and changes by all nodes. */
+  /**
+   * The number of this node's writes since it opened the map. `changes` counts the changes by all
+   * nodes.
+   */
   readonly writes: number;
   readonly changes: number;
   readonly watchers: number;
-  /** Changes that iterators have missed because they were too slow. */
+  /** The number of changes that slow iterators have missed. */
   readonly missed: number;
-  /** Only for a durable map. */
+  /** Present only if the map is durable. */
   readonly isDurable?: true;
-  /** Only for a durable map: whether `add`, `update` and `latest` wait, because replicas without the option remain or their rows are being imported. */
+  /**
+   * Whether a durable map is still migrating, so that `add`, `update` and `latest` wait. A
+   * migration lasts while replicas without `durable` remain or their data is being imported.
+   * Present only if the map is durable.
+   */
   readonly isMigrating?: boolean;
 }
 
-/** Options of `ready` of maps, sets, counters, stores and presence. */
+/** Options of the `ready` method of maps, sets, counters, stores and presence rooms. */
 export interface ReadyOptions extends AbortOptions {
-  /** Reject instead of resolving with a copy that may be incomplete. @default false */
+  /** Rejects instead of resolving with a copy that may be incomplete. @default false */
   readonly complete?: boolean;
 }
 
@@ -120,19 +131,22 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Resolves when this node has a complete copy, or when every live member has confirmed that it has none. From then on, this node
-   * receives every write at once. You can read and write before that.
+   * Resolves when this node has a complete copy, or when every live member has confirmed that it
+   * has no copy. From then on, this node receives each write immediately. You can read and write
+   * before the promise resolves.
    *
-   * If the node is full, or the last replica is lost or unreachable, it resolves with a partial copy and the node emits `trouble`.
-   * @throws HearsayError `ERR_STATE` if the map or its node closes first; with `complete`, `ERR_QUEUE_FULL` or `ERR_SEPARATED` for a
-   *   partial copy; `ERR_OPTION`; the signal's reason if it is aborted
+   * If this node's memory is full, or the last replica is lost or unreachable, the promise resolves
+   * with a partial copy and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the map or its node closes first; with `complete`,
+   *   `ERR_QUEUE_FULL` or `ERR_SEPARATED` if the copy is partial; `ERR_OPTION`; the signal's reason
+   *   if the signal aborts
    */
   ready(options: ReadyOptions = {}): Promise<void> {
     if (options?.complete === undefined) return this.ports.ready(options);
     return this.#readyAs(options);
   }
 
-  /** Calls `handler` for every change from now on, until you call the returned function. */
+  /** Calls `handler` for every future change, until you call the returned function. */
   watch(handler: (change: C) => void): Unsubscribe {
     const offs = this.#types.map((type) => this.#emitter.on(type, handler));
     this.#watchers++;
@@ -146,8 +160,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * All changes from now on, for `for await`. A reader that lags by more than `buffer` holds misses the oldest changes. It then
-   * gets an item `missed` with their number, and should read the current values.
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number. Read the
+   * current values again after such an item.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
     this.#watchers++;
@@ -160,7 +175,10 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.changes();
   }
 
-  /** What this node knows about the map, set or counter: its size, conflicts, and the other nodes that have it. */
+  /**
+   * Returns the status of the map, set or counter, including its size, its conflicts and its other
+   * replicas.
+   */
   view(): MapView {
     const { store, contents } = this;
     const table = this.#table;
@@ -189,8 +207,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   }
 
   /**
-   * Closes it on this node: iterators and watchers end, and its memory is free. Other nodes keep theirs. It resolves after
-   * another live replica has everything that this one has, or emits `trouble`. The same name can be opened again.
+   * Closes this replica, which ends its iterators and watchers and frees its memory. Other replicas
+   * keep their copies. The promise resolves when another live replica has all of this replica's
+   * data, or else the node emits `trouble`. You can open the same name again later.
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: CloseOptions = {}): Promise<void> {

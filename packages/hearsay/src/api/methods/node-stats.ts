@@ -16,23 +16,34 @@ import type { JobStats } from "../locks/singles.ts";
 
 /** Counters of a node since its start. */
 export interface HearsayStats extends NodeStats, DriverStats {
-  /** Members by state, this node included. */
+  /** The number of members in each state, including this node. */
   readonly members: Readonly<Record<MemberView["state"], number>>;
-  /** Members that are no longer among those, and have died or left in the last 24 hours: see `members({ gone: true })`. */
+  /**
+   * The number of members that have died or left in the last 24 hours and no longer count in
+   * `members`; see `members({ gone: true })`.
+   */
   readonly gone: Readonly<Record<"dead" | "left", number>>;
-  /** Events that readers of `events()` were too slow for. */
+  /** The number of events that slow readers of `events()` have missed. */
   readonly missedEvents: number;
-  /** Messages on topics that their encoding did not read. */
+  /** The number of topic messages that could not be decoded. */
   readonly undecodable: number;
   /** Snapshots of maps. */
   readonly snapshots: SnapshotStats;
-  /** Rings that this node has open, and those of them whose halt it has reported as a `trouble`. */
+  /**
+   * The number of open rings, and the number of those whose halt this node has reported in a
+   * `trouble` event.
+   */
   readonly rings: Readonly<Record<"open" | "halted", number>>;
   /** Jobs of `node.single`. */
   readonly jobs: JobStats;
-  /** Rings with a policy: those in which this node may act now, and the others. */
+  /**
+   * The number of rings with a policy in which this node holds a lease, and the number in which it
+   * does not.
+   */
   readonly leases: Readonly<Record<"held" | "missing", number>>;
-  /** Maps, sets and counters that are open, and those of them that are not `ready` yet. */
+  /**
+   * The number of open maps, sets and counters, and the number of those that are not `ready` yet.
+   */
   readonly maps: Readonly<Record<"open" | "loading", number>>;
   /** Requests between members. */
   readonly requests: RequestStats;

@@ -35,15 +35,15 @@ import type { RequestHandler, RequestOptions } from "./request-options.ts";
 import { decodeValue, encodeArgument } from "./request-value.ts";
 import { activeTrace } from "./tracing.ts";
 
-/** Requests since the start, also those that maps and adapters make. */
+/** Counters of requests since the node started, including the requests of maps and adapters. */
 export interface RequestStats {
-  /** Made by this node. */
+  /** The number of requests that this node has sent. */
   readonly made: number;
-  /** Those of them that have ended in an error of the other member or of the way there. */
+  /** The number of sent requests that failed, either on the other member or in transit. */
   readonly failed: number;
-  /** Those that wait for their answer now. */
+  /** The number of sent requests that are waiting for a response. */
   readonly open: number;
-  /** Of any node, received here. */
+  /** The number of requests that this node has received from any node. */
   readonly received: number;
 }
 

@@ -5,12 +5,20 @@
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { ErrorCode } from "../../core/kernel/index.ts";
 
-/** Rejections of `request`, `requestTo` and their streams: the `code` says why, `mayHaveRun` whether to ask again is safe. */
+/**
+ * The error with which `request`, `requestTo` and their streams reject. `code` gives the reason,
+ * and `mayHaveRun` says whether a retry could run the handler twice.
+ */
 export class RequestError extends HearsayError {
   override readonly name = "RequestError";
-  /** Name of the member that was asked last; `undefined` if none was. */
+  /**
+   * The name of the last member to which the request was sent, or `undefined` if it was never sent.
+   */
   readonly member: string | undefined;
-  /** Whether the handler has run, or may have run, or may run yet. If `false`, it has not run and will not. */
+  /**
+   * Whether the handler may have run or may still run. If `false`, the handler has not run and
+   * never will.
+   */
   readonly mayHaveRun: boolean;
 
   constructor(

@@ -7,7 +7,7 @@ import { utf8Size } from "../../core/codec/index.ts";
 import { optionError } from "../../core/kernel/index.ts";
 import { MAX_TRACE_BYTES } from "../../protocols/messages/requests/index.ts";
 
-/** What hearsay uses of the module `@opentelemetry/api`. */
+/** The part of the `@opentelemetry/api` module that hearsay uses. */
 export interface Tracing {
   readonly ROOT_CONTEXT: unknown;
   readonly context: { active(): unknown; with(context: never, fn: () => unknown): unknown };

@@ -4,31 +4,40 @@
  */
 import type { Group } from "../agreement/group.ts";
 
-/** Why a ring or a job has halted at this node. */
+/** Why a ring or a job is unavailable on this node. */
 export interface RingHalt {
-  /** The same word as in `received` of `ERR_NO_OWNER`, such as `minority`. */
+  /**
+   * A short code for the reason, such as `minority`. `ERR_NO_OWNER` has the same code in
+   * `received`.
+   */
   readonly why: string;
-  /** The reason, for people to read. */
+  /** The reason as an English sentence. */
   readonly words: string;
-  /** What an operator can do. */
+  /** What an operator can do to restore service. */
   readonly cure: string;
-  /** Members whose return, or removal by `forceLeave`, would end it. */
+  /** The members whose return, or removal with `forceLeave`, would restore service. */
   readonly missing: readonly string[];
-  /** How long it has lasted. */
+  /** How long the halt has lasted, in milliseconds. */
   readonly forMs: number;
 }
 
-/** A ring that a node has open. */
+/** The status of a ring that a node has open. */
 export interface RingView {
-  /** The name that the ring was opened with. */
+  /** The name of the ring. */
   readonly name: string;
-  /** `all`, `majority`, `oldest`, `none`, `arbiter`, or `quorum 3`. */
+  /**
+   * The ring's policy as a string, such as `all`, `majority`, `oldest`, `none`, `arbiter` or
+   * `quorum 3`.
+   */
   readonly policy: string;
-  /** The member that renews leases and gives out jobs. Under `all`, there is one only if the ring has jobs or ticks. */
+  /**
+   * The leader, which renews leases and assigns jobs. With the policy `"all"`, a ring has a leader
+   * only if it has jobs or ticks.
+   */
   readonly coordinator: string | undefined;
-  /** The agreed members that vote, the oldest first. */
+  /** The agreed voting members, oldest first. */
   readonly voters: readonly string[];
-  /** `undefined` while the ring works here. */
+  /** Why the ring is unavailable, or `undefined` while it works on this node. */
   readonly halt: RingHalt | undefined;
 }
 

@@ -21,25 +21,25 @@ import type { KeyAnswer } from "../../protocols/serf/index.ts";
 import { checkKeysOfSecret } from "../methods/secret-keys.ts";
 import type { SerfQuery } from "./serf-query.ts";
 
-/** The result of a change or a listing of keys. */
+/** The result of changing or listing the keys of a cluster. */
 export interface ClusterKeys {
-  /** Members that were asked. */
+  /** The number of members that were asked. */
   readonly members: number;
   readonly answered: number;
   readonly failed: number;
-  /** Why members have failed, by name. */
+  /** The error message of each member that failed, by member name. */
   readonly messages: ReadonlyMap<string, string>;
-  /** How many members have each key, in base64. Only of `list`. */
+  /** The number of members that have each key, by the key in base64. Only `list` fills it. */
   readonly keys: ReadonlyMap<string, number>;
 }
 
-/** Applies changes that members ask for. Keys are in base64. */
+/** Applies the key changes that members request. Keys are in base64. */
 export interface KeyChanges {
-  /** Adds a key to read with. */
+  /** Adds a key for decryption. */
   install(key: string): void;
   /** Encrypts with an installed key from now on. */
   use(key: string): void;
-  /** Forgets a key; one that is not there is no error. */
+  /** Removes a key. Removing an unknown key is not an error. */
   remove(key: string): void;
 }
 
@@ -79,8 +79,8 @@ export class SerfKeys {
   }
 
   /**
-   * Gives every member a new key, which can then decrypt. @throws HearsayError `ERR_KEY`,
-   * `ERR_STATE`
+   * Installs a new key for decryption on every member.
+   * @throws HearsayError `ERR_KEY`, `ERR_STATE`
    */
   install(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
     return this.#change("install", parseKey(key), options);
@@ -88,8 +88,8 @@ export class SerfKeys {
 
   /**
    * Makes every member encrypt with a key.
-   * @throws HearsayError `ERR_KEY` unless all living members have the key: the others could not
-   * read the packets
+   * @throws HearsayError `ERR_KEY` if a live member lacks the key, because that member could not
+   *   decrypt the packets
    */
   async use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
     const bytes = parseKey(key);
@@ -111,16 +111,16 @@ export class SerfKeys {
   }
 
   /**
-   * The keys of all members. They travel encrypted, and only to this node. @throws HearsayError
-   * `ERR_STATE`
+   * Lists the keys of all members. The keys are sent encrypted, and only to this node.
+   * @throws HearsayError `ERR_STATE`
    */
   list(options: AbortOptions = {}): Promise<ClusterKeys> {
     return this.#request("_serf_list-keys", NO_KEY, options);
   }
 
   /**
-   * Lets `changes` apply the changes that members ask for, for example to store them in a file. If
-   * it throws, the member gets the error as the answer.
+   * Delegates the key changes that members request to `changes`, for example to save the keys in a
+   * file. If a method of `changes` throws, the requesting member receives the error.
    */
   applyWith(changes: KeyChanges): void {
     if (this.#keyring !== undefined) this.#changes = changes;

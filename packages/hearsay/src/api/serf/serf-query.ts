@@ -10,9 +10,9 @@ import { decodeUtf8 } from "../../core/codec/index.ts";
 import { Waiters } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 
-/** The answer of one member. */
+/** One member's response to a query. */
 export class SerfAnswer {
-  /** Name of the member. */
+  /** The name of the member. */
   readonly from: string;
   readonly payload: Uint8Array;
 
@@ -22,15 +22,15 @@ export class SerfAnswer {
   }
 
   /**
-   * The payload as text.
-   * @throws HearsayError `ERR_DECODE` when it is no UTF-8
+   * The payload as a string.
+   * @throws HearsayError `ERR_DECODE` if the payload is not valid UTF-8
    */
   get text(): string {
     return decodeUtf8(this.payload);
   }
 }
 
-/** A query that is under way, or over. */
+/** A query that is in progress or has finished. */
 export class SerfQuery implements AsyncIterable<SerfAnswer> {
   readonly #answers: SerfAnswer[] = [];
   readonly #acks: string[] = [];
@@ -39,22 +39,25 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
   #onAck: (from: string) => void = noop;
   #outcome: { readonly error?: unknown } | undefined;
 
-  /** Members that have confirmed that the query has arrived; with the option `acks` only. */
+  /** The members that have acknowledged the query. It requires the option `acks`. */
   get acks(): readonly string[] {
     return [...this.#acks];
   }
 
-  /** After the end: members that match the filter and have not answered. */
+  /** The members that match the filter but did not respond. It is set when the query finishes. */
   get unanswered(): readonly string[] {
     return this.#unanswered;
   }
 
-  /** Whether nothing more will come. */
+  /** Whether the query has finished. */
   get isOver(): boolean {
     return this.#outcome !== undefined;
   }
 
-  /** Answers as they come. @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE` */
+  /**
+   * Iterates over the responses as they arrive.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<SerfAnswer, void, undefined> {
     for (;;) {
       const answer = this.#answers.shift();
@@ -66,14 +69,20 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
     }
   }
 
-  /** All answers, once the query is over. @throws HearsayError as the iteration does */
+  /**
+   * Resolves with all responses when the query finishes.
+   * @throws HearsayError as the iteration does
+   */
   async all(): Promise<SerfAnswer[]> {
     const answers: SerfAnswer[] = [];
     for await (const answer of this) answers.push(answer);
     return answers;
   }
 
-  /** Calls back with the name of each member that confirms the query, those before this call included. */
+  /**
+   * Calls `listener` with the name of each member that acknowledges the query, including members
+   * that have already done so.
+   */
   onAck(listener: (from: string) => void): void {
     for (const from of this.#acks) listener(from);
     this.#onAck = listener;

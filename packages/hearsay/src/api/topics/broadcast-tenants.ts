@@ -40,24 +40,27 @@ import {
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
 
-/** A link of an overlay, as an application sees it. */
+/** A link to a neighbour in the overlay network. */
 export interface NeighbourView {
   readonly name: string;
   readonly address: string;
-  /** Always `eager`: floods send payloads on every link. */
+  /** Always `eager`, because a flood sends the payload over every link. */
   readonly push: "eager" | "lazy";
   /**
-   * Bytes that were sent to it and are still in this process: many if the neighbour is paused or
-   * slow.
+   * Bytes that are queued in this process for the neighbour. The number grows if the neighbour is
+   * paused or slow.
    */
   readonly backlogBytes: number;
 }
 
-/** The links of a node that carry floods. */
+/** A node's links in the overlay network, which carries topics with `delivery: "flood"`. */
 export interface OverlayView {
   readonly overlay: string;
   readonly neighbours: readonly NeighbourView[];
-  /** HyParView's passive view: known members without a link. Empty for `randomLinks`. */
+  /**
+   * HyParView's passive view: the known members to which this node has no link. It is empty with
+   * `randomLinks`.
+   */
   readonly passive: readonly { readonly name: string; readonly address: string }[];
 }
 

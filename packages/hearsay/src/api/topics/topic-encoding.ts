@@ -6,15 +6,19 @@ import { lostInJson } from "./lost-in-json.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
 import { copyOf } from "../methods/payload.ts";
 
-/** Any schema library fits: `decode` may throw, and what it throws on is not delivered. */
+/**
+ * Converts values to bytes and back. `decode` can validate with any schema library, because a
+ * message is not delivered if `decode` throws.
+ */
 export interface TopicEncoding<T> {
-  /** Returns the bytes of a value. */
+  /** Converts a value to bytes. */
   encode(value: T): Uint8Array;
-  /** Returns the value; throws if the bytes are not valid. */
+  /** Converts bytes to a value, and throws if the bytes are invalid. */
   decode(bytes: Uint8Array): T;
   /**
-   * With `true`, `decode` gets a view into a larger buffer of the node, which it must not change.
-   * That saves a copy of each message. @default false: the bytes are the program's own
+   * With `true`, `decode` receives a view into one of the node's buffers, which it must not modify.
+   * That saves one copy per message.
+   * @default false: `decode` receives its own copy
    */
   readonly takesViews?: boolean;
 }
@@ -48,7 +52,7 @@ export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T 
   );
 }
 
-/** JSON, its values as `JSON.parse` gives them, unchecked. The default. */
+/** The default encoding, JSON. Decoded values are not validated. */
 export function jsonEncoding<T>(): TopicEncoding<T> {
   const encoding: TopicEncoding<T> = {
     encode: (value) => encodeUtf8(jsonText(value)),
@@ -58,13 +62,13 @@ export function jsonEncoding<T>(): TopicEncoding<T> {
   return encoding;
 }
 
-/** Bytes as they are. */
+/** An encoding that passes bytes through unchanged. */
 export const bytesEncoding: TopicEncoding<Uint8Array> = {
   encode: (bytes) => bytes,
   decode: (bytes) => bytes,
 };
 
-/** Text as UTF-8. */
+/** An encoding for strings, as UTF-8. */
 export const textEncoding: TopicEncoding<string> = { encode: encodeUtf8, decode: decodeUtf8 };
 
 /** Encodings whose values do not refer to the bytes that they were read from. */

@@ -7,19 +7,26 @@ import type { OptionRow, OptionTable } from "../../core/kernel/index.ts";
 import { identifier } from "../services/postgres-options.ts";
 import type { PostgresArbiterOptions } from "../services/postgres-options.ts";
 
-/** Options of `postgres`. They must be the same on every node. */
+/** Options of `postgres`. Use the same options on every node. */
 export interface PostgresOptions {
   /** The schema of hearsay's tables: up to 63 ASCII letters, digits, `_` and `-`. @default "hearsay" */
   readonly schema?: string | undefined;
-  /** If the cluster has used `postgresArbiter` with options, give the same options here to keep its records. @default the records of `postgresArbiter(pool)` */
+  /**
+   * If the cluster previously used `postgresArbiter` with options, pass the same options here to
+   * keep its records.
+   * @default the records of `postgresArbiter(pool)`
+   */
   readonly arbiter?: PostgresArbiterOptions | undefined;
 }
 
 /** Options of `postgresSchema`. */
 export interface PostgresSchemaOptions {
-  /** The option `schema` of `postgres`. @default "hearsay" */
+  /** The `schema` option that you pass to `postgres`. @default "hearsay" */
   readonly schema?: string | undefined;
-  /** The role of the application, which gets the privileges that it needs. @default no grants */
+  /**
+   * The database role of your application, which is granted the privileges that hearsay needs.
+   * @default no grants
+   */
   readonly role?: string | undefined;
 }
 

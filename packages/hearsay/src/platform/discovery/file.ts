@@ -16,8 +16,8 @@ import { systemCode } from "../socket-error.ts";
 const MAX_LIST_FILE_BYTES: number = 1 << 20;
 
 /**
- * Finds the instances in a file, which is read anew each time: `host[:port]`, separated by lines, spaces or commas. `#` begins a
- * comment.
+ * Discovers instances from a file, which is read again for each lookup. The file lists
+ * `host[:port]` addresses, separated by newlines, spaces or commas. `#` starts a comment.
  * @throws HearsayError `ERR_OPTION`
  */
 export function fileDiscovery(path: string): Discovery {

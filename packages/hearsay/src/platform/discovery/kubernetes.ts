@@ -20,16 +20,19 @@ import {
 import type { Pod } from "./kubernetes-exits.ts";
 import { Pods } from "./kubernetes-pods.ts";
 
-/** Options of `kubernetesDiscovery`. In a pod, all have a default. */
+/** Options of `kubernetesDiscovery`. Inside a pod, every option has a default. */
 export interface KubernetesDiscoveryOptions extends Pick<
   KubernetesArbiterOptions,
   "server" | "serviceAccountDirectory"
 > {
-  /** A label selector, such as `app=shop`. @default the labels of this pod that name its application */
+  /**
+   * A label selector, such as `app=shop`.
+   * @default the labels that identify this pod's application
+   */
   readonly selector?: string | undefined;
-  /** The namespace of the pods. @default that of the service account */
+  /** The namespace of the pods. @default the namespace of the service account */
   readonly namespace?: string | undefined;
-  /** The port of the nodes. @default that of this node's `bind`, or 7946 */
+  /** The port of the nodes. @default the port of this node's `bind`, or 7946 */
   readonly port?: number | undefined;
 }
 
@@ -64,8 +67,9 @@ const UNSTABLE_LABELS =
 const POLL_MS = 200;
 
 /**
- * Finds the pods of an application, and reports the exits of their containers. The pod's service account needs the verbs `get`
- * and `list` on `pods`. With `watch`, it also reports containers whose pod is deleted as they terminate.
+ * Discovers the pods of an application through the Kubernetes API, and reports when their
+ * containers exit. The pod's service account needs the verbs `get` and `list` on `pods`. If it also
+ * has `watch`, the provider reports the exit of a container whose pod is being deleted.
  * @throws HearsayError `ERR_OPTION`
  */
 export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {

@@ -11,11 +11,18 @@ import { standaloneObjects } from "../services/postgres-default-tables.ts";
 import { identifier, quotedTable } from "../services/postgres-options.ts";
 import type { PostgresTable } from "../services/postgres-options.ts";
 
-/** Options of `postgresDiscovery`. They must be the same on every node. */
+/** Options of `postgresDiscovery`. Use the same options on every node. */
 export interface PostgresDiscoveryOptions {
-  /** The name of the table, up to 63 bytes. It is quoted: capitals count, and a dot is a part of the name. @default "hearsay_nodes" */
+  /**
+   * The name of the table, up to 63 bytes. The name is quoted, so it is case-sensitive and a dot is
+   * part of the name.
+   * @default "hearsay_nodes"
+   */
   readonly table?: string | undefined;
-  /** The schema of the table, which must exist. @default by the connection's `search_path` */
+  /**
+   * The schema of the table. The schema must exist.
+   * @default chosen by the connection's `search_path`
+   */
   readonly schema?: string | undefined;
 }
 

@@ -6,13 +6,20 @@ import { option, optionTable } from "../../core/kernel/index.ts";
 import type { OptionRow, OptionTable } from "../../core/kernel/index.ts";
 import { CLUSTER_OPTION } from "./service-options.ts";
 
-/** Options of `postgresArbiter`. They must be the same on every node. */
+/** Options of `postgresArbiter`. Use the same options on every node. */
 export interface PostgresArbiterOptions {
-  /** Keeps several clusters apart in one table; up to 128 characters. @default "" */
+  /** A name of up to 128 characters that separates clusters in one table. @default "" */
   readonly cluster?: string | undefined;
-  /** The name of the table, up to 63 bytes. It is quoted: capitals count, and a dot is a part of the name. @default "hearsay_arbiter" */
+  /**
+   * The name of the table, up to 63 bytes. The name is quoted, so it is case-sensitive and a dot is
+   * part of the name.
+   * @default "hearsay_arbiter"
+   */
   readonly table?: string | undefined;
-  /** The schema of the table, which must exist. @default by the connection's `search_path` */
+  /**
+   * The schema of the table. The schema must exist.
+   * @default chosen by the connection's `search_path`
+   */
   readonly schema?: string | undefined;
 }
 

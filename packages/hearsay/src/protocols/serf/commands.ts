@@ -77,10 +77,13 @@ export interface SerfQueryEvent {
   readonly name: string;
   readonly payload: Uint8Array;
   readonly ltime: number;
-  /** Name of the member that asks; empty from a Serf before 0.9. */
+  /**
+   * The name of the member that sent the query. It is empty if the sender is a Serf agent older
+   * than 0.9.
+   */
   readonly from: string;
   readonly address: Address;
-  /** Answers after this time are refused. */
+  /** The time after which responses are rejected. */
   readonly deadline: Instant;
   readonly at: Instant;
 }

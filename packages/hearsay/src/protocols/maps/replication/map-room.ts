@@ -18,11 +18,11 @@ import type { RowWeights } from "./row-weights.ts";
 import { adviceFor } from "./shortage.ts";
 import type { Shortage } from "./shortage.ts";
 
-/** Limits of the memory of maps, in bytes. */
+/** Memory limits of maps, in bytes. */
 export interface ByteLimits {
-  /** Of all maps of the node. @default no limit */
+  /** The limit for all maps of the node together. @default no limit */
   readonly maxBytes?: number | undefined;
-  /** Of each map. @default no limit */
+  /** The limit for each map. @default no limit */
   readonly maxMapBytes?: number | undefined;
 }
 

@@ -15,16 +15,27 @@
 
 export interface SnapshotStore {
   /**
-   * Whether only one node at a time uses this store, as with a disk of its own. Only then does the node also store its votes here, which
-   * makes updates with a policy durable. Set `false` for a store that several nodes share.
+   * Whether only one node at a time uses this store, as with a local disk. Only then does the node
+   * also save its votes in the store, which makes updates with a policy durable. Set it to `false`
+   * for a store that several nodes share.
    * @default votes stay in memory, and the node reports that once
    */
   readonly isExclusive?: boolean;
-  /** The snapshot of a map; `undefined` if there is none. Rejects if it cannot be read. */
+  /**
+   * Reads the snapshot of a map, and resolves with `undefined` if there is none. Rejects if the
+   * snapshot cannot be read.
+   */
   read(map: string): Promise<Uint8Array | undefined>;
-  /** The snapshot that the last `write` has replaced. It is read when the present one is damaged. @default none is kept */
+  /**
+   * Reads the snapshot that the last `write` replaced. The node calls it if the current snapshot is
+   * damaged.
+   * @default no previous snapshot is kept
+   */
   readPrevious?(map: string): Promise<Uint8Array | undefined>;
-  /** Replaces the snapshot of a map. Each piece is made when the iterator asks for it, so await I/O between pieces to keep the event loop responsive. */
+  /**
+   * Replaces the snapshot of a map. The iterator encodes each chunk on demand, so await I/O between
+   * chunks to keep the event loop responsive.
+   */
   write(map: string, pieces: Iterable<Uint8Array>): Promise<void>;
   /**
    * Appends the changes of a large map to its snapshot, and resolves with `true` when they are durable. Resolves with `false`, and writes
@@ -32,15 +43,19 @@ export interface SnapshotStore {
    * `isExclusive` is true. @default each change rewrites the whole snapshot
    */
   appendSegment?(map: string, length: number, pieces: Iterable<Uint8Array>): Promise<boolean>;
-  /** The maps that have a snapshot. */
+  /** Lists the names of the maps that have a snapshot. */
   maps(): Promise<readonly string[]>;
   /**
-   * Moves a snapshot that is damaged, or of a newer format, to where the next `write` does not replace it. Returns that
-   * place for the report to the user. @default the next `write` replaces it
+   * Moves a snapshot that is damaged or has a newer format, so that the next `write` does not
+   * overwrite it. Resolves with the new location, which the node reports to the user.
+   * @default the next `write` overwrites the snapshot
    */
   setAside?(map: string): Promise<string>;
-  /** Deletes the snapshot of a map and the one before it, if there are any. @default they stay when a program closes a map */
+  /**
+   * Deletes the current and the previous snapshot of a map, if they exist.
+   * @default snapshots remain when a map is closed
+   */
   delete?(map: string): Promise<void>;
-  /** The node has stopped: other processes may use the store. */
+  /** Called when the node has stopped, so that other processes may use the store. */
   close?(): Promise<void>;
 }

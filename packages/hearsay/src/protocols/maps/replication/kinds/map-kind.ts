@@ -89,7 +89,7 @@ export interface KindOptions extends CrdtOptions {
   readonly clock: HybridClock;
 }
 
-/** The names of the kinds for users: maps are named by what they do about conflicts. */
+/** The data type of a replicated value. Maps are named after their conflict resolution. */
 export type KindLabel = "last-writer-wins" | "observed-remove" | "set" | "counter";
 
 /** What a kind is called. */
