@@ -19,7 +19,7 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 import { HearsayAdapter } from "../socket.io/adapter.ts";
 import type { Namespace } from "../socket.io/adapter.ts";
 import { Cluster } from "../socket.io/cluster.ts";
-import { closeAdaptersWithServer } from "../socket.io/server-end.ts";
+import { closeWithServer } from "../socket.io/server-end.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 export { HearsayAdapter } from "../socket.io/adapter.ts";
@@ -39,7 +39,7 @@ export interface AdapterFactory {
   (namespace: Namespace): HearsayAdapter;
   /**
    * Sends the last events, and ends the connection to the other servers. It also closes a node that the adapter has made.
-   * `io.close()` does the same.
+   * `io.close()` does the same, after the HTTP server has finished its requests.
    */
   close(): Promise<void>;
 }
@@ -60,10 +60,11 @@ const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
  */
 export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {
   const { key } = ADAPTER_OPTIONS.resolve(options);
-  const cluster = new Cluster(programNode(node), key);
+  const program = programNode(node);
+  const cluster = new Cluster(program, key);
   // socket.io calls it with `new`, which an arrow function does not allow.
   function adapter(namespace: Namespace): HearsayAdapter {
-    closeAdaptersWithServer(namespace);
+    closeWithServer(namespace, cluster, program);
     return new HearsayAdapter(namespace, cluster);
   }
   return Object.assign(adapter, { close: cluster.close });

@@ -8,6 +8,8 @@ import { BaseAdapter } from "./base-adapter.ts";
 import type { Cluster, ClusterNamespace, Operation, Selection } from "./cluster.ts";
 import { RecoverableSockets } from "./recovery/recoverable-sockets.ts";
 import type { Packet, SocketNamespace, SocketState } from "./recovery/recoverable-sockets.ts";
+import { refuseClients } from "./recovery/refusal.ts";
+import type { MiddlewareRunner } from "./recovery/refusal.ts";
 
 /** How long socket.io's own adapters wait for the answers of servers, ms. */
 const ANSWER_MS = 5000;
@@ -52,9 +54,14 @@ export class HearsayAdapter extends BaseAdapter {
       | { readonly maxDisconnectionDuration: number }
       | undefined;
     if (!options) return;
+    const recovery = cluster.enableRecovery();
+    refuseClients(
+      this.nsp as MiddlewareRunner,
+      () => recovery.isClosing && this.nsp.adapter === this,
+    );
     const recoverable = new RecoverableSockets(
       namespace as SocketNamespace,
-      cluster.enableRecovery(),
+      recovery,
       options.maxDisconnectionDuration,
     );
     this.#recoverable = recoverable;

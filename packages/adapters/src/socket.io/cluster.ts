@@ -90,6 +90,9 @@ export class Cluster {
   /** Only if a server has the option `connectionStateRecovery`. */
   #recovery: Recovery | undefined;
   #hasDispatched = false;
+  #handOver: Promise<void> | undefined;
+  /** The number of servers whose HTTP requests may still emit, although their namespaces have closed. */
+  #holds = 0;
 
   constructor(program: ProgramNode, key: string) {
     const name = `sockets ${key}`;
@@ -109,7 +112,7 @@ export class Cluster {
     });
     this.close = endWithNode(program, name, async () => {
       this.#channel.stopWithholding();
-      if (this.#recovery !== undefined) await this.#recovery.handOver();
+      if (this.#recovery !== undefined) await this.#handOverOnce();
       if (this.#channel.mayOweMessages) await this.#pingAll();
       this.#recovery?.sayGoodbye();
       await this.#channel.close();
@@ -126,7 +129,20 @@ export class Cluster {
     const all = this.#namespaces.get(namespace.name);
     if (all?.get(owner) === namespace) all.delete(owner);
     if (all?.size === 0) this.#namespaces.delete(namespace.name);
-    if (this.#namespaces.size === 0) await this.close();
+    if (this.#namespaces.size > 0) return;
+    await (this.#holds === 0 ? this.close() : this.#handOverOnce());
+  }
+
+  /** Keeps the channel open after the last namespace has closed, until the returned function is called. */
+  hold(): () => Promise<void> {
+    this.#holds++;
+    return async () => {
+      if (--this.#holds === 0 && this.#namespaces.size === 0) await this.close();
+    };
+  }
+
+  #handOverOnce(): Promise<void> | undefined {
+    return (this.#handOver ??= this.#recovery?.handOver());
   }
 
   /** From now on, this server sends its events to all servers, and keeps a journal. */

@@ -1,30 +1,94 @@
 /**
- * Lets `io.close()` close the adapters also with socket.io before 4.7.5, which does not do that itself.
+ * Gives `io.close()` the same order in all versions of socket.io:
+ *
+ *     disconnect the clients ──▶ finish the HTTP requests ──▶ close the channel, and the adapter's own node
+ *
+ * socket.io itself closes its adapters first, so the events of running requests would be lost. Before 4.7.5 it does not close them
+ * at all, and before 4.8.2 it does not wait for the requests.
  * @module
  */
+import { CONVERGENCE_MS } from "hearsay/kernel";
+import type { ProgramNode } from "../node/program-node.ts";
 import type { Namespace } from "./adapter.ts";
+import type { Cluster } from "./cluster.ts";
+
+/** How long requests may take where socket.io does not wait for them: as long as `node.close()` waits for running work. */
+const DRAIN_MS = CONVERGENCE_MS;
+/** Node.js closes idle connections only at the call of `close()`. One that becomes idle later would stay for its keep-alive time. */
+const IDLE_CHECK_MS = 50;
+
+type Callback = (error?: Error) => void;
 
 interface Server {
-  close?: (...args: unknown[]) => unknown;
+  close?: (done?: Callback) => unknown;
+  readonly httpServer?: { readonly listening: boolean; closeIdleConnections?(): void };
   readonly _nsps: Map<string, { readonly adapter: { close(): unknown } }>;
 }
 
-const wrapped = /* @__PURE__ */ new WeakSet<Server>();
+interface Connection {
+  readonly cluster: Cluster;
+  readonly program: ProgramNode;
+}
 
-/** Without this, a node that the adapter has made would keep the process alive. */
-export function closeAdaptersWithServer(namespace: Namespace): void {
+/** `io.adapter()` can give a server another cluster. */
+const connections = /* @__PURE__ */ new WeakMap<Server, Connection>();
+
+export function closeWithServer(
+  namespace: Namespace,
+  cluster: Cluster,
+  program: ProgramNode,
+): void {
   const { server } = namespace as Namespace & { readonly server: Server };
+  const isWrapped = connections.has(server);
+  connections.set(server, { cluster, program });
   const { close } = server;
-  // From 4.8 on the method is async. 4.7.5 looks like those before it, and a second close does no harm.
-  if (close === undefined || close.constructor.name === "AsyncFunction" || wrapped.has(server)) {
-    return;
+  if (close === undefined || isWrapped) return;
+  server.close = (done) => closeInOrder(server, close.bind(server), done);
+}
+
+function closeInOrder(
+  server: Server,
+  close: (done: Callback) => unknown,
+  done: Callback | undefined,
+): Promise<void> {
+  const { cluster, program } = connections.get(server) as Connection;
+  const release = cluster.hold();
+  const closeAdapters = (): Promise<unknown> =>
+    Promise.all([...server["_nsps"].values()].map(({ adapter }) => adapter.close()));
+  let onDrained!: Callback;
+  const drained = new Promise<Error | undefined>((resolve) => (onDrained = resolve));
+  let closed: Promise<unknown>;
+  try {
+    // Before 4.8 the method is not async. 4.7.5 has closed the adapters, but a second call does no harm.
+    closed = Promise.resolve(close(onDrained) ?? closeAdapters());
+  } catch (error) {
+    // It throws for a server without an engine, such as one that only emits.
+    void closeAdapters().then(release);
+    throw error;
   }
-  wrapped.add(server);
-  server.close = (...args) => {
-    try {
-      return close.apply(server, args);
-    } finally {
-      for (const { adapter } of server["_nsps"].values()) void adapter.close();
-    }
+  const stopChecking = closeIdleConnections(server, program);
+  const finished = closed.then(() => withinDrainTime(drained, program)).finally(stopChecking);
+  // The latest hook runs first, so the requests also keep their sessions and stores if the program does not await this call.
+  const forget = program.node.onClose("the HTTP requests of socket.io's server", () => finished);
+  return finished
+    .finally(forget)
+    .finally(release)
+    .then(() => void drained.then(done));
+}
+
+function withinDrainTime(drained: Promise<unknown>, { platform }: ProgramNode): Promise<void> {
+  return new Promise((resolve) => {
+    const cancel = platform.setTimeout(resolve, DRAIN_MS);
+    void drained.then(cancel).then(resolve);
+  });
+}
+
+/** Repeats until the returned function is called. */
+function closeIdleConnections({ httpServer }: Server, { platform }: ProgramNode): () => void {
+  const check = (): void => {
+    if (httpServer?.listening === false) httpServer.closeIdleConnections?.();
+    cancel = platform.setTimeout(check, IDLE_CHECK_MS);
   };
+  let cancel = platform.setTimeout(check, IDLE_CHECK_MS);
+  return () => cancel();
 }

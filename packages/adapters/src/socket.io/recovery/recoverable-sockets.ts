@@ -87,6 +87,8 @@ export class RecoverableSockets {
     const last = packets.length === 0 ? first : offsetOf(this.#recovery.run, since);
     this.#connections.set(id, { socket, since, first, last, lastAt: since });
     this.#byPrivateId.set(socket.pid, socket);
+    // The socket was in the middlewares when the server disconnected its clients.
+    if (this.#recovery.hasReleased) queueMicrotask(() => socket.conn.close());
     if (packets.length === 0) return;
     // After the confirmation: a client buffers earlier packets, and would emit them twice if the connection broke in between.
     this.#namespace.prependOnceListener("connect", () => {

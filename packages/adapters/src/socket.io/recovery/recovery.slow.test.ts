@@ -372,3 +372,41 @@ test.each([false, true])(
       if (!crashes) expect(client.got.length).toBe([...sent.values()].reduce((x, y) => x + y));
     }, 15),
 );
+
+test("a closing server refuses a client before any middleware, and the session survives", () =>
+  withScene(async ({ a, b, c, client, cluster, returnTo }) => {
+    const middleware = vi.fn<() => void>();
+    a.use(middleware);
+    const closed = cluster.nodes[0]?.close();
+    await cluster.until(() => !client.isOpen);
+    client.connect(a);
+    await closed;
+    expect([client.isOpen, client.recovered]).toEqual([false, undefined]);
+    expect(middleware).not.toHaveBeenCalled();
+    c.to("tea").emit("x", 1);
+    expect(await returnTo(b)).toBe(true);
+    await cluster.sleep("1s");
+    expect(client.got).toEqual([1]);
+  }));
+
+test("a session that a server is claiming when it begins to close survives", () =>
+  withScene(async ({ b, c, client, cluster, returnTo }) => {
+    Object.assign(b["opts"].connectionStateRecovery as object, { skipMiddlewares: true });
+    client.drop();
+    client.connect(b);
+    await cluster.sleep(1);
+    await cluster.nodes[1]?.close();
+    expect(client.isOpen).toBe(false);
+    expect(await returnTo(c)).toBe(true);
+  }));
+
+test("a client that leaves the middlewares of a closed server is disconnected", () =>
+  withScene(async ({ a, cluster }) => {
+    const entered = new Promise<() => void>((resolve) => void a.use((_, next) => resolve(next)));
+    const late = new ReturningClient().connect(a);
+    const next = await entered;
+    await cluster.nodes[0]?.close();
+    next();
+    await cluster.sleep("1s");
+    expect(late.isOpen).toBe(false);
+  }));

@@ -84,7 +84,9 @@ export class Recovery {
   /** The servers that stamp their events. */
   readonly #peers = new Map<string, { readonly run: string; hasClosed: boolean }>();
   readonly #reported = new Set<string>();
+  readonly #restoring = new Set<Promise<unknown>>();
   #isClosing = false;
+  #hasReleased = false;
 
   /** @param hasEmitted whether events without stamps have left this server already */
   constructor(program: ProgramNode, ports: RecoveryPorts, hasEmitted: boolean) {
@@ -95,6 +97,15 @@ export class Recovery {
     this.journal.expect([this.run, hasEmitted ? 1 : 0]);
     this.sessions = new SavedSessions(this.journal, now);
     this.greet();
+  }
+
+  get isClosing(): boolean {
+    return this.#isClosing;
+  }
+
+  /** Whether `handOver` has ended the sockets. */
+  get hasReleased(): boolean {
+    return this.#hasReleased;
   }
 
   /** The stamp for this server's next event. */
@@ -141,6 +152,12 @@ export class Recovery {
   /** `undefined` unless the client can get every event that it has missed. */
   async restore(nsp: string, pid: string, offset: string): Promise<Restored | undefined> {
     if (this.#isClosing) return undefined;
+    const restored = this.#restore(nsp, pid, offset);
+    this.#restoring.add(restored);
+    return restored.finally(() => this.#restoring.delete(restored));
+  }
+
+  async #restore(nsp: string, pid: string, offset: string): Promise<Restored | undefined> {
     const mark = this.journal.position;
     const claim: Claim = { type: "claim", nsp, pid, offset };
     const asked = this.#ports.servers();
@@ -162,10 +179,22 @@ export class Recovery {
   /** Disconnects the clients, and gives their sessions to a server that stays. */
   async handOver(): Promise<void> {
     this.#isClosing = true;
+    if (this.#restoring.size > 0) await this.#finishRestoring();
+    this.#hasReleased = true;
     const transports = this.#ports.release();
     if (!this.sessions.isEmpty) await this.#transferSessions();
     // Only now, so that no client looks for a session that is in flight.
     for (const transport of transports) transport.close();
+  }
+
+  /** A claimed session has left its previous server, so its socket must connect here to take part in the transfer. */
+  #finishRestoring(): Promise<void> {
+    const { platform } = this.#program;
+    return new Promise((resolve) => {
+      platform.setTimeout(resolve, RESPONSE_MS);
+      // socket.io connects a restored socket in later microtasks.
+      void Promise.allSettled(this.#restoring).then(() => platform.setTimeout(resolve, 0));
+    });
   }
 
   async #transferSessions(): Promise<void> {
