@@ -5,10 +5,11 @@
 import assert from "node:assert/strict";
 import { startServer } from "./support/servers.mjs";
 
-// The shared node closes at the signal. A node that the program has created stays open until the exit.
 for (const args of [
   ["hocuspocus", "shared"],
-  ["moleculer", "own"],
+  ["hocuspocus", "own", "own-handler"],
+  ["moleculer", "shared"],
+  ["moleculer", "own", "own-handler"],
   ["nest", "own"],
 ]) {
   const start = () =>
@@ -17,6 +18,10 @@ for (const args of [
   await Promise.all(servers.map((server) => server.says(/met/u)));
   servers[0].signal("SIGTERM");
   assert.equal(await servers[1].says(/saw (\w+)/u), "leave", args[0]);
+  // moleculer needs the node until its services have stopped.
+  if (args[0] === "moleculer") {
+    assert.equal(await servers[1].says(/(heard farewell|saw leave)/u), "heard farewell");
+  }
   servers[1].signal("SIGTERM");
   for (const { ended } of servers) {
     // Before 11.1, NestJS ignores the option, and raises the signal again.

@@ -3,8 +3,15 @@
  * @module
  */
 import { createNode, sharedNode } from "hearsay";
+import { until } from "./nodes.mjs";
 
-const [framework, nodeKind] = process.argv.slice(2);
+const [framework, nodeKind, handler] = process.argv.slice(2);
+const hasOwnHandler = handler === "own-handler";
+
+/** Does what the framework's handler does. */
+function handleSignal(stop) {
+  if (hasOwnHandler) process.on("SIGTERM", () => void stop().then(() => process.exit(0)));
+}
 
 const START = {
   async hocuspocus() {
@@ -15,6 +22,7 @@ const START = {
       address: "127.0.0.1",
       port: 0,
       quiet: true,
+      stopOnSignals: !hasOwnHandler,
       extensions: [createExtension()],
     });
     // Version 3 ignores `address`.
@@ -22,11 +30,27 @@ const START = {
     const listen = httpServer?.listen.bind(httpServer);
     if (listen) httpServer.listen = (_, listening) => listen(0, "127.0.0.1", listening);
     await server.listen();
+    handleSignal(() => server.destroy());
   },
   async moleculer() {
     const { createTransporter } = await import("@hearsay/adapters/moleculer");
     const { ServiceBroker } = (await import("moleculer")).default;
-    await new ServiceBroker({ transporter: createTransporter(), logger: false }).start();
+    const broker = new ServiceBroker({
+      transporter: createTransporter(),
+      logger: false,
+      skipProcessEventRegistration: hasOwnHandler,
+    });
+    broker.createService({
+      name: "greeter",
+      events: {
+        farewell: (context) => context.nodeID !== broker.nodeID && console.log("heard farewell"),
+      },
+      stopped: () => broker.broadcast("farewell"),
+    });
+    await broker.start();
+    handleSignal(() => broker.stop());
+    const list = () => broker.registry.getServiceList({ onlyAvailable: true });
+    await until(() => list().filter(({ name }) => name === "greeter").length === 2);
   },
   async nest() {
     await import("reflect-metadata");

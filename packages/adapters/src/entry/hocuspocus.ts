@@ -66,13 +66,10 @@ export function createExtension(
   const { key, policy } = EXTENSION_OPTIONS.resolve(options);
   const ring = policy === undefined ? {} : { policy };
   const documents = new SharedDocuments(programNode(node), key, ring);
+  expectFrameworkExit();
   const hooks = {
     onConfigure: ({ instance, version }: { instance: HocuspocusInstance; version: string }) =>
       documents.configure(instance, version),
-    // Only `listen()` installs the signal handler of Hocuspocus.
-    onListen: ({ configuration }: { configuration: { stopOnSignals?: boolean } }) => {
-      if (configuration.stopOnSignals === true) expectFrameworkExit();
-    },
     onLoadDocument: (payload: DocumentPayload) => documents.load(payload),
     beforeUnloadDocument: ({ documentName }: DocumentPayload) => documents.unload(documentName),
     beforeBroadcastStateless: (hook: { documentName: string; payload: string }) =>

@@ -15,12 +15,11 @@ import type { OptionTable } from "hearsay/kernel";
 import type { CacheHandler } from "../next/cache-handler.ts";
 import { earlyRevalidations } from "../next/early-revalidations.ts";
 import { SharedTags } from "../next/shared-tags.ts";
-import { expectFrameworkExit } from "../node/framework-exit.ts";
+import { expectFrameworkDrain, expectFrameworkExit } from "../node/framework-exit.ts";
 import { installedVersion } from "../node/installed-version.ts";
 import { stringOption } from "../node/option-rows.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
-import { startServerNode } from "../node/server-node.ts";
 import { requireVersion } from "../node/versions.ts";
 
 export type { CacheEntry, CacheHandler, TagDurations } from "../next/cache-handler.ts";
@@ -78,9 +77,9 @@ export async function createCacheHandler(
   const { NEXT_PHASE, NODE_ENV } = process.env;
   if (NEXT_PHASE === "phase-production-build" || NODE_ENV === "development")
     return { ...own, close: async () => {} };
-  expectFrameworkExit();
   // Without a listener, no request outlives the signal.
-  if (node === undefined && process.listenerCount("SIGTERM") > 0) await startServerNode();
+  if (process.listenerCount("SIGTERM") > 0) expectFrameworkDrain("Next.js");
+  else expectFrameworkExit();
   const program = programNode(node);
   // A cache of 0 bytes ignores revalidations, but pages and `fetch` need them.
   const manifest = createDefaultCacheHandler(1);

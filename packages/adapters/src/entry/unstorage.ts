@@ -15,10 +15,9 @@ import { HearsayError } from "hearsay";
 import type { ReadyOptions } from "hearsay";
 import { option, optionError, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
-import { expectFrameworkExit } from "../node/framework-exit.ts";
+import { expectFrameworkDrain } from "../node/framework-exit.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
-import { startServerNode } from "../node/server-node.ts";
 import { inBatches } from "../stores/batches.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { checkDurable, DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
@@ -148,8 +147,7 @@ export default function createNitroDriver({
       'add the same mount with { driver: "memory" } to the option devStorage';
     throw new HearsayError("ERR_OPTION", message);
   }
-  expectFrameworkExit();
-  void startServerNode();
+  expectFrameworkDrain("Nitro");
   return createDriver(undefined, options);
 }
 

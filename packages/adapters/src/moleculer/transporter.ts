@@ -10,7 +10,7 @@
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
 import type { ServiceBroker, Transit } from "moleculer";
-import { expectFrameworkExit } from "../node/framework-exit.ts";
+import { expectFrameworkDrain, expectFrameworkExit } from "../node/framework-exit.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
@@ -93,7 +93,10 @@ export class HearsayTransporter extends BaseTransporter {
     afterConnect: (wasReconnect: boolean) => void,
   ): void {
     super.init(transit, messageHandler, afterConnect);
-    if (this.broker.options.skipProcessEventRegistration !== true) expectFrameworkExit();
+    if (this.broker.options.skipProcessEventRegistration === false) {
+      // A stopped broker has removed its signal handler.
+      this.broker.localBus.once("$broker.stopped", expectFrameworkDrain(this));
+    } else expectFrameworkExit();
     // Heartbeats go on, because they carry the load of each broker. But the cluster detects a dead
     // one sooner.
     this.#registry.discoverer.opts.disableHeartbeatChecks = true;

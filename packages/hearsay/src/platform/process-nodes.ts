@@ -10,6 +10,7 @@ import { reloads } from "./development/reloads.ts";
 import { expectStart, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "./if-taken.ts";
 import { nodePorts } from "./ports.ts";
+import { closeSharedNodeOnSignals } from "./signals.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { warnOfWeakSecret } from "./weak-secret.ts";
 
@@ -55,7 +56,9 @@ export function sharedProcessNode(construct: Construct): HearsayNode {
 }
 
 function startSharedNode(construct: Construct): HearsayNode {
-  const node = newNode({ discovery: "auto", closeOnSignals: true }, construct);
+  const node = newNode({ discovery: "auto", closeOnSignals: true }, (options, ports) =>
+    construct(options, { ...ports, onSignal: closeSharedNodeOnSignals }),
+  );
   stopAfterTestFile(node);
   void node.start().catch((error: unknown) => {
     // `ERR_STATE` means that the program has closed the node meanwhile.

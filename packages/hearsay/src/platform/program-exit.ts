@@ -9,6 +9,8 @@
 
 /** `@hearsay/adapters` sets this global to `true`. */
 const FRAMEWORK_EXITS = Symbol.for("hearsay.framework-exits");
+/** `@hearsay/adapters` keeps a set under this name: the frameworks whose signal handlers finish running requests, and then exit. */
+const DRAINING_FRAMEWORKS = Symbol.for("hearsay.draining-frameworks");
 
 /** Success, SIGINT and SIGTERM. Any other status reports a failure, and such an exit is never postponed. */
 const ORDERLY_STATUSES: ReadonlySet<number> = new Set([0, 130, 143]);
@@ -16,6 +18,12 @@ const ORDERLY_STATUSES: ReadonlySet<number> = new Set([0, 130, 143]);
 export interface OpenNodes {
   count(): number;
   closeAll(): void;
+}
+
+/** Whether requests may still need the shared node after a signal. */
+export function hasDrainingFramework(): boolean {
+  const frameworks = Reflect.get(globalThis, DRAINING_FRAMEWORKS) as Set<unknown> | undefined;
+  return frameworks !== undefined && frameworks.size > 0;
 }
 
 export class ProgramExit {

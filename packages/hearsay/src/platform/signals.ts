@@ -9,7 +9,7 @@
  * @see docs/guides/shutdown.md
  * @module
  */
-import { ProgramExit } from "./program-exit.ts";
+import { hasDrainingFramework, ProgramExit } from "./program-exit.ts";
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
@@ -27,6 +27,7 @@ const SHARED = Symbol.for("hearsay.signals");
 
 interface ListeningNode {
   readonly close: () => void;
+  /** Whether the node stays open at a signal for which the program has a listener. */
   readonly isByDefault: boolean;
   isClosing: boolean;
 }
@@ -44,8 +45,16 @@ interface Termination {
  * @param isByDefault whether the node stays open at a signal for which the program has a listener
  */
 export function closeOnSignals(close: () => void, isByDefault = false): () => void {
-  const shared = globalThis as { [SHARED]?: Pick<Signals, "add"> };
-  return (shared[SHARED] ??= new Signals()).add(close, isByDefault);
+  return processSignals().add(close, isByDefault);
+}
+
+/** For the node of `sharedNode()`. It closes at every signal, unless a framework first finishes its requests. */
+export function closeSharedNodeOnSignals(close: () => void): () => void {
+  return processSignals().add(close, false, true);
+}
+
+function processSignals(): Pick<Signals, "add"> {
+  return ((globalThis as { [SHARED]?: Pick<Signals, "add"> })[SHARED] ??= new Signals());
 }
 
 class Signals {
@@ -62,9 +71,16 @@ class Signals {
   #termination: Termination | undefined;
 
   /** A copy of version 0.3 passes only `close`. */
-  add(close: () => void, isByDefault = false): () => void {
-    const node = { close, isByDefault, isClosing: false };
-    const isLate = !isByDefault && [...this.#nodes].some(({ isClosing }) => isClosing);
+  add(close: () => void, isByDefault = false, isShared = false): () => void {
+    const node = {
+      close,
+      isClosing: false,
+      // An adapter may announce its framework after the node has started.
+      get isByDefault(): boolean {
+        return isByDefault || (isShared && hasDrainingFramework());
+      },
+    };
+    const isLate = !node.isByDefault && [...this.#nodes].some(({ isClosing }) => isClosing);
     const isExiting = this.#termination !== undefined || this.#exit.isPostponed;
     if (isLate || isExiting) process.nextTick(closeOnce, node);
     this.#nodes.add(node);
