@@ -54,7 +54,7 @@ for (const [name, shutDown] of Object.entries(SHUTDOWNS)) {
   const [response] = await once(a.requests, "request");
   const closed = shutDown(a);
   await until(() => !a.http.listening);
-  // Time for a node that does not wait to close its adapters.
+  // Real time: a node that does not wait would close its adapters meanwhile. No delay can fail the test.
   await sleep(50);
   a.io.emit("news", name);
   const session = { cookie: { originalMaxAge: PATIENCE_MS }, name };
