@@ -69,36 +69,39 @@ import type { OverlayView } from "./topics/broadcast-tenants.ts";
 import type { TopicOptions } from "./topics/topic-options.ts";
 import type { Topic, TopicView } from "./topics/topic.ts";
 
-/** The answer to a ping. */
+/** The result of `node.ping`. */
 export interface PingResult {
-  /** From our ping to its ack. */
+  /** Round-trip time from the ping to its ack, in milliseconds. */
   readonly rttMs: number;
-  /** What the member's application has put on its acks; `undefined` for nothing. */
+  /**
+   * The payload that the member's application adds to its acks, or `undefined` if there is none.
+   */
   readonly payload: Uint8Array | undefined;
 }
 
 /** Options of `send`. */
 export interface SendOptions extends AbortOptions {
   /**
-   * Whether the message uses a stream. The promise then resolves when the receiver has it, or
-   * rejects.
+   * Sends the message over a TCP stream. The promise then resolves when the receiver has the
+   * message, and rejects if the delivery fails.
    */
   readonly reliable?: boolean;
 }
 
 /**
- * A member of a cluster, made by `createNode`. Most programs need these methods:
+ * A member of a cluster, created by `createNode`. Most programs need only these methods:
  *
- * - start and end: `start`, `ready`, `close`
- * - who is alive: `members`, `on`
- * - messages: `topic`, `request`, `handle`
+ * - lifecycle: `start`, `ready`, `close`
+ * - membership: `members`, `on`
+ * - messaging: `topic`, `request`, `handle`
  * - shared data: `map`, `set`, `counter`, `presence`
- * - one at a time: `single`, `lock`, `acquireLock`, `ring`
+ * - coordination: `single`, `lock`, `acquireLock`, `ring`
  *
- * `Metadata` is the type of your own value about each node; see `NodeOptions.metadata`.
+ * `Metadata` is the type of the value that each node publishes about itself; see
+ * `NodeOptions.metadata`.
  */
 export class HearsayNode<Metadata = unknown> {
-  /** The encryption keys of this node. They can change while it runs. */
+  /** The encryption keys of this node. You can change them while the node is running. */
   readonly keys: NodeKeys;
   readonly #options: CheckedNodeOptions<Metadata>;
   readonly #clock: Ports["clock"];
@@ -125,48 +128,53 @@ export class HearsayNode<Metadata = unknown> {
     return this.#options.name;
   }
 
-  /** Whether this node has the option `database`. */
+  /** Whether this node was created with the `database` option. */
   get hasDatabase(): boolean {
     return this.#options.database !== undefined;
   }
 
-  /** The address at which others reach this node. */
+  /** The address at which other members reach this node. */
   get address(): Address {
     return this.#life.need().machine.address;
   }
 
   /**
-   * What `ready()` would resolve with now; `undefined` if it would wait.
+   * The value that `ready()` would resolve with now, or `undefined` if the node is not ready yet.
    * @advanced
    */
   get readyBy(): ReadyBy | undefined {
     return this.#life.subsystems.readiness.by;
   }
 
-  /** One sentence: this node's name and address, whether it encrypts, how it finds others, and why. */
+  /**
+   * Describes this node in one sentence: its name and address, whether it encrypts, and how it
+   * discovers other members and why.
+   */
   describe(): string {
     return this.#life.describe();
   }
 
-  /** This node as the others see it. */
+  /** This node as the other members see it. */
   get local(): MemberView {
     return this.#life.need().membership.local;
   }
 
   /**
-   * Opens the sockets, and then contacts the seeds in the background until one answers. Publications, and Serf's events and
-   * queries, wait for the first attempt, for two seconds at most.
+   * Opens the sockets, and then contacts the seeds in the background until a seed answers.
+   * Published messages and Serf events and queries wait up to two seconds for the first attempt to
+   * join.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`,
-   * `ERR_STATE`, or `ERR_TENANT` if two protocols of the node want the same name or channel id
+   *   `ERR_STATE`; `ERR_TENANT` if two protocols of the node have the same name or channel id
    */
   start(): Promise<void> {
     return this.#life.start();
   }
 
   /**
-   * Contacts members of a cluster and exchanges state with each; both clusters become one.
-   * @param targets `host[:port]`, names resolved to all their addresses
-   * @param options a `signal` ends the wait; the join goes on
+   * Joins a cluster by exchanging state with the given members, which merges their cluster with
+   * this node's cluster.
+   * @param targets addresses as `host[:port]`; a host name is resolved to all of its addresses
+   * @param options a `signal` cancels the wait, but the join continues
    * @returns the members that answered, and those that did not
    * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
    */
@@ -187,9 +195,12 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Shuts the node down gracefully: ends adapters, jobs and handlers, hands over the data that only this node has, leaves the cluster, and
-   * stops. If the time runs out, one `trouble` event names the unfinished parts. You can call it at any time, twice, and from a handler or a job.
-   * @param options `timeoutMs` replaces the option `closeTimeoutMs`; a `signal` ends the wait, but the node still closes
+   * Shuts the node down gracefully. The node stops its adapters, jobs and handlers, transfers the
+   * data that no other member has, leaves the cluster, and closes its sockets. If the shutdown
+   * times out, a `trouble` event names the unfinished parts. You can call `close` at any time and
+   * more than once, even from a handler or a job.
+   * @param options `timeoutMs` overrides the option `closeTimeoutMs`; a `signal` cancels the wait,
+   *   but the node still closes
    * @throws HearsayError `ERR_OPTION`
    */
   async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
@@ -199,10 +210,12 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Calls `end` once when the node closes or stops, while it can still send, and waits for its promise. The latest function runs
-   * first. `leave()` does not call them. If the node has begun to end, `end` is called at once.
-   * @param name names the part in the `trouble`, if it does not end in time
-   * @returns a function that removes `end`
+   * Registers a function that runs once when the node closes or stops. The node can still send at
+   * that point, and waits for the function's promise. Functions run in reverse order of
+   * registration, and `leave()` does not run them. If the shutdown has already begun, `end` is
+   * called immediately.
+   * @param name identifies the function in the `trouble` event if it times out
+   * @returns a function that unregisters `end`
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   onClose(name: string, end: () => unknown): Unsubscribe {
@@ -210,17 +223,22 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Leaves the cluster: other nodes see `leave`, not `fail`. Resolves when the leave was gossiped and the running
-   * request handlers have answered, or after a timeout. The result is `false` if no other member got the news. The sockets stay open until `stop`.
-   * @param options a `signal` ends the wait, but the node still leaves
+   * Leaves the cluster gracefully, so that other nodes emit `leave` instead of `fail`. Resolves
+   * when the leave has been gossiped and the running request handlers have answered, or after a
+   * timeout. The result is `false` if no other member received the announcement. The sockets stay
+   * open until you call `stop`.
+   * @param options a `signal` cancels the wait, but the node still leaves
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
     return abortable(() => this.#life.shutdown.leave(), options);
   }
 
   /**
-   * Closes everything. Without `leave` before it, the others detect a failure. Idempotent. If `close` is running, it waits for its end.
-   * @param options a `signal` ends the wait, such as for a job that takes long to end, but the node still stops
+   * Stops the node and closes its sockets. Unless you call `leave` first, the other members detect
+   * a failure. You can call `stop` more than once. If `close` is in progress, `stop` waits for it
+   * to finish.
+   * @param options a `signal` cancels the wait, for example for a slow job, but the node still
+   *   stops
    */
   stop(options: AbortOptions = {}): Promise<void> {
     return abortable(() => this.#life.shutdown.stop(), options);
@@ -231,9 +249,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * All known members, including this node. Those that died or left stay in the list for half a minute.
-   * With `gone`, they are listed for 24 hours (the option
-   * `membership.goneMs`). Ordered by name. Empty while the node does not run.
+   * Returns all known members, including this node, sorted by name. Members that have died or left
+   * stay in the list for 30 seconds, or for 24 hours (`membership.goneMs`) if you pass
+   * `gone: true`. The list is empty while the node is not running.
    */
   members(options: { readonly gone?: boolean } = {}): MemberView[] {
     const { gone = false } = checkOptions(options);
@@ -248,16 +266,16 @@ export class HearsayNode<Metadata = unknown> {
     return members.filter((member) => this.#options.serf.isListed(member, now));
   }
 
-  /** The member with this name. */
+  /** Returns the member with this name, or `undefined` if it is unknown. */
   member(name: string): MemberView | undefined {
     return this.#life.need().membership.member(name);
   }
 
   /**
-   * Removes a dead member that will not come back: all nodes list it as `left`, and stop trying to
-   * reach it. If it is alive after all, it refutes that and stays. Rings no longer wait for it, no matter
-   * how long ago it died. Resolves when the news is on its way.
-   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_STATE` if the member is alive
+   * Removes a dead member that will not come back. All nodes then list the member as `left` and
+   * stop trying to reach it, and rings stop waiting for it, however long ago it died. If the member
+   * is still alive, it refutes the removal and stays. Resolves when the removal is being gossiped.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`; `ERR_STATE` if the member is alive
    * @advanced
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
@@ -279,8 +297,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Why a member has its state: its latest changes with reasons, a running suspicion, and whether
-   * this node still tries to reach it. `undefined` for an unknown member.
+   * Explains why a member has its current state. The result has the latest state changes with their
+   * reasons, any pending suspicion, and whether this node still tries to reach the member. Returns
+   * `undefined` for an unknown member.
    * @advanced
    */
   explain(name: string): Explanation | undefined {
@@ -288,7 +307,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The same in plain sentences; an empty list for an unknown member.
+   * Returns the result of `explain` as English sentences, or an empty array for an unknown member.
    * @advanced
    */
   explainInWords(name: string): string[] {
@@ -303,9 +322,10 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Pings a member once, now. The result never changes the member's state.
-   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_TIMEOUT` if no answer comes within
-   * `probeTimeoutMs`, `ERR_QUEUE_FULL`, `ERR_OPTION` for the node's own name, `ERR_STATE`
+   * Pings a member once and measures the round-trip time. The result never changes the member's
+   * state.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`; `ERR_TIMEOUT` if no ack arrives within
+   *   `probeTimeoutMs`; `ERR_OPTION` for this node's own name; `ERR_QUEUE_FULL`, `ERR_STATE`
    * @advanced
    */
   ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
@@ -315,8 +335,10 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Asks a member for the names of the members that it sees alive. Unlike a join, this changes neither side.
-   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_JOIN` if it sends no list, `ERR_QUEUE_FULL`, `ERR_STATE`
+   * Asks a member for the names of the members that it considers alive. Unlike `join`, this call
+   * changes neither node's member list.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`; `ERR_JOIN` if the member sends no list;
+   *   `ERR_QUEUE_FULL`, `ERR_STATE`
    * @advanced
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
@@ -334,10 +356,11 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Adds up to 512 bytes to each ack that this node sends for a ping, as memberlist's ping delegates do.
-   * `undefined` removes them. Members get them within about one probe; with the option `membership:
-   * { probeEvents: true }` they arrive as events `probed`. Serf's agents log a warning about
-   * payloads that are not their coordinates.
+   * Adds a payload of up to 512 bytes to each ack that this node sends for a ping, like
+   * memberlist's ping delegate. Pass `undefined` to remove the payload. Members receive it with
+   * their next probe of this node, and emit it in a `probed` event if they have the option
+   * `membership: { probeEvents: true }`. Serf agents log a warning for payloads that are not
+   * network coordinates.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    * @advanced
    */
@@ -356,8 +379,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Replaces the tags of this node, which all others see. Resolves when the news has been passed
-   * on.
+   * Replaces the tags of this node, which all members can read. Resolves when the change has been
+   * gossiped.
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setTags(tags: Readonly<Record<string, string>>, options: AbortOptions = {}): Promise<void> {
@@ -368,8 +391,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Replaces the metadata of this node, which all others see. Tags stay. Resolves when the news has
-   * been passed on.
+   * Replaces the metadata of this node, which all members can read. The tags do not change.
+   * Resolves when the change has been gossiped.
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setMetadata(value: Metadata, options: AbortOptions = {}): Promise<void> {
@@ -379,14 +402,17 @@ export class HearsayNode<Metadata = unknown> {
     }, options);
   }
 
-  /** A member's metadata; `undefined` if it has none, or none that the codec understands. */
+  /**
+   * Returns a member's metadata, or `undefined` if the member has none or the codec cannot decode
+   * it.
+   */
   metadataOf(member: Pick<MemberView, "tags">): Metadata | undefined {
     return decodeMetadata(this.#options.metadataCodec, member.tags);
   }
 
   /**
-   * Sends bytes to one member: best effort in one datagram, or reliably over a stream.
-   * @param options a `signal` ends the wait, but the message may still arrive
+   * Sends bytes to one member, either best effort in one UDP packet or reliably over a TCP stream.
+   * @param options a `signal` cancels the wait, but the message may still arrive
    * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_MESSAGE_TOO_LARGE`,
    *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
    */
@@ -404,8 +430,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Sends a message to all members, best effort: it travels with gossip, and each member passes it
-   * on once.
+   * Sends bytes to all members, best effort. The message is piggybacked on gossip, and each member
+   * forwards it once.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   broadcast(payload: Uint8Array): void {
@@ -417,18 +443,20 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Resolves when this node knows its cluster. The result is `joined` if it has joined others, `first` if it has no seeds but itself,
-   * and `alone` if no seed has answered within the option `aloneAfterMs`.
-   * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
+   * Resolves when this node has found its cluster. The result is `joined` if the node has joined
+   * other members, `first` if it has no seeds other than itself, and `alone` if no seed has
+   * answered within `aloneAfterMs`.
+   * @throws HearsayError `ERR_STATE` if the node stops first; the signal's reason if the signal
+   *   aborts
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
     return this.#life.subsystems.readiness.ready(options);
   }
 
   /**
-   * The verdicts of the second failure detector (option `detection`). They can differ from the
-   * states of members.
-   * @throws HearsayError `ERR_STATE` without the option
+   * Returns the verdicts of the second failure detector (option `detection`). A verdict can differ
+   * from the member's state.
+   * @throws HearsayError `ERR_STATE` without the option `detection`
    * @advanced
    */
   judgements(): Judgement[] {
@@ -436,7 +464,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The verdict about one member; `undefined` if it is not watched.
+   * Returns the second failure detector's verdict on one member, or `undefined` if the detector
+   * does not monitor that member.
    * @advanced
    */
   judgement(name: string): Judgement | undefined {
@@ -444,10 +473,11 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Gives a command to a protocol of your own, one of the option `tenants`: its `handle` gets the input `command`.
+   * Sends a command to one of your own protocols (option `tenants`). The protocol's `handle` method
+   * receives it as a `command` input.
    * @param tenant the protocol's `name`
    * @param command plain data, so that it can be recorded
-   * @throws HearsayError `ERR_OPTION` if no protocol of your own has this name, `ERR_STATE`
+   * @throws HearsayError `ERR_OPTION` if none of your protocols has this name; `ERR_STATE`
    * @advanced
    */
   command<C extends Command>(tenant: string, command: C): void {
@@ -460,8 +490,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Tests the connections to other members, and returns a report for `diagnose`, with the packets
-   * that this node has refused. Takes some seconds.
+   * Tests the connections to other members, and returns a report for `diagnose`. The report also
+   * covers the packets that this node has rejected. The call takes several seconds.
    * @throws HearsayError `ERR_STATE`, `ERR_QUEUE_FULL`
    * @advanced
    */
@@ -476,8 +506,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The halted rings and the jobs without a runner, of this node and of other members. It needs no ring of its own. Each call asks
-   * the next 16 members, and again those that had a halt, and takes up to 2 s.
+   * Returns the halted rings and the jobs without a runner, on this node and on other members. This
+   * node does not need an open ring. Each call takes up to 2 s, and asks the next 16 members as
+   * well as the members that reported a halt before.
    * @throws HearsayError `ERR_STATE`
    * @advanced
    */
@@ -486,8 +517,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Counters since `start`. `totalBytesSent` and `totalBytesReceived` have all traffic; `bytesSent` has only packets, and
-   * `streamBytesSent` only links and other streams. Traffic and members are 0 while the node does not run.
+   * Returns this node's counters since `start`. `totalBytesSent` and `totalBytesReceived` count all
+   * traffic, `bytesSent` counts only packets, and `streamBytesSent` counts only streams. The
+   * counters of traffic and members are 0 while the node is not running.
    */
   stats(): HearsayStats {
     return statsOf(this.#life, this.#clock.now(), this.#options.serf);
@@ -515,7 +547,10 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.emitter.on(type, listener);
   }
 
-  /** Calls `listener` once, for the next event of a type. `events.once` and `events.on` of Node.js also accept a node. */
+  /**
+   * Calls `listener` once, for the next event of a type. Node.js's `events.once` and `events.on`
+   * also accept a node.
+   */
   once<T extends HearsayEvent["type"]>(
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
@@ -532,7 +567,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The same as `off`, under the name by which `events.once` of Node.js calls it.
+   * An alias of `off`, which Node.js's `events.once` calls.
    * @advanced
    */
   removeListener<T extends HearsayEvent["type"]>(
@@ -543,7 +578,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The same as `on`, for functions that take an `EventTarget`, such as `events.once` of Node.js. `on` knows the types of events.
+   * An alias of `on` for functions that expect an `EventTarget`, such as Node.js's `events.once`.
+   * Prefer `on`, which has typed events.
    * @advanced
    */
   addEventListener(type: string, listener: any, options?: any): void {
@@ -552,7 +588,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The same as `off`, for functions that take an `EventTarget`.
+   * An alias of `off` for functions that expect an `EventTarget`.
    * @advanced
    */
   removeEventListener(type: string, listener: any): void {
@@ -560,7 +596,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Emits an event that you made up, for tests of your program.
+   * Emits a synthetic event, for use in your tests.
    * @advanced
    */
   dispatchEvent(event: any): boolean {
@@ -569,11 +605,12 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * All events from now on, for `for await`. Ends with `stop`. If the reader is slower than
-   * `buffer` allows, the oldest are dropped, and an event `missed` has their number, which also
-   * counts in `stats().missedEvents`.
-   * @param options with `isPassive`, the reader does not count as a listener, so `trouble` events still become warnings of the process
-   * @param buffer what differs from the option `eventBuffer`
+   * Returns an async iterator over all future events, which ends when the node stops. If the reader
+   * is too slow and the buffer overflows, the oldest events are dropped. A `missed` event reports
+   * their number, which is also added to `stats().missedEvents`.
+   * @param options with `isPassive`, the reader does not count as a listener, so `trouble` events
+   *   still become process warnings
+   * @param buffer overrides the option `eventBuffer`
    * @throws HearsayError `ERR_OPTION`
    */
   events(
@@ -586,12 +623,12 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Answers the requests with this name, from other members and from this node. `fn(value,
-   * request)` gets the value, and the member that asks. It returns the answer or a promise of it.
-   * An async generator answers with a stream of values. Values travel as in `requestTo`: a `Date` arrives as a string.
-   * @returns a function that removes the handler; requests that it has begun go on
-   * @throws HearsayError `ERR_OPTION`, also for a name that has a handler; `ERR_STATE` with the
-   * option `requests: false`
+   * Registers the handler for requests with this name, from any member including this node.
+   * `fn(value, request)` returns the response or a promise of it. An async generator responds with
+   * a stream of values. Values are encoded as in `requestTo`, so a `Date` arrives as a string.
+   * @returns a function that removes the handler; requests in flight continue
+   * @throws HearsayError `ERR_OPTION`, also if the name already has a handler; `ERR_STATE` with the
+   *   option `requests: false`
    */
   handle<Value = unknown, Answer = unknown, AnswerInput = any>(
     name: string | RequestDefinition<Value, Answer, any, AnswerInput>,
@@ -601,11 +638,15 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Asks the member that owns `key` in the ring `name`, and resolves with the answer of its handler. If the owner dies or changes
-   * before the handler has begun, the request goes to the next one. The handler runs once at most, unless the option `retry` is set.
-   * Members without the handler are skipped, unless the ring has a policy other than `"all"`. Values travel as in `requestTo`: a `Date` arrives as a string.
-   * @throws RequestError as `requestTo`; `ERR_NO_HANDLER` if no member can serve the key; `ERR_TIMEOUT` also if no owner can be reached in time
-   * @throws HearsayError `ERR_NO_OWNER` if the ring's policy allows this node no owner, `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
+   * Sends a request to the member that owns `key` in the ring `name`, and resolves with the
+   * response. If the owner dies or changes before the handler has started, the request goes to the
+   * next owner. The handler runs at most once, unless you set `retry`. Members without the handler
+   * are skipped, unless the ring has a policy other than `"all"`. Values are encoded as in
+   * `requestTo`, so a `Date` arrives as a string.
+   * @throws RequestError as `requestTo` does; `ERR_NO_HANDLER` if no member can serve the key;
+   *   `ERR_TIMEOUT` also if no owner can be reached in time
+   * @throws HearsayError `ERR_NO_OWNER` if the ring's policy does not let this node assign owners;
+   *   `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   request<Answer = unknown, Value = unknown, Input = any>(
     name: string | RequestDefinition<Value, Answer, Input>,
@@ -620,9 +661,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Like `request`, for an answer in parts. A stream that has begun does not move to another owner,
-   * but fails.
-   * @throws RequestError as `request`, from the loop
+   * Sends a request to the owner of `key`, like `request`, and iterates over the streamed response.
+   * A stream that has started fails instead of moving to another owner.
+   * @throws RequestError as `request` does, during the iteration
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   stream<Part = unknown, Value = unknown, Input = any>(
@@ -638,11 +679,13 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Asks a member by its name, and resolves with the answer of its handler. The handler runs once at most, unless the option
-   * `retry` is set. Bytes arrive as bytes, and all other values as JSON: a `Date` arrives as a string, unless a schema of
-   * `defineRequest` revives it, such as `z.coerce.date()`.
-   * @throws RequestError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_NO_HANDLER`, `ERR_HANDLER` if the handler threw,
-   *   `ERR_SEND`, `ERR_UNANSWERED`, `ERR_TIMEOUT`, `ERR_QUEUE_FULL`
+   * Sends a request to the member with this name, and resolves with the response. The handler runs
+   * at most once, unless you set `retry`. Bytes are sent unchanged and all other values as JSON, so
+   * a `Date` arrives as a string unless a schema of `defineRequest` revives it, for example with
+   * `z.coerce.date()`.
+   * @throws RequestError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_NO_HANDLER`,
+   *   `ERR_HANDLER` if the handler threw, `ERR_SEND`, `ERR_UNANSWERED`, `ERR_TIMEOUT`,
+   *   `ERR_QUEUE_FULL`
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   requestTo<Answer = unknown, Value = unknown, Input = any>(
@@ -658,9 +701,10 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Like `requestTo`, for an answer in parts: `for await (const part of node.streamFrom("b",
-   * "log")) …`. The handler waits while the loop does. Leaving the loop cancels the request.
-   * @throws RequestError as `requestTo`, from the loop
+   * Sends a request to one member, like `requestTo`, and iterates over the streamed response:
+   * `for await (const part of node.streamFrom("b", "log")) …`. A slow loop pauses the handler
+   * (back-pressure), and leaving the loop cancels the request.
+   * @throws RequestError as `requestTo` does, during the iteration
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_STATE`
    */
   streamFrom<Part = unknown, Value = unknown, Input = any>(
@@ -676,31 +720,37 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Opens a channel to the other members that have this name open. Each value arrives once and in the order of its sender, and a
-   * slow receiver makes the sender wait (back-pressure). Values other than bytes travel as JSON: a `Date` arrives as a string, whatever `T` says.
-   * @throws HearsayError `ERR_OPTION`, also for a name that is open already; `ERR_QUEUE_FULL` for too many, `ERR_STATE` after `stop`
+   * Opens a reliable channel to the other members that open the same name. Each value arrives once
+   * and in the order in which its sender sent it, and a slow receiver makes the sender wait
+   * (back-pressure). Values other than bytes are sent as JSON, so a `Date` arrives as a string
+   * regardless of `T`.
+   * @throws HearsayError `ERR_OPTION`, also if the channel is already open; `ERR_QUEUE_FULL` if too
+   *   many channels are open; `ERR_STATE` after `stop`
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
     return this.#life.subsystems.need("channels").open(name, listener);
   }
 
   /**
-   * Who is in a room, on all members that use presence. A room costs nothing while it is empty, and needs no `close`.
-   * A meta travels as JSON: a `Date` reads back as a string, whatever `Meta` says.
-   * @throws HearsayError `ERR_OPTION`; `ERR_STATE` for a first room after `stop`
+   * Returns a presence room, which tracks who is connected across all members that use presence. An
+   * empty room uses no resources, so you do not need to close it. Each `meta` is sent as JSON, so a
+   * `Date` reads back as a string regardless of `Meta`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_STATE` if the node has stopped before its first use of
+   *   presence
    */
   presence<Meta = unknown>(room: string): Presence<Meta> {
     return new Presence(room, this.#life.subsystems.need("presence"));
   }
 
   /**
-   * Opens a topic. Its subscribers get what any node publishes on it. The first topic
-   * makes this node open links to some members.
+   * Opens a publish/subscribe topic, whose subscribers receive the messages that any node publishes
+   * on it. When you open the first topic, this node connects to some other members.
    *
-   * Values travel as JSON by default: a `Date` arrives as a string, whatever `T` says. A schema can revive it:
+   * Values are sent as JSON by default, so a `Date` arrives as a string regardless of `T`. A schema
+   * can revive it:
    * @example node.topic(defineTopic("logins", z.object({ at: z.coerce.date() })));
-   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option
-   * `topics: false`
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open; `ERR_STATE`
+   *   with the option `topics: false`
    */
   topic<T = unknown, Input = any>(
     name: string | ValueDefinition<"topic", T, Input>,
@@ -710,7 +760,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The topics that this node has opened or knows of, with their counters.
+   * Returns the topics that this node has opened or knows of, with their counters.
    * @advanced
    */
   topics(): TopicView[] {
@@ -718,7 +768,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The links of the overlay, which carry floods.
+   * Returns this node's links in the overlay network, which carries topics with
+   * `delivery: "flood"`.
    * @advanced
    */
   overlay(): OverlayView | undefined {
@@ -727,18 +778,19 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Defines an aggregate. `value` returns this node's value, and is called once in each epoch. The
-   * node learns mean, sum, count, minimum, maximum, variance and quantiles over all nodes with a
-   * value for this name.
-   * @throws HearsayError `ERR_OPTION`, also for a name that is defined already; `ERR_QUEUE_FULL`
-   * for too many, `ERR_STATE` with the option `aggregates: false`
+   * Defines an aggregate, which estimates statistics of one number across the cluster. `value`
+   * returns this node's number, and is called once per epoch. Each result has the mean, sum, count,
+   * minimum, maximum, variance and quantiles over all nodes that contribute a number under this
+   * name.
+   * @throws HearsayError `ERR_OPTION`, also if the name is already defined; `ERR_QUEUE_FULL` if too
+   *   many aggregates are defined; `ERR_STATE` with the option `aggregates: false`
    */
   aggregate(name: string, value: AggregateValue, options: AggregateOptions = {}): Aggregate {
     return this.#life.subsystems.need("aggregates").define(name, value, options);
   }
 
   /**
-   * The aggregates that are defined here.
+   * Returns the aggregates that are defined on this node.
    * @advanced
    */
   aggregates(): Aggregate[] {
@@ -746,13 +798,14 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Opens a map that the cluster shares. It is empty until this node has compared it with another
-   * node, or has loaded its snapshot: see `ready`.
+   * Opens a replicated map. The map is empty until this node has synchronized with another replica
+   * or loaded a snapshot, so await its `ready()` before you read.
    *
-   * Values are stored as JSON by default: a `Date` reads back as a string, also on this node and whatever `V` says. A schema can revive it:
+   * Values are stored as JSON by default, so a `Date` reads back as a string, even on this node and
+   * regardless of `V`. A schema can revive it:
    * @example node.map(defineMap("logins", z.object({ at: z.coerce.date() })));
-   * @throws HearsayError `ERR_OPTION`; `ERR_KIND` for a name that is open as something else;
-   * `ERR_QUEUE_FULL` for too many, `ERR_STATE` with the option `maps: false`
+   * @throws HearsayError `ERR_OPTION`; `ERR_KIND` if the name is already open as another data type;
+   *   `ERR_QUEUE_FULL` if too many maps are open; `ERR_STATE` with the option `maps: false`
    */
   map<V = unknown, Input = any>(
     name: string | ValueDefinition<"map", V, Input>,
@@ -762,8 +815,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Opens a set of texts that the cluster shares. If an element is added and removed at the same
-   * time, it stays.
+   * Opens a replicated set of strings. If an element is added and removed concurrently, the
+   * addition wins.
    * @throws HearsayError as `map` does
    */
   set(name: string): ReplicatedSet {
@@ -771,7 +824,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Opens a counter that the cluster shares. All additions count, also those at the same time.
+   * Opens a replicated counter. All additions count, including concurrent additions.
    * @throws HearsayError as `map` does
    */
   counter(name: string): ReplicatedCounter {
@@ -779,8 +832,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The state of members: keys that only this node writes and all others read, and those of the
-   * others. Values are JSON by default: a `Date` reads back as a string.
+   * The per-member state: each member writes its own keys, and all other members can read them.
+   * Values are JSON by default, so a `Date` reads back as a string.
    * @throws HearsayError `ERR_STATE` with the option `state: false`
    */
   get state(): NodeState {
@@ -788,39 +841,43 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Serf's events and queries, for clusters with Serf agents.
-   * @throws HearsayError `ERR_STATE` when `applicationVersions` names another application than Serf
+   * Serf's user events and queries, for clusters that include Serf agents.
+   * @throws HearsayError `ERR_STATE` if the option `applicationVersions` does not match Serf
    */
   get serf(): NodeSerf {
     return this.#life.subsystems.need("serf");
   }
 
   /**
-   * Opens a ring, which says which living member owns a key. All nodes that see the same members
-   * name the same owner, and when a member comes or goes, only its share of the keys moves. Rings
-   * with the same options agree, whatever their names.
-   * @throws HearsayError `ERR_OPTION`, also for other options than those of the open ring;
-   * `ERR_QUEUE_FULL` for too many
+   * Opens a ring, which assigns each key to one live member. Nodes that see the same members choose
+   * the same owner, and when a member joins or leaves, only its share of the keys moves. Rings with
+   * the same options assign the same owners, regardless of their names.
+   * @throws HearsayError `ERR_OPTION`, also if the ring is already open with different options;
+   *   `ERR_QUEUE_FULL` if too many rings are open
    */
   ring(name: string, options: RingOptions = {}): Ring {
     return this.#life.subsystems.need("rings").open(name, options);
   }
 
   /**
-   * Runs a function on one of the members that call this with the same name. Another one starts it when that member dies, leaves, or is
-   * cut off. `fn` gets a `signal` that aborts when it must end, and a fencing `token` that grows with each run.
-   * @throws HearsayError `ERR_OPTION`, also for a name that has a function here; `ERR_QUEUE_FULL` for too many; `ERR_STATE` with the
-   *   option `requests: false`
+   * Runs a function as a job on one of the members that call `single` with the same name. If that
+   * member dies, leaves or is partitioned, another member starts the job. `fn` receives a `signal`
+   * that aborts when the job must stop, and a fencing `token` that increases with each run.
+   * @throws HearsayError `ERR_OPTION`, also if this node already has a job with this name;
+   *   `ERR_QUEUE_FULL` if there are too many jobs; `ERR_STATE` with the option `requests: false`
    */
   single(name: string, fn: SingleFunction, options: SingleOptions = {}): SingleJob {
     return this.#life.subsystems.need("singles").add(name, fn, options);
   }
 
   /**
-   * Runs a function while no other call with this name does, on any member, and resolves with its result. Callers get the lock in
-   * the order in which they asked. `fn` gets a `signal` that aborts when the lock is lost, and a fencing `token`.
-   * @throws HearsayError `ERR_OPTION`, also without a policy or a database; `ERR_TIMEOUT` after `timeoutMs`; `ERR_LEASE_LOST` if the lock was lost
-   *   before `fn` had ended; `ERR_NO_OWNER` without the tags of the ring; `ERR_QUEUE_FULL`, `ERR_STATE`; what `fn` throws
+   * Runs a function while holding a cluster-wide lock, and resolves with the function's result.
+   * Callers get the lock in the order of their calls. `fn` receives a `signal` that aborts if the
+   * lock is lost, and a fencing `token`.
+   * @throws HearsayError `ERR_OPTION`, also if there is neither a policy nor a database;
+   *   `ERR_TIMEOUT` after `timeoutMs`; `ERR_LEASE_LOST` if the lock was lost before `fn` finished;
+   *   `ERR_NO_OWNER` if this node lacks the ring's tags; `ERR_QUEUE_FULL`, `ERR_STATE`; any error
+   *   that `fn` throws
    */
   lock<Result>(
     name: string,
@@ -831,8 +888,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Waits for a lock, and holds it until `release()`. Like `lock`, but without a callback:
-   * `await using lock = await node.acquireLock("invoices")`.
+   * Waits for a cluster-wide lock, and holds it until you call `release()`. It works like `lock`,
+   * but without a callback: `await using lock = await node.acquireLock("invoices")`.
    * @throws HearsayError as `lock` does
    */
   acquireLock(name: string, options: LockOptions = {}): Promise<HeldLock> {
@@ -840,7 +897,8 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The rings that this node has open, also those of jobs and locks: their views, and why one has halted.
+   * Returns the status of each ring that this node has open, including the rings of jobs and locks.
+   * The status of a halted ring includes the reason.
    * @advanced
    */
   rings(): RingView[] {
@@ -856,7 +914,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The jobs that this node takes part in, and who runs them.
+   * Returns the jobs that this node takes part in, and the member that runs each job.
    * @advanced
    */
   jobs(): JobView[] {
@@ -864,7 +922,7 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * The maps, sets and counters that this node has open.
+   * Returns the maps, sets and counters that this node has open.
    * @advanced
    */
   maps(): MapView[] {
@@ -882,9 +940,9 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Whether a map, set or counter of this name exists: open on this node, in its snapshots, or open on another member. It opens
-   * nothing, except with `maps.holdAll`.
-   * @throws HearsayError `ERR_STATE` if the node does not run
+   * Checks whether a map, set or counter with this name is open on any member or saved in this
+   * node's snapshots. The call does not open the map, unless the option `maps.holdAll` is set.
+   * @throws HearsayError `ERR_STATE` if the node is not running
    * @advanced
    */
   async hasMap(name: string): Promise<boolean> {

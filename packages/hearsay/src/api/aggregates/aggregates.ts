@@ -27,7 +27,7 @@ import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 
-/** Options of averaging, the same on every node. */
+/** Options that apply to all aggregates of a node. Use the same options on every node. */
 export type AggregatesOptions = Partial<AveragingConfig>;
 
 /**
@@ -36,17 +36,19 @@ export type AggregatesOptions = Partial<AveragingConfig>;
  */
 export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };
 
-/** Options of one aggregate. */
+/** Options of `node.aggregate`. */
 export interface AggregateOptions {
   /**
-   * Least and greatest value. Values of other nodes outside are refused, so that one wrong node
-   * cannot spoil the result. @default any number up to 10^100
+   * The minimum and maximum valid value. Values from other nodes outside this range are rejected,
+   * so that one faulty node cannot distort the result.
+   * @default any number up to 10^100
    */
   readonly bounds?: readonly [least: number, most: number];
   /**
-   * Whether the node takes part only while some node reads the result by `next`, `subscribe` or
-   * `for await`, or has defined the aggregate without this option. Until then it costs nothing. The
-   * first result takes two epochs. @default false
+   * Makes the aggregate idle until it is needed. The node then takes part only while some node
+   * reads the result with `next`, `subscribe` or `for await`, or has defined the aggregate without
+   * this option. The first result takes two epochs.
+   * @default false
    */
   readonly onDemand?: boolean;
 }
@@ -59,7 +61,7 @@ export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<
   { ignoresUnknown: true },
 );
 
-/** Returns this node's value, or `undefined` if it only reads the results. */
+/** Returns this node's value, or `undefined` if the node only reads the results. */
 export type AggregateValue = () => number | undefined;
 
 export interface AggregatesPorts {

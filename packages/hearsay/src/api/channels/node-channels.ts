@@ -47,13 +47,13 @@ export const LISTENER_OPTIONS: OptionTable<ChannelListener> = optionTable<Channe
   down: option.function(undefined),
 });
 
-/** Channels of the program and of adapters, and their values since the start. */
+/** Counters of the channels that the program and its adapters have used since the node started. */
 export interface ChannelStats {
   readonly open: number;
-  /** A value for all members counts once. */
+  /** The number of values sent. A value that is published to all members counts once. */
   readonly sent: number;
   readonly received: number;
-  /** Sent to a member that was gone before it had confirmed them. */
+  /** The number of values that a member had not confirmed when it went away. */
   readonly lost: number;
 }
 

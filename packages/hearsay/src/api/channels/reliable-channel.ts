@@ -62,7 +62,7 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
 };
 
 export class ReliableChannel<T = unknown> {
-  /** The name that the channel was opened with. */
+  /** The name of the channel. */
   readonly name: string;
   readonly #ports: ChannelPorts;
   readonly #calls: ListenerCalls<T>;
@@ -88,15 +88,17 @@ export class ReliableChannel<T = unknown> {
     this.#handlesLosses = listener.down !== undefined;
   }
 
-  /** Names of the other members that have this channel open. */
+  /** Returns the names of the other members that have this channel open. */
   members(): string[] {
     const up = this.#conversations().filter(({ otherNumber }) => otherNumber !== 0);
     return up.map(({ member }) => member).sort();
   }
 
   /**
-   * Resolves when this node knows its cluster, and each member has said whether it has this channel open, or is gone.
-   * @throws HearsayError `ERR_STATE` if the channel closes before; the signal's reason if it is aborted
+   * Resolves when this node has found its cluster, and every remaining member has reported whether
+   * it has this channel open.
+   * @throws HearsayError `ERR_STATE` if the channel closes first; the signal's reason if the signal
+   *   aborts
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return abortable(async () => {
@@ -106,9 +108,11 @@ export class ReliableChannel<T = unknown> {
   }
 
   /**
-   * Sends a value to one member: bytes arrive as bytes, all else as JSON. Resolves when there is room for the next one, not when it
-   * has arrived: see `flush`. Until the node knows its cluster, values wait here.
-   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_QUEUE_FULL`, `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
+   * Sends a value to one member. Bytes are sent unchanged, and all other values as JSON. The
+   * promise resolves when there is buffer space for the next value; to wait for delivery, use
+   * `flush`. Values are queued until the node has found its cluster.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`, `ERR_PEER_INCAPABLE`, `ERR_QUEUE_FULL`,
+   *   `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   send(member: string, value: T): Promise<void> {
     if (typeof member === "string") return this.#post(member, value);
@@ -116,7 +120,8 @@ export class ReliableChannel<T = unknown> {
   }
 
   /**
-   * Sends a value to all other members that have this channel open. Resolves when all of them have room for the next one.
+   * Sends a value to all other members that have this channel open. The promise resolves when there
+   * is buffer space for the next value to each of them.
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`
    */
   publish(value: T): Promise<void> {
@@ -124,9 +129,11 @@ export class ReliableChannel<T = unknown> {
   }
 
   /**
-   * Resolves when a member, or without a name all members, have handled all that was sent to them so far.
-   * @throws HearsayError if values may have been lost since the last flush: `ERR_SEND`, `ERR_NO_HANDLER`, `ERR_PEER_INCAPABLE`,
-   *   `ERR_QUEUE_FULL`; `ERR_STATE` if the channel closes before; the signal's reason if it is aborted
+   * Resolves when a member has handled all values that were sent to it so far. Without a name, it
+   * waits for all members.
+   * @throws HearsayError `ERR_SEND`, `ERR_NO_HANDLER`, `ERR_PEER_INCAPABLE` or `ERR_QUEUE_FULL` if
+   *   values may have been lost since the last flush; `ERR_STATE` if the channel closes first; the
+   *   signal's reason if the signal aborts
    */
   flush(member?: string, options: AbortOptions = {}): Promise<void> {
     return abortable(async () => {
@@ -142,8 +149,9 @@ export class ReliableChannel<T = unknown> {
   }
 
   /**
-   * Waits until the members have handled all that was sent, for five seconds at most, and closes the channel. What they have not
-   * confirmed by then is a `trouble`. It never rejects, and may be called twice.
+   * Waits up to five seconds until the members have handled all sent values, and then closes the
+   * channel. The node reports unconfirmed values in a `trouble` event. The promise never rejects,
+   * and you can call `close` more than once.
    */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());

@@ -16,11 +16,11 @@ interface Typed {
 /** The buffer of an iterator. When it is full, the oldest events are dropped and counted. */
 export interface EventBuffer {
   /**
-   * Events for a slow reader. Beyond it, the oldest are dropped, and the reader gets an event
-   * `missed`.
+   * The maximum number of buffered events. Beyond it, the oldest events are dropped, and the reader
+   * gets a `missed` event.
    */
   readonly maxEvents: number;
-  /** Bytes of these events: payloads of messages, and 256 for each event. */
+  /** Bytes that the buffered events may use. Each event counts as 256 bytes plus its payload. */
   readonly maxBytes: number;
 }
 

@@ -13,9 +13,9 @@ import type { Membership } from "../../protocols/membership/swim/index.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Clock, Logger, Resolver } from "../host/clock.ts";
 
-/** The results of contacting some addresses. */
+/** The result of `node.join`. */
 export interface JoinResult {
-  /** Addresses that answered. */
+  /** The addresses that answered. */
   readonly contacted: readonly Address[];
   readonly failed: readonly {
     readonly address: string;

@@ -33,19 +33,29 @@ import { reasonOf } from "./job-call.ts";
 import { LockCall } from "./lock-call.ts";
 import type { SingleRun } from "./single-options.ts";
 
-/** Options of `node.lock`. `signal` and `timeoutMs` end the wait for the lock, not the function. */
+/**
+ * Options of `node.lock`. `signal` and `timeoutMs` limit only the wait for the lock, not the
+ * function that holds it.
+ */
 export interface LockOptions extends AbortOptions, Pick<RingOptions, "tags" | "policy"> {
-  /** The ring whose members decide. It stays open. If it is open already, `policy` may be left out. @default "hearsay.locks" */
+  /**
+   * The name of the ring whose leader grants the lock. The ring stays open after the call. If the
+   * ring is already open, you can omit `policy`.
+   * @default "hearsay.locks"
+   */
   readonly ring?: string;
-  /** Ms to wait for the lock. With 0, the call takes the lock only if it is free. @default as long as it takes */
+  /**
+   * Milliseconds to wait for the lock. With 0, the call takes the lock only if it is free.
+   * @default no timeout
+   */
   readonly timeoutMs?: number;
 }
 
-/** A lock that `node.acquireLock` has taken. `await using` releases it. */
+/** A lock returned by `node.acquireLock`. Release it with `release()` or `await using`. */
 export interface HeldLock extends SingleRun, AsyncDisposable {
   /**
    * Releases the lock. Further calls do nothing.
-   * @throws HearsayError `ERR_LEASE_LOST` if the lock was lost before
+   * @throws HearsayError `ERR_LEASE_LOST` if the lock had already been lost
    */
   release(): Promise<void>;
 }

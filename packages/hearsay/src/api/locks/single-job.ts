@@ -28,13 +28,13 @@ import { noop } from "../noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
-/** A job that a node takes part in. */
+/** The status of a job that this node takes part in. */
 export interface JobView {
-  /** The name that the job was given. */
+  /** The name of the job. */
   readonly name: string;
-  /** The member that runs it, as far as this node knows. */
+  /** The member that runs the job, as far as this node knows. */
   readonly runner: string | undefined;
-  /** While there is none: for how long, the reason, and what an operator can do. */
+  /** Why the job has no runner, for how long, and what an operator can do about it. */
   readonly halt: RingHalt | undefined;
 }
 
@@ -75,7 +75,7 @@ const NOT_GRANTED = {
 };
 
 export class SingleJob {
-  /** The name that the job was given. */
+  /** The name of the job. */
   readonly name: string;
   readonly #function: SingleFunction;
   readonly #options: ResolvedSingleOptions;
@@ -102,7 +102,7 @@ export class SingleJob {
     this.#ended = this.#run();
   }
 
-  /** Whether the job runs on this node, or is done here. */
+  /** Whether the job is running on this node, or has finished on this node. */
   get isHere(): boolean {
     return this.#attempt?.isRunning === true;
   }
@@ -115,9 +115,10 @@ export class SingleJob {
   }
 
   /**
-   * Stops the job on this node for good, and resolves when its function has returned or `stopWithinMs` has passed. Another member
-   * then starts the job. The job's own function should call it without `await`, and return.
-   * @param options a `signal` ends the wait; the job ends here all the same
+   * Stops the job on this node permanently, so that another member starts it. Resolves when the
+   * job's function has returned or `stopWithinMs` has passed. To stop the job from its own
+   * function, call `stop` without `await`, and then return.
+   * @param options a `signal` cancels the wait, but the job still stops on this node
    */
   async stop(options: AbortOptions = {}): Promise<void> {
     checkOptions(options);

@@ -29,15 +29,17 @@ import { copyOf } from "../methods/payload.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 
-/** A key has a new value, or was deleted. */
+/** A change of a map: a key was set or deleted. */
 export type MapChange<V> =
   | {
       readonly type: "set";
       readonly map: string;
       readonly key: string;
-      /** What `get` returns. */
+      /** The new value, as `get` returns it. */
       readonly value: V;
-      /** What `all` returns: several values after concurrent writes. */
+      /**
+       * The new values, as `all` returns them. There are several values after concurrent writes.
+       */
       readonly values: readonly V[];
       /** Whether this node made the change. */
       readonly isLocal: boolean;
@@ -51,7 +53,9 @@ export type MapChange<V> =
       readonly isLocal: boolean;
     };
 
-/** Returns one value for the several values of a key, of which the latest is the first. */
+/**
+ * Combines the concurrent values of a key into one value. The latest value comes first in `values`.
+ */
 export type MergeValues<V> = (values: readonly V[], key: string) => V;
 
 /** How values are encoded, JSON by default, and how several values become one. */
@@ -75,24 +79,26 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     this.#changes = new ValidationQueue(`map ${JSON.stringify(name)}`, ports.after);
   }
 
-  /** Number of keys with a value. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.contents?.size ?? 0;
   }
 
   /**
-   * The value of a key on this node; `undefined` if there is none, and before the node has started. Of several values, the
-   * result of `merge`, or else the latest: the same on all nodes. In JSON, a `Date` reads back as a string, unless a schema
-   * revives it, such as `z.coerce.date()`.
-   * @throws HearsayError `ERR_OPTION` if the map has an asynchronous schema, as do all synchronous reads of values: use `latest`
+   * Returns the local value of a key, or `undefined` if the key is missing or the node has not
+   * started. If the key has concurrent values, all nodes return the result of `merge`, or else the
+   * latest value. With JSON, a `Date` reads back as a string unless a schema revives it, for
+   * example with `z.coerce.date()`.
+   * @throws HearsayError `ERR_OPTION` if the map has an asynchronous schema, which rules out all
+   *   synchronous reads of values; use `latest` instead
    */
   get(key: string): V | undefined {
     return this.#settled(this.all(key), key);
   }
 
   /**
-   * All values of a key that concurrent writes have set, the latest first; the same on all nodes. Where the last writer wins,
-   * there is at most one. The next `set` replaces all of them.
+   * Returns all concurrent values of a key, latest first and in the same order on all nodes. A
+   * last-writer-wins map has at most one value per key. The next `set` replaces all of the values.
    */
   all(key: string): V[] {
     const schema = this.#schema;
@@ -107,8 +113,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * The value that the map's owner, or the database of a durable map, has. With a policy or a database, it is never older than an update that has resolved on any node.
-   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy forbids it here
+   * Reads a key from the map's leader, or from the database if the map is durable. With a policy or
+   * a database, the result is never older than an update that has resolved on any node.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy
+   *   does not let this side of a partition continue
    */
   async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     checkText("key", key);
@@ -123,18 +131,25 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return (this.contents?.values(key).length ?? 0) > 0;
   }
 
-  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  /**
+   * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
+   * others.
+   */
   set(
     key: string,
     value: Written<V, Input>,
     options: SetOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
-   * Sets a key. Resolves when the value is set on this node and on its way to others; with `copies`, when so many other nodes
-   * have confirmed it. In a durable map, it resolves after the commit. With a schema, it takes the schema's input.
-   * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses the value; `ERR_INVALID` if the schema does;
-   *   `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too many keys or bytes; `ERR_TIMEOUT` if there are
-   *   not enough copies in time; `ERR_STATE` if the node does not run; `ERR_DATABASE`, with `mayHaveRun`, if a durable write has not committed in time
+   * Sets the value of a key. By default, the promise resolves as soon as this node has the write.
+   * With `copies`, it resolves when that many other replicas have confirmed the write, and in a
+   * durable map it resolves after the commit. If the map has a schema, pass the schema's input
+   * type.
+   * @throws HearsayError `ERR_OPTION` if the key is not a string or is too long, or the value
+   *   cannot be encoded; `ERR_INVALID` if the schema rejects the value; `ERR_MESSAGE_TOO_LARGE` if
+   *   the value is too large; `ERR_QUEUE_FULL` if the map is full; `ERR_TIMEOUT` if too few
+   *   replicas confirm the write in time; `ERR_STATE` if the node is not running; `ERR_DATABASE`,
+   *   with `mayHaveRun`, if a durable write does not commit in time
    */
   set(key: string, value: Written<V, Input>, asked?: SetOptions): Promise<void>;
   async set(key: string, value: unknown, asked?: SetOptions): Promise<WriteResult | void> {
@@ -155,14 +170,18 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     }, options);
   }
 
-  /** With `copies: "all"`, the result says which replicas have confirmed the write. */
+  /**
+   * With `copies: "all"`, the result says how many replicas have confirmed the write, and names the
+   * others.
+   */
   delete(
     key: string,
     options: WriteOptions & { readonly copies: "all" },
   ): Promise<WriteResult & void>;
   /**
-   * Deletes a key. Where the last writer wins, this deletes all values that any node has set until now, even if this node does
-   * not know the key. Otherwise it deletes the values that this node knows, and concurrent writes stay.
+   * Deletes a key. In a last-writer-wins map, the deletion overrides all earlier writes on any
+   * node, even if this node has not seen the key. In an observed-remove map, it removes only the
+   * values that this node has seen, so concurrent writes survive.
    * @throws HearsayError as `set` does
    */
   delete(key: string, options?: WriteOptions): Promise<void>;
@@ -173,12 +192,16 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Changes a value by compare-and-swap: `fn` gets the value that the map's owner has, and the owner takes the result only if nothing has
-   * changed meanwhile. Otherwise `fn` runs again, with the new value. Return `undefined` to delete the key. In a durable map, the database is the owner.
-   * With a schema, `fn` gets the schema's output and returns its input, and the call resolves with the output.
-   * @returns the new value; other nodes, and `get` on this one, have it a moment later
-   * @throws HearsayError as `set` does, and what `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if the owner refuses the value. A `RequestError`
-   *   with `mayHaveRun` says that the value may have changed; `ERR_NO_OWNER` that the policy forbids updates here
+   * Updates a value atomically with a compare-and-swap. `fn` receives the leader's current value,
+   * and runs again if the value changes before the leader applies the result. Return `undefined` to
+   * delete the key. In a durable map, the database takes the leader's role. If the map has a
+   * schema, `fn` receives the schema's output type and returns its input type, and the call
+   * resolves with the output type.
+   * @returns the new value, which `get` returns a moment later, on this node as on others
+   * @throws HearsayError as `set` does; any error that `fn` throws; `ERR_TIMEOUT`; `ERR_HANDLER` if
+   *   the leader rejects the value; `ERR_NO_OWNER` if the policy does not allow updates on this
+   *   side of a partition. After a `RequestError` with `mayHaveRun`, the update may have been
+   *   applied
    */
   async update(
     key: string,
@@ -215,11 +238,15 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Gets and deletes a key in one `update`, for one-time tokens. At most one caller in the cluster gets the value, also through
-   * crashes and partitions, so the map needs a `policy` or `durable`. The call sees every `update` that has resolved on any node;
-   * in a durable map, also every `set`.
-   * @returns the value; `undefined` if the key is missing, has expired or was taken already, or if it was written before an `ERR_MEMORY_LOST` and so may have been taken
-   * @throws HearsayError as `update` does; `ERR_OPTION` for a map with neither option. With `mayHaveRun`, the key may be deleted although no caller has got the value
+   * Reads and deletes a key atomically, for example to redeem a one-time token. At most one caller
+   * in the cluster gets the value, even across crashes and partitions, so the map needs a `policy`
+   * or `durable`. The call sees every `update` that has resolved on any node, and in a durable map
+   * also every `set`.
+   * @returns the value, or `undefined` if the key is missing, has expired or was already taken. A
+   *   key that was written before an `ERR_MEMORY_LOST` counts as taken
+   * @throws HearsayError as `update` does; `ERR_OPTION` if the map has neither `policy` nor
+   *   `durable`. After an error with `mayHaveRun`, the key may have been deleted although no caller
+   *   got the value
    */
   async take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     checkText("key", key);
@@ -235,11 +262,13 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Adds a whole number to the one that a key has, or to 0. The map's owner adds, so additions of all nodes count, and each gets a
-   * result of its own. In a durable map, the database is the owner.
-   * @returns the new number; other nodes, and `get` on this one, have it a moment later
-   * @throws HearsayError `ERR_OPTION`, also for a map with a schema or an encoding of its own; `ERR_STATE`. A `RequestError` with the code
-   *   `ERR_HANDLER` if the key has another value than a whole number; with `mayHaveRun`, the addition may have counted
+   * Atomically adds an integer to the value of a key, treating a missing key as 0. The map's leader
+   * applies the additions in order, so every addition counts and gets its own result. In a durable
+   * map, the database takes the leader's role.
+   * @returns the new number, which `get` returns a moment later, on this node as on others
+   * @throws HearsayError `ERR_OPTION`, also if the map has a schema or a custom encoding;
+   *   `ERR_STATE`; a `RequestError` with `ERR_HANDLER` if the current value is not an integer.
+   *   After an error with `mayHaveRun`, the addition may have been applied
    */
   async add(
     this: ReplicatedMap<number>,
@@ -262,18 +291,20 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * Deletes the keys that this node has now, or those with a `prefix`, each as `delete` does. Keys that are set meanwhile, or
-   * that have not reached this node yet, stay.
-   * @throws HearsayError as `set` does; some keys may be deleted then
+   * Deletes all keys that this node currently has, or only the keys with a `prefix`. Each key is
+   * deleted as by `delete`. Keys that are set during the call, or that have not reached this node
+   * yet, remain.
+   * @throws HearsayError as `set` does; some keys may already have been deleted
    */
   async clear(options: ClearOptions = {}): Promise<void> {
     return this.#calls.add(NO_VALUE, (turn) => (valueOf(turn), this.deleteChosen(options)));
   }
 
   /**
-   * Closes the map on this node, after the writes that were called before: iterators and watchers end, and its memory is free. Other
-   * nodes keep their copies. It resolves after another live replica has everything that this one has, or emits `trouble`. The same
-   * name can be opened again.
+   * Closes the map on this node, which ends its iterators and watchers and frees its memory.
+   * Earlier writes complete first, and other replicas keep their copies. The promise resolves when
+   * another live replica has all of this replica's data, or else the node emits `trouble`. You can
+   * open the map again later.
    * @throws HearsayError `ERR_OPTION`
    */
   override async close(options: CloseOptions = {}): Promise<void> {
@@ -281,8 +312,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * All keys, or those with a `prefix`, at this node. Their order differs between nodes. As with a `Map`, a loop also sees keys
-   * that are set while it runs.
+   * Iterates over the local keys, optionally only those with a `prefix`. The order differs between
+   * nodes. As with a `Map`, the iteration includes keys that are set while it runs.
    * @throws HearsayError `ERR_OPTION`
    */
   keys(options: KeyOptions = {}): IterableIterator<string> {
@@ -290,7 +321,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * The values of all keys, or of those with a `prefix`, at this node.
+   * Iterates over the local values, optionally only those of keys with a `prefix`.
    * @throws HearsayError `ERR_OPTION`
    */
   values(options: KeyOptions = {}): IterableIterator<V> {
@@ -298,8 +329,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   }
 
   /**
-   * All keys with their values, or those with a `prefix`, at this node. `for (const [key, value] of map)` gives
-   * all of them, too.
+   * Iterates over the local keys and their values, optionally only the keys with a `prefix`. You
+   * can also write `for (const [key, value] of map)`.
    * @throws HearsayError `ERR_OPTION`
    */
   entries(options: KeyOptions = {}): IterableIterator<[key: string, value: V]> {
@@ -311,7 +342,9 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return this.entries();
   }
 
-  /** The keys that have several values, with all of these, as this node has them now. */
+  /**
+   * Iterates over the keys that have concurrent values on this node, with all values of each key.
+   */
   *conflicts(): IterableIterator<[key: string, values: V[]]> {
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
   }

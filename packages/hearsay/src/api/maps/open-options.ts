@@ -9,35 +9,44 @@ import type { Resolved, RingPolicy } from "../rings/ring-options.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { MergeValues } from "./map.ts";
 
-/** Options of one shared map. */
+/** Options of `node.map`. */
 export interface MapOptions<V> {
-  /** Two functions between a value and its bytes; the same on every node. @default JSON */
+  /**
+   * Functions that convert a value to bytes and back. Use the same encoding on every node.
+   * @default JSON
+   */
   readonly encoding?: TopicEncoding<V>;
   /**
-   * What happens to concurrent writes of a key; the same on every node. `last-writer-wins`: the later write stays, the other one
-   * is lost. `observed-remove`: both values stay until a node that has seen them writes the key, and a value survives a
-   * deletion by a node that had not seen it. @default the kind of the open map, or else "last-writer-wins"
+   * How concurrent writes to one key are resolved. With `last-writer-wins`, the later write wins
+   * and the earlier write is lost. With `observed-remove`, both values remain until a node that has
+   * seen them writes the key, and a deletion removes only the values that the deleting node has
+   * seen. Use the same setting on every node.
+   * @default the setting of the open map, or else "last-writer-wins"
    */
   readonly conflict?: "last-writer-wins" | "observed-remove";
   /**
-   * With `observed-remove`: makes one value of several, for `get`, `entries` and watchers. It runs at every read and writes
-   * nothing: the next `set` settles the conflict for all nodes. The result must not depend on the order of the values.
+   * Combines the concurrent values of an `observed-remove` map into one value for `get`, `entries`
+   * and watchers. The function runs on every read and writes nothing; the next `set` resolves the
+   * conflict for all nodes. Its result must not depend on the order of the values.
    * @default the latest value
    */
   readonly merge?: MergeValues<V>;
   /**
-   * Which side of a partition answers `update`, `add` and `latest`; the same on every node. The replicas vote from the moment when they open
-   * the map. @default that of the ring "hearsay.maps"
+   * Which side of a partition serves `update`, `add`, `take` and `latest`. Each replica becomes a
+   * voter when it opens the map. Use the same policy on every node.
+   * @default the policy of the ring "hearsay.maps"
    */
   readonly policy?: RingPolicy;
   /**
-   * Keeps the map in the node's `database`: a write resolves after its commit, and `update`, `add` and `latest` need no `policy`.
-   * During the rolling deployment that adds this option, those three calls wait until no replica without the option remains.
-   * @default that of the open map, or else false
+   * Stores the map in the node's `database`. A write then resolves after it is committed, and
+   * `update`, `add` and `latest` need no `policy`. During the rolling deployment that adds this
+   * option, those three calls wait until every replica without the option has exited.
+   * @default the setting of the open map, or else false
    */
   readonly durable?: boolean;
   /**
-   * During that deployment, those calls do not wait, but go to the leader of the replicas without `durable`. Needs their `policy`.
+   * While a map is being migrated to `durable`, forwards `update`, `add` and `latest` to the leader
+   * of the old replicas instead of waiting. It requires the same `policy` as the old replicas have.
    * @default false
    */
   readonly forwardUpdates?: boolean;

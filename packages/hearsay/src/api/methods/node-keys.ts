@@ -19,32 +19,34 @@ export class NodeKeys {
   }
 
   /**
-   * Fingerprints of the keys, the primary one first; none if the node does not encrypt. It never
-   * returns the keys themselves.
+   * Returns the fingerprints of the keys, with the primary key first. The list is empty if the node
+   * does not encrypt. The keys themselves are never returned.
    */
   list(): KeyView[] {
     return this.#keyring?.list() ?? [];
   }
 
   /**
-   * Adds a key, which can decrypt from now on. Adding it again is no error.
-   * @throws HearsayError `ERR_KEY` if the key is invalid, there are too many, encryption is off, or the node has a `secret`
+   * Adds a key that the node can use for decryption. Installing a key twice is not an error.
+   * @throws HearsayError `ERR_KEY` if the key is invalid, there are too many keys, encryption is
+   *   off, or the node has a `secret`
    */
   install(key: KeyInput): void {
     this.#need("install", key).install(key);
   }
 
   /**
-   * Encrypts with this key from now on. Install it on every node first.
-   * @throws HearsayError `ERR_KEY` unless it is installed
+   * Makes a key the primary key, with which the node encrypts. Install the key on every node first.
+   * @throws HearsayError `ERR_KEY` if the key is not installed
    */
   use(key: KeyInput): void {
     this.#need("use", key).use(key);
   }
 
   /**
-   * Removes a key, which then no longer decrypts. Removing an unknown one is no error.
-   * @throws HearsayError `ERR_KEY` for the primary, and for a key of the `secret`
+   * Removes a key, so that the node no longer decrypts with it. Removing an unknown key is not an
+   * error.
+   * @throws HearsayError `ERR_KEY` if the key is the primary key or is derived from the `secret`
    */
   remove(key: KeyInput): void {
     this.#need("remove", key).remove(key);

@@ -33,13 +33,16 @@ import { checkPayload, copyOf } from "./payload.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 
-/** Options of the state that members share. */
+/** Options of the per-member state (`node.state`). */
 export interface StateOptions extends Partial<StateConfig> {
-  /** Two functions between a value and its bytes; the same on every node. @default JSON */
+  /**
+   * Functions that convert a value to bytes and back. Use the same encoding on every node.
+   * @default JSON
+   */
   readonly encoding?: TopicEncoding<unknown>;
 }
 
-/** A member's key has another value now, or none. */
+/** A change of a member's state: a key was set or removed. */
 export type StateChange<T> =
   | { readonly type: "set"; readonly member: string; readonly key: string; readonly value: T }
   | {
@@ -49,17 +52,17 @@ export type StateChange<T> =
       readonly reason: StateLoss;
     };
 
-/** Options of `set` of a member's state. */
+/** Options of `node.state.set`. */
 export interface StateSetOptions {
-  /** Ms after which the key is deleted on all nodes. @default it stays */
+  /** Milliseconds after which the key expires on all nodes. @default no expiry */
   readonly ttlMs?: number;
 }
 
-/** Selects what to watch of the members' state. */
+/** Selects the part of the members' state to watch. */
 export interface StateWatchOptions {
-  /** Name of the member to watch. @default all members */
+  /** The name of the member to watch. @default all members */
   readonly member?: string;
-  /** Key to watch. @default all */
+  /** The key to watch. @default all keys */
   readonly key?: string;
 }
 
@@ -68,9 +71,12 @@ export interface StateView {
   readonly member: string;
   readonly keys: number;
   readonly bytes: number;
-  /** Number of the member's run: seconds since 1970 when it began, or a little more. */
+  /**
+   * Identifies the member's current process. It is the start time in seconds since 1970, or
+   * slightly more.
+   */
   readonly generation: number;
-  /** Counts the member's writes in this run. */
+  /** The number of the member's writes in this generation. */
   readonly version: number;
 }
 
@@ -112,10 +118,10 @@ export class NodeState implements Subsystem {
   }
 
   /**
-   * Sets a key of this node. Others see it within a second or two.
-   * @throws HearsayError `ERR_OPTION` if the key is no text or too long, or the encoding refuses
-   * the value; `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if there are too
-   * many keys or bytes; `ERR_STATE`
+   * Sets a key in this node's state. Other members see the value within a second or two.
+   * @throws HearsayError `ERR_OPTION` if the key is not a string or is too long, or the value
+   *   cannot be encoded; `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if
+   *   there are too many keys or bytes; `ERR_STATE`
    */
   set(key: string, value: unknown, options: StateSetOptions = {}): void {
     const { ttlMs } = STATE_SET_OPTIONS.resolve(options);
@@ -140,7 +146,7 @@ export class NodeState implements Subsystem {
   }
 
   /**
-   * Deletes a key of this node, if there is one.
+   * Deletes a key from this node's state, if the key exists.
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
   delete(key: string): void {
@@ -150,15 +156,18 @@ export class NodeState implements Subsystem {
   }
 
   /**
-   * A key of a member, as far as this node knows; `undefined` if there is none, or the member is
-   * gone.
+   * Returns the value of a member's key as far as this node knows, or `undefined` if the key is
+   * missing or the member is gone.
    */
   get<T = unknown>(member: string, key: string): T | undefined {
     const bytes = this.#ports.machine().get(member, key, this.#ports.now());
     return bytes === undefined ? undefined : (this.#decode(member, key, bytes)?.value as T);
   }
 
-  /** All keys of a member, in the order in which it has set them; none for a member that is gone. */
+  /**
+   * Returns all keys and values of a member, in the order in which the member set them. The result
+   * is empty if the member is gone.
+   */
   of(member: string | { readonly name: string }): ReadonlyMap<string, unknown> {
     const name = typeof member === "string" ? member : member.name;
     const values = new Map<string, unknown>();
@@ -169,7 +178,7 @@ export class NodeState implements Subsystem {
     return values;
   }
 
-  /** The members that have state, this node included. */
+  /** Returns the members that have state, including this node. */
   members(): StateView[] {
     return [...this.eachMember()];
   }
@@ -192,7 +201,7 @@ export class NodeState implements Subsystem {
       .map(({ key }) => key);
   }
 
-  /** Calls `handler` for every change from now on, until you call the returned function. */
+  /** Calls `handler` for every future change, until you call the returned function. */
   watch<T = unknown>(
     handler: (change: StateChange<T>) => void,
     options: StateWatchOptions = {},
@@ -213,8 +222,9 @@ export class NodeState implements Subsystem {
   }
 
   /**
-   * All changes from now on, for `for await`. If the reader is slower than `buffer` allows, the
-   * oldest are dropped, and an item `missed` has their number; then read `of()`.
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number. Read the
+   * state again with `of()` after such an item.
    */
   changes<T = unknown>(
     options: StateWatchOptions & Partial<EventBuffer> = {},

@@ -18,20 +18,23 @@ import { secretsIn } from "./secret.ts";
 
 export interface EncryptionOptions {
   /**
-   * Keys of 16, 24 or 32 bytes, or the same in base64; at most 16. The first encrypts, all decrypt.
-   * The same on every node. Make one with `hearsay keygen` or `openssl rand -base64 32`.
+   * Up to 16 encryption keys of 16, 24 or 32 bytes each, as bytes or in base64. The first key
+   * encrypts, and all keys decrypt. Use the same keys on every node. Generate a key with
+   * `hearsay keygen` or `openssl rand -base64 32`.
    */
   readonly keys: readonly KeyInput[];
   /**
-   * Whether packets without encryption are refused. Switch it off only while you introduce
-   * encryption, see docs/guides/security.md. @default true
+   * Whether unencrypted packets are rejected. Turn it off only while you add encryption to a
+   * running cluster; see docs/guides/security.md.
+   * @default true
    */
   readonly verifyIncoming?: boolean;
-  /** Whether packets are encrypted. @default true */
+  /** Whether outgoing packets are encrypted. @default true */
   readonly verifyOutgoing?: boolean;
   /**
-   * Version of memberlist's protocol, 1 to 5. With 1, the node writes the older encrypted format,
-   * for clusters that only read that. @default 2
+   * The memberlist protocol version, from 1 to 5. With 1, the node writes the older encryption
+   * format, for clusters that can read only that format.
+   * @default 2
    */
   readonly protocolVersion?: number;
 }

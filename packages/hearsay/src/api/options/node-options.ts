@@ -48,159 +48,199 @@ export const DEFAULT_PORT = 7946;
 /** Below the 10 seconds after which Docker kills a container. */
 export const DEFAULT_CLOSE_TIMEOUT_MS = 8000;
 
-/** Options of `createNode`. Without a `name`, `discovery` is `"auto"`. */
+/** Options of `createNode`. If you omit `name`, `discovery` defaults to `"auto"`. */
 export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
-  /** Name of the node, unique in the cluster; 1 to 128 bytes. @default the name of the machine and a random suffix */
+  /**
+   * The name of the node, which must be unique in the cluster and 1 to 128 bytes long.
+   * @default the host name with a random suffix
+   */
   readonly name: string;
   /**
-   * How the node finds the others, for as long as it runs: see docs/discovery.md. With it, the node also reads `HEARSAY_*` variables,
-   * and chooses name, port and address. @default that of the `database`; else "auto" without a `name`; else none
+   * How the node finds other members, at startup and while it runs; see docs/discovery.md. With
+   * this option, the node also reads the `HEARSAY_*` environment variables, and chooses its name,
+   * port and address.
+   * @default the discovery of the `database`; otherwise "auto" if there is no `name`; otherwise
+   *   none
    */
   readonly discovery?: DiscoveryOption | undefined;
   /**
-   * The source of truth, such as `postgres(pool)` of `hearsay/postgres`: see docs/database.md. It gives discovery, the
-   * default policy of jobs, locks and ticks, and durable maps. @default none
+   * A database that serves as the source of truth, such as `postgres(pool)` from
+   * `hearsay/postgres`; see docs/database.md. It provides discovery, durable maps, and the default
+   * policy of jobs, locks and ticks.
+   * @default none
    */
   readonly database?: Database | undefined;
   /**
-   * `ip:port` for UDP and TCP. Port 0 takes a free one, and `[::]` both IPv4 and IPv6. @default port 7946 of `0.0.0.0`, or of `[::]`
-   * where IPv6 is needed; with `discovery`, what the platform needs
+   * The `ip:port` on which the node listens for UDP and TCP. Port 0 selects a free port, and `[::]`
+   * listens on both IPv4 and IPv6.
+   * @default port 7946 on `0.0.0.0`, or on `[::]` if IPv6 is needed; with `discovery`, the address
+   *   that the platform needs
    */
   readonly bind?: string;
   /**
-   * `ip:port` at which others reach this node, if that is not `bind`; port 0 stands for the bound
-   * one. @default the bound address; for 0.0.0.0 or ::, the address of this machine that discovery
-   * or the seeds list or are reached from, or else the one on its default route
+   * The `ip:port` at which other members reach this node, if it differs from `bind`. Port 0 means
+   * the bound port.
+   * @default the bound address; for 0.0.0.0 or ::, the local address that discovery or the seeds
+   *   list, or that routes to them, or else the address of the default route
    */
   readonly advertise?: string;
   /**
-   * `host[:port]` of members to join at the start. The node tries them until one answers, and
-   * resolves names again each time. @default []
+   * The `host[:port]` addresses of members to join at startup. The node retries until a seed
+   * answers, and resolves host names again for each attempt.
+   * @default []
    */
   readonly seeds?: readonly string[];
   /**
-   * Name of the cluster, 1 to 64 bytes. Nodes with different names never join each other. Nodes
-   * without a name join any cluster, so you can name a running cluster node by node, unless it has a
-   * `database`, whose rows belong to the name. It is not a secret. @default none
+   * The name of the cluster, 1 to 64 bytes long. Nodes with different cluster names never join each
+   * other. A node without a cluster name joins any cluster, so you can add the name to a running
+   * cluster one node at a time, unless the cluster has a `database`, whose rows are keyed by the
+   * name. The name is not a secret.
+   * @default none
    */
   readonly cluster?: string;
   /**
-   * Small facts about this node that all members see; 512 bytes encoded.
+   * Key-value labels of this node that all members can read, up to 512 bytes when encoded.
    * @default {}
    */
   readonly tags?: Readonly<Record<string, string>>;
   /**
-   * A value of your own type about this node that all members see. It shares the 512 bytes of the
-   * tags. @default none
+   * A value of any type that describes this node and that all members can read. It shares the limit
+   * of 512 bytes with the tags.
+   * @default none
    */
   readonly metadata?: Metadata;
-  /** Two functions between metadata and text; the same on every node. @default JSON */
+  /**
+   * Functions that convert metadata to a string and back. Use the same codec on every node.
+   * @default JSON
+   */
   readonly metadataCodec?: MetadataCodec<Metadata>;
-  /** Timing for a network; the same on every node. @default "lan" */
+  /**
+   * A named set of timings for a kind of network. Use the same preset on every node.
+   * @default "lan"
+   */
   readonly preset?: MembershipPreset;
-  /** Options of membership that differ from the preset. */
+  /** Membership options that override the preset. */
   readonly membership?: Partial<MembershipConfig>;
   /** Limits of `send` and `broadcast`. */
   readonly messaging?: Partial<MessagingConfig>;
   /** Limits of packets, queues, streams and links. */
   readonly composition?: Partial<CompositionConfig>;
   /**
-   * Options of topics (`node.topic`); `false` switches them off. @default random links, none until
-   * a topic is used
+   * Options of topics (`node.topic`), or `false` to disable topics.
+   * @default random links, which open only when a topic is used
    */
   readonly topics?: TopicsOptions | false;
   /**
-   * Options of aggregates (`node.aggregate`); `false` switches them off. Nothing is sent until one
-   * is defined. @default a result every 4 seconds, with quantiles
+   * Options of aggregates (`node.aggregate`), or `false` to disable aggregates. They cause no
+   * traffic until you define an aggregate.
+   * @default a result every 4 seconds, with quantiles
    */
   readonly aggregates?: AggregatesOptions | false;
   /**
-   * Options of the state of members (`node.state`); `false` switches it off. Nothing is sent until
-   * a member has some. @default an exchange every second, five a second while there is news
+   * Options of per-member state (`node.state`), or `false` to disable it. It causes no traffic
+   * until a member sets a key.
+   * @default one exchange per second, or five per second while changes are spreading
    */
   readonly state?: StateOptions | false;
   /**
-   * Options of maps, sets and counters (`node.map`); `false` switches them off. Nothing is sent
-   * until one is opened. @default compared every second, kept nowhere
+   * Options of maps, sets and counters (`node.map`), or `false` to disable them. They cause no
+   * traffic until you open one.
+   * @default replicas are compared every second, and there are no snapshots
    */
   readonly maps?: MapsOptions | false;
   /**
-   * Limits of requests between members (`node.request`, `node.handle`); `false` switches them off.
-   * Nothing is sent until one is made.
+   * Limits of requests between members (`node.request`, `node.handle`), or `false` to disable
+   * requests. They cause no traffic until you send a request.
    */
   readonly requests?: Partial<RequestsConfig> | false;
   /**
-   * A second failure detector (`node.judgements`): phi accrual, heartbeats or GEMS. It never
-   * changes the list of members. The same on every node. @default false: none
+   * Enables a second failure detector (`node.judgements`): phi accrual, heartbeats or GEMS. The
+   * detector never changes the member list. Use the same setting on every node.
+   * @default false: none
    */
   readonly detection?: DetectionOptions | false;
   /**
-   * Versions of the application that all nodes agree on; the same on every node. In clusters of
-   * plain memberlist use `{ least: 0, most: 0, current: 0 }`, or their `DelegateProtocolMin`, `Max`
-   * and `Version`. @default a Serf agent's, `{ least: 2, most: 5, current: 4 }`
+   * The application protocol versions that this node supports. Use the same values on every node.
+   * In a plain memberlist cluster, use `{ least: 0, most: 0, current: 0 }`, or the cluster's
+   * `DelegateProtocolMin`, `DelegateProtocolMax` and `DelegateProtocolVersion`.
+   * @default the versions of a Serf agent, `{ least: 2, most: 5, current: 4 }`
    */
   readonly applicationVersions?: ApplicationVersions;
   /**
-   * Options of Serf's events and queries (`node.serf`). Nodes pass these on in any case, unless
-   * `applicationVersions` are not Serf's.
+   * Options of Serf's events and queries (`node.serf`). A node forwards Serf's messages even
+   * without this option, unless its `applicationVersions` do not match Serf.
    */
   readonly serf?: SerfOptions;
   /**
-   * Protocols of your own. The function is called when the node's address is known. @default none
+   * A function that creates your own protocols. It is called once the node's address is known.
+   * @default none
    */
   readonly tenants?: (context: TenantContext) => readonly Tenant[];
   /**
-   * Whether the node uses TCP only, for networks without UDP. Other hearsay nodes adapt. For
-   * memberlist see docs/tcp-only.md. @default false
+   * Whether the node uses only TCP, for networks that block UDP. Other hearsay nodes adapt
+   * automatically. For memberlist, see docs/tcp-only.md.
+   * @default false
    */
   readonly tcpOnly?: boolean;
   /**
-   * Sockets of your own in place of UDP and TCP. @default UDP and TCP at `bind`, or TCP with
-   * `tcpOnly`
+   * A custom transport that replaces the UDP and TCP sockets.
+   * @default UDP and TCP on `bind`, or only TCP with `tcpOnly`
    */
   readonly transport?: Transport;
-  /** Receives the log. A pino instance fits. @default silent */
+  /** The logger that receives the node's log messages, such as a pino instance. @default silent */
   readonly logger?: Logger;
-  /** The module `@opentelemetry/api`. The handler of a request then runs in the trace of its caller. @default none */
+  /**
+   * The `@opentelemetry/api` module. With this option, a request handler runs in the trace of its
+   * caller.
+   * @default none
+   */
   readonly tracing?: Tracing;
   /**
-   * Limits of the events that wait for a slow reader of `events()`. Beyond them, the oldest are
-   * dropped and an event `missed` counts them. @default 1024 events, 16 MiB
+   * Limits of the buffer for a slow reader of `events()`. When the buffer is full, the oldest
+   * events are dropped, and a `missed` event reports their number.
+   * @default 1024 events, 16 MiB
    */
   readonly eventBuffer?: Partial<EventBuffer>;
   /**
-   * Writes all inputs and outputs of the node, for `replayNode`. A recording has no keys, but all
-   * messages. @default nothing is recorded
+   * Records all inputs and outputs of the node for `replayNode`. A recording contains every
+   * message, but no encryption keys.
+   * @default nothing is recorded
    */
   readonly recording?: RecordingOptions;
   /**
-   * Ms between two attempts to reach seeds that do not answer; it doubles up to 32 times this.
+   * Milliseconds between attempts to reach seeds that do not answer. The delay doubles after each
+   * attempt, up to 32 times this value.
    * @default 1000
    */
   readonly seedRetryMs?: number;
   /**
-   * The tag that names the zone of a member; the same on every node. A message on a topic or a write to a map crosses into each
-   * other zone once. `false` for no zones. @default the first that a member has of `zone`, `az` and `region`
+   * The tag that names a member's zone, or `false` to ignore zones. A topic message or a map write
+   * enters each other zone only once. Use the same tag on every node.
+   * @default the first of `zone`, `az` and `region` that the member has
    */
   readonly zoneTag?: string | false;
   /**
-   * Ms after which a node whose seeds do not answer is `ready` as the only one. `Infinity` for
-   * never. @default 30000
+   * Milliseconds after which a node becomes `ready` on its own if no seed answers. With `Infinity`,
+   * the node waits indefinitely.
+   * @default 30000
    */
   readonly aloneAfterMs?: number;
   /**
-   * Ms after which `close()` has ended, whatever is stuck. Handlers, jobs and adapters get 5/8 of
-   * it. Keep it below the time after which your platform kills the process. @default 8000; on Fly.io, 4500
+   * The timeout of `close()`, in milliseconds. Handlers, jobs and adapters get 5/8 of this time.
+   * Keep it shorter than the grace period after which your platform kills the process.
+   * @default 8000; on Fly.io, 4500
    */
   readonly closeTimeoutMs?: number;
   /**
-   * Whether SIGTERM and SIGINT close the node before they terminate the process. With `true`, the node also closes if the program
-   * has its own listener, which then exits the process. @default with `discovery`, unless the program has its own listener
+   * Whether SIGTERM and SIGINT close the node before they terminate the process. With `true`, the
+   * node closes even if your program has its own signal listener, which must then exit the process.
+   * @default enabled with `discovery`, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;
   /**
-   * Set it if work under this node's jobs, locks or keys can outlive its process, as a child process
-   * can. After a crash, other members then wait until its lease has ended. @default false
+   * Set this option if work under this node's jobs, locks or keys can outlive the process, as a
+   * child process can. After a crash, other members then wait until this node's lease has expired.
+   * @default false
    */
   readonly externalWork?: boolean;
 }

@@ -13,28 +13,31 @@ import { jsonText } from "../topics/topic-encoding.ts";
 import type { NodePresence } from "./node-presence.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 
-/** A key that is present. */
+/** A key that is present in a room. */
 export interface Present<Meta = unknown> {
   readonly key: string;
-  /** One for each time that the key is tracked, in the same order on all nodes. */
+  /** One `meta` for each time that the key is tracked, in the same order on all nodes. */
   readonly metas: readonly Meta[];
 }
 
-/** What has changed in a room. A key is in one of the lists at most. */
+/** The changes in a room. Each key appears in at most one of the lists. */
 export interface PresenceDiff<Meta = unknown> {
-  /** Keys that were absent. */
+  /** Keys that have become present. */
   readonly joins: readonly Present<Meta>[];
-  /** Keys that no member tracks any more, with their last metas. */
+  /** Keys that no member tracks any more, with their last `metas`. */
   readonly leaves: readonly Present<Meta>[];
-  /** Keys that stay, with their new metas. */
+  /** Keys that remain present, with their new `metas`. */
   readonly updates: readonly Present<Meta>[];
 }
 
 /** An entry that this node tracks. */
 export interface Tracked<Meta = unknown> {
-  /** Replaces its meta. It throws as `track` does, and does nothing after `untrack`. */
+  /**
+   * Replaces the entry's `meta`. It throws the same errors as `track`, and does nothing after
+   * `untrack`.
+   */
   update(meta: Meta): void;
-  /** Removes it. It may be called twice, and after the node has ended. */
+  /** Removes the entry. You can call it more than once, even after the node has stopped. */
   untrack(): void;
 }
 
@@ -57,10 +60,11 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Resolves when this node has the entries of all live members that use presence. Until then, `list` may lack some. If the node has
-   * not reached its seeds or listed instances, it resolves and the node emits `trouble`.
-   * @throws HearsayError `ERR_STATE` if the node closes first; with `complete`, `ERR_SEPARATED` for unreached instances; `ERR_OPTION`;
-   *   the signal's reason if it is aborted
+   * Resolves when this node has the entries of all live members that use presence. Until then,
+   * `list` may be incomplete. If the node cannot reach its seeds or the instances that discovery
+   * lists, the promise resolves and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the node closes first; with `complete`, `ERR_SEPARATED` if
+   *   instances are unreachable; `ERR_OPTION`; the signal's reason if the signal aborts
    */
   ready(options: ReadyOptions = {}): Promise<void> {
     return abortable(async () => {
@@ -71,8 +75,10 @@ export class Presence<Meta = unknown> {
   }
 
   /**
-   * Makes a key present, until `untrack` or the end of this process. Track it once for each connection.
-   * @throws HearsayError `ERR_OPTION`, also for a meta that JSON would lose; `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   * Marks a key as present until you call `untrack` or this process exits. Call `track` once for
+   * each connection.
+   * @throws HearsayError `ERR_OPTION`, also if JSON cannot represent `meta`;
+   *   `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   track(key: string, meta?: Meta): Tracked<Meta> {
     checkShortText("key", key, MAX_PRESENCE_KEY_BYTES);
@@ -88,7 +94,7 @@ export class Presence<Meta = unknown> {
     };
   }
 
-  /** All keys that are present, each once, sorted. */
+  /** Returns one entry for each key that is present, sorted by key. */
   list(): Present<Meta>[] {
     const keys = this.keys().sort();
     return keys.map((key) => this.get(key) as Present<Meta>);
@@ -99,15 +105,16 @@ export class Presence<Meta = unknown> {
     return this.#node.table.keys(this.room);
   }
 
-  /** One key; `undefined` if it is absent. */
+  /** Returns the entry of one key, or `undefined` if the key is absent. */
   get(key: string): Present<Meta> | undefined {
     const entries = this.#node.table.entries(this.room, key);
     return entries.length === 0 ? undefined : presentOf(key, entries);
   }
 
   /**
-   * Calls back with the joins, leaves and updates after this call, also those of this node. An exception is a `trouble`.
-   * @returns a function that ends the calls
+   * Calls `watcher` with all future joins, leaves and updates, including those of this node. If
+   * `watcher` throws, the node emits `trouble`.
+   * @returns a function that removes the watcher
    * @throws HearsayError `ERR_OPTION`
    */
   watch(watcher: (diff: PresenceDiff<Meta>) => void): Unsubscribe {

@@ -15,33 +15,38 @@ import type { AbortOptions, AbortSignalLike, OptionTable } from "../../core/kern
 /** Options of `request`, `requestTo`, `stream` and `streamFrom`. */
 export interface RequestOptions extends AbortOptions {
   /**
-   * How long the answer may take, in ms, with all attempts. In a stream, how long each value may take that the program waits for.
+   * The timeout of the request in milliseconds, including retries. In a stream, it applies to each
+   * wait for the next value.
    * @default 10000
    */
   readonly timeoutMs?: number;
   /**
-   * Whether to ask again when a member was lost before it answered. The handler may then run more than once for one request;
-   * `isRetry` shows that. @default false
+   * Whether to resend the request if the member is lost before it responds. The handler can then
+   * run more than once for one request, and `isRetry` tells it so.
+   * @default false
    */
   readonly retry?: boolean;
 }
 
-/** What a handler learns beside the value. */
+/** The second argument of a request handler. */
 export interface ReceivedRequest {
-  /** Name of the member that asks; it can be this node itself. */
+  /** The name of the member that sent the request, which can be this node. */
   readonly from: string;
-  /** The key of the request; `undefined` if this member was asked by its name. */
+  /** The key of the request, or `undefined` if the request was addressed to this member by name. */
   readonly key: string | undefined;
-  /** Whether a handler may have run for this request before. */
+  /** Whether a handler may already have run for this request. */
   readonly isRetry: boolean;
-  /** Aborts when the answer is no longer needed: after a timeout, an abort, or the death of the member that asked. */
+  /**
+   * Aborts when the response is no longer needed, because the request timed out or was cancelled,
+   * or the caller died.
+   */
   readonly signal: AbortSignal;
 }
 
 /**
- * Answers requests. What it returns, or resolves to, is the answer. An async generator answers with a stream of values.
- * What it throws reaches the member that asked, as an error with the code `ERR_HANDLER`: its `cause` has the message, `name` and
- * `code` of what was thrown.
+ * Handles a request, and returns the response or a promise of it. An async generator responds with
+ * a stream of values. If the handler throws, the caller gets an error with the code `ERR_HANDLER`,
+ * whose `cause` has the `message`, `name` and `code` of the original error.
  */
 export type RequestHandler<Value = unknown, Answer = unknown> = (
   value: Value,

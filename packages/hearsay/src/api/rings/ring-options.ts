@@ -16,10 +16,18 @@ import type { OwnerRules } from "../../protocols/locks/ownership/index.ts";
 import { checkShortText } from "../requests/request-options.ts";
 
 /**
- * Which sides of a partition act: all, the one with the majority of the voters, the one with the
- * oldest voter, none, each with at least `quorum` members, or the one that an arbiter names.
- * `"listed-majority"` is `"majority"`, except that a lost quorum also recovers 20 s after discovery
- * has stopped listing the missing voters; if those are only partitioned, both sides can then act.
+ * Decides which sides of a partition continue to work:
+ *
+ * - `"all"`: every side
+ * - `"majority"`: the side with a majority of the voters
+ * - `"oldest"`: the side with the oldest voter
+ * - `"none"`: no side
+ * - `{ quorum }`: each side with at least that many members
+ * - `{ arbiter }`: the side that the arbiter chooses
+ *
+ * `"listed-majority"` works like `"majority"`, but also recovers a lost quorum 20 s after discovery
+ * has stopped listing the missing voters. If those voters are only partitioned, both sides can then
+ * work.
  */
 export type RingPolicy =
   | "all"
@@ -30,23 +38,31 @@ export type RingPolicy =
   | { readonly quorum: number }
   | { readonly arbiter: Arbiter };
 
-/** Options of one ring. Nodes with other options name other owners, so they must be the same on every node. */
+/**
+ * Options of `node.ring`. Use the same options on every node, because nodes with different options
+ * choose different owners.
+ */
 export interface RingOptions {
   /**
-   * Only members with these tags own keys, such as `{ role: "worker" }`. Set it if some members do
-   * not run your program, for example agents. @default all members
+   * Restricts ownership to members with these tags, such as `{ role: "worker" }`. Set it if some
+   * members, such as agents, do not run your program.
+   * @default all members
    */
   readonly tags?: Readonly<Record<string, string>>;
   /**
-   * Name of the tag with a member's weight. With `cores: "8"` a member owns twice as many keys as
-   * with `cores: "4"`, and with `"0"` none. Members without the tag have weight 1. @default all
-   * members have the same weight
+   * The name of the tag that holds a member's weight. A member with `cores: "8"` owns twice as many
+   * keys as a member with `cores: "4"`, and a member with `"0"` owns no keys. Members without the
+   * tag have weight 1.
+   * @default all members have the same weight
    */
   readonly weightTag?: string;
   /**
-   * Which sides of a partition name owners and act: `all`; the one with the `majority` of the members on which all had agreed before;
-   * the one with the `oldest` member; `none`; each side with `{ quorum: 3 }` members; or the one that an `{ arbiter }` names.
-   * See docs/run-it-once.md. @default "all"; with the node option `database`, its arbiter
+   * Which sides of a partition continue to assign owners and run work. With `"all"`, every side
+   * continues; with `"majority"`, the side with a majority of the last agreed members; with
+   * `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`, each
+   * side with at least three members; and with `{ arbiter }`, the side that the arbiter chooses.
+   * See docs/run-it-once.md.
+   * @default "all", or the database's arbiter if the node has a `database`
    */
   readonly policy?: RingPolicy;
 }

@@ -46,23 +46,28 @@ import type { RingContext } from "./ring-context.ts";
 
 /** The owner of a key before and after a change. */
 export interface KeyMove {
-  /** `undefined` if this node named no owner. */
+  /** The previous owner, or `undefined` if this node assigned no owner before the change. */
   readonly from: string | undefined;
-  /** `undefined` if this node names no owner now. */
+  /** The new owner, or `undefined` if this node now assigns no owner. */
   readonly to: string | undefined;
 }
 
-/** Keys of a ring have moved. */
+/** A change of a ring, in which keys have moved to other owners. */
 export interface RingChange {
   readonly type: "moved";
   readonly ring: string;
-  /** Members that can own keys since this change. */
+  /** The members that can own keys as of this change. */
   readonly joined: readonly string[];
-  /** Members that no longer can. */
+  /** The members that can no longer own keys. */
   readonly left: readonly string[];
-  /** Whether this node names owners now. If not, it must not act for any key, and `owner` says why. */
+  /**
+   * Whether this node now assigns owners. If not, the node must not work on any key, and
+   * `ring.owner` throws an error with the reason.
+   */
   readonly hasOwners: boolean;
-  /** The owner of a key before and now; `undefined` if it has not changed. */
+  /**
+   * Returns the previous and the new owner of a key, or `undefined` if the owner has not changed.
+   */
   readonly moveOf: (key: string) => KeyMove | undefined;
 }
 
@@ -75,7 +80,7 @@ const PAUSED: Refused<NoOwnerReason> = {
 const MAX_OWNERS = 65_536;
 
 export class Ring {
-  /** The name that the ring was opened with. */
+  /** The name of the ring. */
   readonly name: string;
   /** @internal */
   readonly options: ResolvedRingOptions;
@@ -114,17 +119,20 @@ export class Ring {
   }
 
   /**
-   * Resolves when this node names owners for the first time: it has joined its cluster or is the first node of it, and its policy lets
-   * it act.
-   * @throws HearsayError `ERR_STATE` if the node stops before; the signal's reason if it is aborted
+   * Resolves when this node can assign owners for the first time. That requires that the node has
+   * joined its cluster or is its first node, and that the policy lets the node work.
+   * @throws HearsayError `ERR_STATE` if the node stops first; the signal's reason if the signal
+   *   aborts
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return this.#ready.wait(options);
   }
 
   /**
-   * The name of the member that owns a key. Nodes that see the same members name the same owner.
-   * @throws HearsayError `ERR_NO_OWNER` if this node names no owner now, with the reason; `ERR_OPTION`, `ERR_STATE`
+   * Returns the name of the member that owns a key. Nodes that see the same members return the same
+   * owner.
+   * @throws HearsayError `ERR_NO_OWNER`, with the reason, if this node cannot assign owners now;
+   *   `ERR_OPTION`, `ERR_STATE`
    */
   owner(key: string): string {
     const owner = this.#ownerOf(key);
@@ -134,7 +142,8 @@ export class Ring {
   }
 
   /**
-   * The owner of a key and those next in line, at most `count`: if the owner dies, the second one owns the key.
+   * Returns up to `count` members for a key: the owner, followed by its successors. If the owner
+   * dies, the second member owns the key.
    * @throws HearsayError as `owner` does
    */
   owners(key: string, count: number): string[] {
@@ -143,7 +152,10 @@ export class Ring {
     return this.#current().view.owners.owners(key, count);
   }
 
-  /** Whether this node owns a key, and may act for it. False while it names no owner, and while it does not run. */
+  /**
+   * Whether this node owns a key and may work on it. The result is `false` while the node cannot
+   * assign owners or is not running.
+   */
   isMine(key: string): boolean {
     if (this.#isClosed || this.#rings.host.running === undefined) {
       checkKey(key);
@@ -153,11 +165,15 @@ export class Ring {
   }
 
   /**
-   * Resolves with true for one of all calls with this key, on any member, and with false for the others. For work that has a name
-   * of its own each time, such as `"report:2026-12-24"`. While this node may not act, the call waits. A call that the ring cannot
-   * answer safely is false, and a `trouble` event with `ERR_TICK_SKIPPED` reports it. While a member of hearsay 0.1 or 0.2 is alive, every
-   * call is false. With the node option `database` and no `policy`, the tick is a row in the database, and needs no leader.
-   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if it is aborted
+   * Resolves with `true` for at most one of all calls with this key in the cluster, and with
+   * `false` for the other calls. Use it for scheduled tasks, with a key such as
+   * `"report:2026-12-24"`. The call waits while the policy does not let this node work.
+   *
+   * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
+   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs hearsay 0.1 or 0.2, every call resolves
+   * with `false`. With the node option `database` and no `policy`, a tick is a row in the database
+   * and needs no leader.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if the signal aborts
    */
   async once(key: string, options: OnceOptions = {}): Promise<boolean> {
     checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
@@ -169,7 +185,7 @@ export class Ring {
     return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
   }
 
-  /** Names of the members that can own keys, in order. */
+  /** The sorted names of the members that can own keys. */
   get members(): string[] {
     if (this.#isClosed || this.#rings.host.running === undefined) return [];
     return this.#current().view.owners.candidates.map(({ name }) => name);
@@ -181,8 +197,8 @@ export class Ring {
   }
 
   /**
-   * All changes from now on, for `for await`. A reader that lags by more than `buffer` holds misses the oldest changes, and gets an
-   * item `missed` with their number.
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
     return this.#emitter.events({ ...this.#rings.buffer, ...checkOptions(buffer) });
@@ -192,7 +208,10 @@ export class Ring {
     return this.changes();
   }
 
-  /** Ends watchers and iterators, and frees the ring on this node. `node.ring` opens it again. */
+  /**
+   * Closes the ring on this node, and ends its watchers and iterators. You can open it again with
+   * `node.ring`.
+   */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

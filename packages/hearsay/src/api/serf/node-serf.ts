@@ -58,29 +58,33 @@ export interface SerfUserEvent {
   /** Lamport time. */
   readonly ltime: number;
   /**
-   * Whether its sender lets receivers keep only the latest event of this name. It is `false` if the
-   * event came with a state exchange, where Serf's wire has no field for it.
+   * Whether the sender allows receivers to keep only the latest event with this name. It is `false`
+   * if the event arrived in a state exchange, because Serf's wire format has no field for it there.
    */
   readonly coalesce: boolean;
   readonly at: Instant;
 }
 
-/** A query that this node may answer, once. */
+/** A query that this node can answer once. */
 export interface SerfQuestion {
   readonly type: "query";
   readonly name: string;
   readonly payload: Uint8Array;
   /** Lamport time. */
   readonly ltime: number;
-  /** The member that asks; empty if it is a Serf agent before 0.9. */
+  /**
+   * The name of the member that sent the query. It is empty if the sender is a Serf agent older
+   * than 0.9.
+   */
   readonly from: string;
   readonly address: Address;
-  /** Answers after this time are refused. */
+  /** The time after which responses are rejected. */
   readonly deadline: Instant;
   readonly at: Instant;
   /**
-   * Answers with up to about 1,000 bytes; text goes as UTF-8.
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_TIMEOUT` after the deadline or a first answer, `ERR_STATE`
+   * Sends a response of up to about 1,000 bytes. A string is encoded as UTF-8.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`; `ERR_TIMEOUT` after the deadline or after a first
+   *   response; `ERR_STATE`
    */
   respond(payload: Uint8Array | string): Promise<void>;
 }
@@ -91,7 +95,10 @@ export type SerfNotice = SerfUserEvent | SerfQuestion;
 const TENANT = "serf";
 
 export class NodeSerf implements Subsystem {
-  /** Changes the keys of all members, unlike `node.keys`. */
+  /**
+   * Changes the encryption keys of all members, whereas `node.keys` changes only the keys of this
+   * node.
+   */
   readonly keys: SerfKeys;
   readonly #host: SubsystemHost;
   readonly #matchPattern: PatternMatcher | undefined;
@@ -114,9 +121,11 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Sends an event to all members, this node included. Best effort: members that are cut off for long miss it.
-   * @param name up to 512 bytes together with the payload, as Serf has it
-   * @param options `coalesce`: receivers may hold it for a moment and keep only the latest event of this name
+   * Sends a user event to all members, including this node. Delivery is best effort, so a member
+   * misses the event during a long partition.
+   * @param name up to 512 bytes together with the payload, as in Serf
+   * @param options with `coalesce`, receivers may delay the event briefly and keep only the latest
+   *   event with this name
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   async event(
@@ -131,7 +140,8 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Asks all members, or those that match a filter. The result is iterated once, with `for await`.
+   * Sends a query to all members, or to the members that match a filter. You can iterate over the
+   * responses once, with `for await`.
    * @throws HearsayError `ERR_OPTION`; other errors when the result is read
    */
   query(
@@ -147,8 +157,8 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Asks members only whether they are there. `acks` of the result lists those that confirm, and
-   * `unanswered` the others.
+   * Checks which members are reachable. In the result, `acks` lists the members that acknowledged,
+   * and `unanswered` lists the others.
    * @throws HearsayError `ERR_OPTION`; other errors when the result is read
    */
   reach(options: Omit<SerfQueryOptions, "acks"> = {}): SerfQuery {
@@ -156,7 +166,7 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Makes the first join also deliver the latest events from before it. Call this between `start()`
+   * Makes the first join also deliver recent events from before the join. Call it between `start()`
    * and the join.
    * @throws HearsayError `ERR_STATE`
    */
@@ -165,8 +175,9 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Continues where an earlier run of this node has ended, with its last `clocks`: what was delivered by then does not come
-   * again. Call `replay()` too, and the first join brings what this node has missed. Both belong between `start()` and the join.
+   * Resumes from the last `clocks` of this node's previous process, so that events are not
+   * delivered twice. If you also call `replay()`, the first join delivers the events that this node
+   * has missed. Call both between `start()` and the join.
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
   async resume({ members, events, queries }: NodeSerf["clocks"]): Promise<void> {
@@ -179,9 +190,9 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Asks the other members at which address they see a member. If two agents have one name, Serf
-   * decides by this which one stays.
-   * @returns the addresses, each with the names of the members that see it there
+   * Asks the other members which address they have for a member. Serf uses this query to decide
+   * which of two agents with the same name stays.
+   * @returns each address, with the names of the members that reported it
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
   async locate(
@@ -201,9 +212,9 @@ export class NodeSerf implements Subsystem {
   }
 
   /**
-   * Declares a member left, as `serf force-leave` does. Unlike `node.forceLeave`, it accepts
-   * unknown members. A living member refutes it.
-   * @param options `prune`: members no longer list it, until it is back
+   * Marks a member as `left`, as `serf force-leave` does. Unlike `node.forceLeave`, it accepts
+   * unknown members. A live member refutes the change.
+   * @param options with `prune`, members also remove the member from their lists until it rejoins
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
   async forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
@@ -215,7 +226,7 @@ export class NodeSerf implements Subsystem {
     if (agreement !== undefined) driver?.command(agreement.name, dismissal);
   }
 
-  /** Whether a member has announced that it leaves, and is still there. */
+  /** Whether a member has announced that it is leaving, but has not left yet. */
   isLeaving(name: string): boolean {
     return this.#host.need().serf?.isLeaving(name) === true;
   }
@@ -225,30 +236,39 @@ export class NodeSerf implements Subsystem {
     return this.#host.need().serf?.clocks ?? { members: 0, events: 0, queries: 0 };
   }
 
-  /** A member's coordinate, in seconds, if one is known. @throws HearsayError `ERR_STATE` */
+  /**
+   * Returns a member's network coordinate in seconds, if it is known.
+   * @throws HearsayError `ERR_STATE`
+   */
   coordinateOf(name: string): Coordinate | undefined {
     return this.#map().coordinateOf(name);
   }
 
   /**
-   * The estimated round-trip time between two members, without sending a packet. The error is about
-   * a tenth when both have been in the cluster for some minutes.
-   * @param to default: this node
-   * @throws HearsayError `ERR_STATE` without the option `serf: { coordinates: true }`,
-   * `ERR_UNKNOWN_MEMBER` if a member has sent no coordinate: it has none, uses `setAckPayload`, or
-   * was not probed yet
+   * Estimates the round-trip time between two members without sending a packet. The error is about
+   * 10% once both members have been in the cluster for a few minutes.
+   * @param to defaults to this node
+   * @throws HearsayError `ERR_STATE` without the option `serf: { coordinates: true }`;
+   *   `ERR_UNKNOWN_MEMBER` if a member's coordinate is unknown, because the member has none, uses
+   *   `setAckPayload`, or has not been probed yet
    */
   rtt(from: string, to?: string): number {
     return this.#map().rttMs(from, to);
   }
 
-  /** The nearest living members with their estimated round-trip times, the nearest first. @throws HearsayError `ERR_STATE` */
+  /**
+   * Returns the nearest live members with their estimated round-trip times, nearest first.
+   * @throws HearsayError `ERR_STATE`
+   */
   nearest(count: number): Distance[] {
     checkInteger("count", count, 0, Number.MAX_SAFE_INTEGER);
     return this.#map().distances().slice(0, count);
   }
 
-  /** The living members within an estimated round-trip time, the nearest first. @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
+  /**
+   * Returns the live members within an estimated round-trip time, nearest first.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
   within(rttMs: number): Distance[] {
     if (!(rttMs >= 0)) throw optionError("rttMs", "a non-negative number", rttMs);
     return this.#map()

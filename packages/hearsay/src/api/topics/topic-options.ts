@@ -19,12 +19,17 @@ import type { TopicEncoding } from "./topic-encoding.ts";
 
 export interface TopicOptions<T> {
   /**
-   * How messages of this node travel; subscribers need no setting. `tree`: to the subscribers, with
-   * repair. `flood`: to all connected nodes, with a copy on each link. `rumor`: to nearly all, in
-   * datagrams. `mail`: one datagram to each member. @default "tree"
+   * How the messages that this node publishes are delivered; subscribers need no setting. `tree`
+   * sends only to the subscribers, and retransmits lost messages. `flood` sends a copy over every
+   * link to all connected nodes. `rumor` gossips over UDP to nearly all nodes. `mail` sends one UDP
+   * packet to each member.
+   * @default "tree"
    */
   readonly delivery?: Delivery;
-  /** Two functions between a value and its bytes; the same on every node. @default JSON */
+  /**
+   * Functions that convert a value to bytes and back. Use the same encoding on every node.
+   * @default JSON
+   */
   readonly encoding?: TopicEncoding<T>;
   /**
    * @deprecated Has no effect: with the delivery `tree`, the messages of one publisher always
@@ -32,14 +37,15 @@ export interface TopicOptions<T> {
    */
   readonly order?: "none" | "sender";
   /**
-   * Whether subscribers also get messages that were published before the topic was opened here, if
-   * living publishers or subscribers still have them. With `false`, a restarted node does not deliver old messages again.
+   * Whether subscribers also receive messages that were published before this node opened the
+   * topic, as far as live publishers or subscribers still have them. With `false`, a restarted node
+   * does not deliver old messages again.
    * @default true
    */
   readonly history?: boolean;
   /**
-   * Ms for which other nodes wait for an announced message of this node before they request it.
-   * With less, lost messages arrive earlier, and more messages are sent twice.
+   * Milliseconds that other nodes wait for an announced message from this node before they request
+   * it. A lower value recovers lost messages sooner, but sends more duplicates.
    * @default the node's option `topics.plumtree.graftAfterMs`, which is 250
    */
   readonly askAfterMs?: number;

@@ -29,29 +29,32 @@ import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.t
 import { decodeWith } from "./topic-encoding.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 
-/** A publication of any node, this one included. */
+/** A message that was published on a topic by any node, including this node. */
 export interface TopicMessage<T> {
   readonly type: "message";
   readonly topic: string;
   readonly value: T;
-  /** Name of the node that has published it. */
+  /** The name of the node that published the message. */
   readonly origin: string;
-  /** Counts the origin's publications, of all topics, from 1. */
+  /** The publisher's sequence number, which starts at 1 and counts across all topics. */
   readonly number: number;
-  /** Links that it has crossed; 0 at its origin. */
+  /** The number of links that the message has crossed. It is 0 on the publishing node. */
   readonly hops: number;
 }
 
-/** Messages of one publisher that a subscriber will not get. */
+/** Messages from one publisher that a subscriber has missed permanently. */
 export interface MissedMessages extends MissedEvents {
   readonly topic: string;
-  /** Name of the node that has published them. */
+  /** The name of the node that published the messages. */
   readonly origin: string;
 }
 
 /** Options of `topic.subscribe`. */
 export interface SubscribeOptions {
-  /** Called in the place of messages that no node can repair. @default the node reports `trouble` with `ERR_MISSED` */
+  /**
+   * Called when messages were lost and no node can retransmit them.
+   * @default the node emits `trouble` with `ERR_MISSED`
+   */
   readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
 }
 
@@ -87,17 +90,17 @@ export interface TopicOwner {
 /** A topic that a node has opened or knows of, with its counters. */
 export interface TopicView {
   readonly name: string;
-  /** Whether this node's application has opened it. */
+  /** Whether the application has opened the topic on this node. */
   readonly open: boolean;
-  /** Published from here. */
+  /** The number of messages that this node has published. */
   readonly published: number;
-  /** Publications that wait for a link, or for room in the links. */
+  /** The number of published messages that are waiting for a link or for buffer space. */
   readonly waiting: number;
-  /** Come from others, or from here. */
+  /** The number of messages delivered on this node, including its own messages. */
   readonly delivered: number;
-  /** Handlers and iterators. */
+  /** The number of handlers and iterators. */
   readonly subscribers: number;
-  /** Messages that no node could repair, and those that iterators were too slow for. */
+  /** The number of messages that no node could retransmit, or that slow iterators have missed. */
   readonly missed: number;
 }
 
@@ -151,32 +154,35 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /**
-   * Publishes a value to all subscribers. Resolves when there is room for it, so a program that
-   * awaits it publishes no faster than the subscribers read. Own subscribers get it at once.
-   * With a schema, it takes the schema's input. In JSON, a `Date` arrives as a string, unless the schema revives it.
-   * @param options a `signal` ends the wait; the value may be published all the same, unless the signal was aborted before the call
-   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION` for what the
-   * encoding does not take, `ERR_INVALID` for what the schema refuses, `ERR_STATE`
+   * Publishes a value to all subscribers. The promise resolves when the message is queued, so
+   * awaiting it slows the publisher to the pace of the subscribers (back-pressure). Subscribers on
+   * this node receive the message immediately. If the topic has a schema, pass the schema's input
+   * type. With JSON, a `Date` arrives as a string unless the schema revives it.
+   * @param options a `signal` cancels the wait; the value may still be published, unless the signal
+   *   had aborted before the call
+   * @throws HearsayError `ERR_OPTION` if the value cannot be encoded; `ERR_INVALID` if the schema
+   *   rejects the value; `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   publish(value: Written<T, Input>, options: AbortOptions = {}): Promise<void> {
     return abortable(() => this.#publish(value), options);
   }
 
   /**
-   * Resolves when this node has found its cluster, and all members know that it has the topic open.
-   * From then on its subscribers get every message, or a report of what they have missed.
-   * With the delivery `flood`, it also waits for a link of the overlay.
-   * @throws HearsayError `ERR_STATE` when the node stops first
+   * Resolves when this node has found its cluster and all members know that it has opened the
+   * topic. From then on, this node's subscribers receive every message or are told that they missed
+   * it. With `delivery: "flood"`, the call also waits for a link in the overlay.
+   * @throws HearsayError `ERR_STATE` if the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return this.#owner.ready(this.name, options);
   }
 
   /**
-   * Closes the topic at this node, for all users here: iterators end, and handlers are not called
-   * any more. It no longer counts among the open topics, and can be opened again with other
-   * options. All that happens at once. Publications that wait still go out.
-   * @returns a promise that resolves when the subscribers have all publications, or are gone. It never rejects.
+   * Closes the topic for all of its users on this node. Iterators end and handlers stop
+   * immediately, but queued messages are still sent. The topic no longer counts towards the limit
+   * of open topics, and you can open it again with different options.
+   * @returns a promise that resolves when every subscriber has received this node's messages or is
+   *   gone; it never rejects
    */
   close(): Promise<void> {
     if (this.#ended === undefined) {
@@ -187,7 +193,7 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /**
-   * Calls `handler` for every message from now on, until you call the returned function.
+   * Calls `handler` for every future message, until you call the returned function.
    * @throws HearsayError `ERR_OPTION`
    */
   subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
@@ -212,8 +218,9 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /**
-   * All messages from now on, for `for await`. If the reader is slower than `buffer` allows, the
-   * oldest are dropped, and an item `missed` has their number. Such an item also stands for messages that no node can repair.
+   * Returns an async iterator over all future messages. If the reader is too slow and the buffer
+   * overflows, the oldest messages are dropped, and a `missed` item reports their number. A
+   * `missed` item also reports messages that no node can retransmit.
    */
   messages(
     buffer: Partial<EventBuffer> = {},
@@ -228,7 +235,7 @@ export class Topic<T = unknown, Input = any> {
     return this.messages();
   }
 
-  /** Counters of this topic. */
+  /** Returns the counters of this topic. */
   view(): TopicView {
     return {
       name: this.name,

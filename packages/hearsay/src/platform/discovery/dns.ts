@@ -12,9 +12,15 @@ import { searchedNames } from "./search-domains.ts";
 
 /** Options of `dnsDiscovery`. */
 export interface DnsDiscoveryOptions {
-  /** Whether to read SRV records, which have a port for each instance. @default false: A and AAAA */
+  /**
+   * Whether to look up SRV records, which include a port for each instance.
+   * @default false: A and AAAA records
+   */
   readonly srv?: boolean | undefined;
-  /** `ip[:port]` of the name servers, such as Consul's `127.0.0.1:8600`. @default those of the system */
+  /**
+   * The `ip[:port]` addresses of the name servers, such as Consul's `127.0.0.1:8600`.
+   * @default the system's name servers
+   */
   readonly servers?: readonly string[] | undefined;
 }
 
@@ -31,8 +37,8 @@ type Resolver = InstanceType<ReturnType<typeof dns>["Resolver"]>;
 const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
 
 /**
- * Finds the instances behind a DNS name.
- * @param target `name[:port]`; without a port, the instances have the one of this node's `bind`, or 7946
+ * Discovers instances by resolving a DNS name.
+ * @param target `name[:port]`; the port defaults to the port of this node's `bind`, or 7946
  * @throws HearsayError `ERR_OPTION`
  */
 export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}): Discovery {

@@ -8,17 +8,24 @@ import { ServiceFailure } from "./service-failure.ts";
 import { CLUSTER_OPTION } from "./service-options.ts";
 import { readAccountFile } from "./service-account.ts";
 
-/** Options of `kubernetesArbiter`. In a pod, all have a default. */
+/** Options of `kubernetesArbiter`. Inside a pod, every option has a default. */
 export interface KubernetesArbiterOptions {
-  /** Keeps several clusters of hearsay apart in one namespace; up to 128 characters. The same on every node. @default "" */
+  /**
+   * A name of up to 128 characters that separates hearsay clusters in one namespace. Use the same
+   * name on every node.
+   * @default ""
+   */
   readonly cluster?: string | undefined;
-  /** The namespace of the Leases. The same on every node. @default that of the service account */
+  /**
+   * The namespace of the Leases. Use the same namespace on every node.
+   * @default the namespace of the service account
+   */
   readonly namespace?: string | undefined;
   /** The API server, as `https://host:port`. @default from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT` */
   readonly server?: string | undefined;
   /** The directory with the files `token`, `ca.crt` and `namespace`. @default "/var/run/secrets/kubernetes.io/serviceaccount" */
   readonly serviceAccountDirectory?: string | undefined;
-  /** A call without an answer fails after this time. @default 10000 */
+  /** The timeout of each call to the API server, in milliseconds. @default 10000 */
   readonly timeoutMs?: number | undefined;
 }
 
