@@ -124,7 +124,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await open(`http://${a.http}/`);
     await says(/^Both members are alive/);
     a.command.child.kill("SIGKILL");
-    await says(/^The node does not answer$/);
+    await says(/^The node is not responding$/);
     expect(await page.title()).toBe("No answer from a");
     await a.command.ended;
     agents.splice(0, 1);

@@ -208,7 +208,7 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
     terminal.stdout.write(readyLine(settings, node, http));
     await reportReady(env, `${printable(node.name)} is up at ${node.address}`, logger);
     const why = await signals.ended;
-    logger.info({ why }, "ending");
+    logger.info({ why }, "shutting down");
     const { leaveOnInterrupt: SIGINT, leaveOnTerminate: SIGTERM } = reloading.settings;
     // After a lost name, a leave would remove the other agent from the cluster.
     hasLeft = { left: true, nameLost: false, SIGHUP: true, SIGINT, SIGTERM }[why];
