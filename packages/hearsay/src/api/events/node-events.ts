@@ -23,13 +23,13 @@ export interface TroubleEvent {
   readonly error: HearsayError;
 }
 
-/** A shared map, set or counter is ready: the first comparison with another node is over. */
+/** A replicated map, set or counter has finished its initial synchronization. */
 export interface MapReadyEvent {
   readonly type: "mapReady";
   readonly map: string;
   /**
-   * The node from which this one has got everything; `undefined` if no other node has answered in time, and the map has
-   * only what this node has kept.
+   * The replica from which this node received the contents. It is `undefined` if no replica
+   * answered in time, so that the map has only this node's own data.
    */
   readonly from: string | undefined;
 }

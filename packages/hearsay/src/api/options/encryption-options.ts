@@ -39,37 +39,46 @@ export interface EncryptionOptions {
   readonly protocolVersion?: number;
 }
 
-/** Options of what travels between nodes: encryption, label, addresses, compression. */
+/** Options of the traffic between nodes: encryption, label, allowed addresses and compression. */
 export interface WireOptions {
   /**
-   * A text of at least 24 characters that all nodes share; `new,old` while it changes. It encrypts all traffic, and keeps other
-   * processes out. `false` lets a node with `discovery` listen on the network without one. @default with `discovery`,
-   * `HEARSAY_SECRET`; else none
+   * A string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
+   * other processes out of the cluster. To rotate it, use `new,old`. With `false`, a node with
+   * `discovery` may listen on the network without a secret.
+   * @default `HEARSAY_SECRET` with `discovery`; otherwise none
    */
   readonly secret?: string | false | undefined;
   /**
-   * Keys that all nodes share. Without a key, a process can neither read nor join. @default no
-   * encryption
+   * Encryption keys that all nodes share. A process without a key can neither read the traffic nor
+   * join.
+   * @default no encryption
    */
   readonly encryption?: EncryptionOptions;
   /**
-   * Refuses connections without the handshake of hearsay 0.4, so that none can be replayed, or decrypted later with the cluster key.
-   * Serf, memberlist and hearsay 0.3 cannot be members then. Needs `secret` or `encryption`. @default false
+   * Rejects connections without the handshake of hearsay 0.4, so that no connection can be
+   * replayed, or decrypted later with the cluster key. Serf, memberlist and hearsay 0.3 nodes can
+   * then no longer be members. It requires `secret` or `encryption`.
+   * @default false
    */
   readonly requireHandshake?: boolean;
   /**
-   * Text of 1 to 255 bytes; the same on every node. Packets with another label, or none, are
-   * dropped. It is not a secret. memberlist has labels since 0.3.0, Serf's agent has none. @default
-   * none
+   * A string of 1 to 255 bytes that marks this cluster's packets. Packets with a different label or
+   * without a label are dropped, so use the same label on every node. The label is not a secret.
+   * memberlist supports labels since 0.3.0, but Serf's agent does not.
+   * @default none
    */
   readonly label?: string;
-  /** Whether a proxy checks and removes the label. @default false */
+  /**
+   * Skips the check of incoming labels, for use behind a proxy that checks and removes the label.
+   * @default false
+   */
   readonly skipInboundLabelCheck?: boolean;
-  /** Whether packets are compressed if that makes them shorter. @default false */
+  /** Whether packets are compressed when that makes them smaller. @default false */
   readonly compression?: boolean;
   /**
-   * Address ranges such as `10.0.0.0/8` or `fd00::/8`. Packets from other addresses are dropped,
-   * and members there refused. @default all addresses
+   * The allowed address ranges, such as `10.0.0.0/8` or `fd00::/8`. Packets from other addresses
+   * are dropped, and members with other addresses are rejected.
+   * @default all addresses
    */
   readonly allow?: readonly string[];
 }

@@ -64,7 +64,7 @@ export interface SerfEvent {
   readonly payload: Uint8Array;
   /** Lamport time of the event. */
   readonly ltime: number;
-  /** Whether its sender lets receivers keep only the latest event of this name. */
+  /** Whether the sender allows receivers to keep only the latest event with this name. */
   readonly coalesce: boolean;
   readonly at: Instant;
 }
@@ -97,7 +97,7 @@ export type SerfQueryProgress =
       readonly from: string;
       readonly payload: Uint8Array;
     }
-  /** All members have answered, or the time is over. */
+  /** All members have responded, or the query has timed out. */
   | {
       readonly type: "serfQueryDone";
       readonly id: number;

@@ -21,14 +21,14 @@ export const MAX_ERROR = 1.5;
 /** Serf's `PingVersion`. */
 const VERSION = 1;
 
-/** The position of a member, in seconds. */
+/** A member's network coordinate, in seconds. */
 export interface Coordinate {
   readonly vec: readonly number[];
-  /** The error that the member assumes: less is better. */
+  /** The member's estimate of the coordinate's error; lower is better. */
   readonly error: number;
-  /** Corrects what the model cannot express. */
+  /** A correction for distances that the Euclidean model cannot express. */
   readonly adjustment: number;
-  /** The time between the member and the core of the network. */
+  /** The latency between the member and the core of the network. */
   readonly height: number;
 }
 

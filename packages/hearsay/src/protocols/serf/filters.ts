@@ -16,7 +16,10 @@ import type { SerfMember } from "./intents.ts";
 import { encodeTyped } from "./wire.ts";
 import type { Query } from "./wire.ts";
 
-/** Whether an expression in RE2's syntax is found anywhere in a text, in linear time; `undefined` for one that it does not understand. */
+/**
+ * Tests in linear time whether an RE2 regular expression matches anywhere in a string. Returns
+ * `undefined` for an unsupported expression.
+ */
 export type PatternMatcher = (pattern: string, text: string) => boolean | undefined;
 
 // No longer expression fits into Serf's `QuerySizeLimit`.
@@ -27,11 +30,11 @@ export const MAX_PATTERN_BYTES = 1024;
 /** Filters that are matched, since each takes its time. Queries with more match no member. */
 export const MAX_MATCHED_FILTERS = 64;
 
-/** The members that a query is for. All given conditions must match. */
+/** Selects the members that receive a query. A member must match all given conditions. */
 export interface QueryFilter {
   /** Names of members. */
   readonly nodes?: readonly string[] | undefined;
-  /** Regular expressions by tag, in RE2's syntax, found anywhere in the value. */
+  /** An RE2 regular expression for each tag, which must match somewhere in the tag's value. */
   readonly tags?: Readonly<Record<string, string>> | undefined;
 }
 

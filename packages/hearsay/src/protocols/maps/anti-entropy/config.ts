@@ -7,54 +7,70 @@ import type { OptionTable } from "../../../core/kernel/index.ts";
 
 export interface AntiEntropyConfig {
   /**
-   * Ms between two rounds. In each, a node compares its stores with one peer.
+   * Milliseconds between anti-entropy rounds. In each round, a node compares its stores with one
+   * peer.
    * @default 1000
    */
   readonly intervalMs: number;
   /**
-   * Peers that get a change at once in a machine without a directory.
-   * `Infinity` for all. With 0, no replica gets it, and changes are left to comparisons.
+   * The number of peers to which a change is pushed immediately, if the protocol runs without a
+   * directory of replicas. `Infinity` pushes to all peers. With 0, changes spread only through
+   * anti-entropy rounds.
    * @default 3
    */
   readonly newsFanout: number;
   /**
-   * How often such peers pass on a change that is new to them. With 0, only the origin sends it. @default 8
+   * The number of hops over which those peers forward a change that is new to them. With 0, only
+   * the origin sends the change.
+   * @default 8
    */
   readonly newsHops: number;
-  /** Stores of a node. More are refused with `ERR_QUEUE_FULL`. @default 1024 */
+  /**
+   * The maximum number of stores on a node. Opening another store fails with `ERR_QUEUE_FULL`.
+   * @default 1024
+   */
   readonly maxStores: number;
   /**
-   * Stores compared in one round. If there are more, they take turns. @default 64
+   * The number of stores compared in one round. If there are more stores, the rounds rotate through
+   * them.
+   * @default 64
    */
   readonly storesPerRound: number;
   /**
-   * Bytes of one message, also on streams. More are not sent, or end the stream (`tooLarge`). @default 262144
+   * Bytes of the largest message, including messages on streams. A larger message is not sent, and
+   * receiving one closes the stream (`tooLarge`).
+   * @default 262144
    */
   readonly maxWordsBytes: number;
   /**
-   * Rows that this node sends in one message of a comparison. Fewer rows make event-loop
-   * iterations shorter, and need more round trips. @default 512
+   * The maximum number of rows that this node sends in one message of a comparison. A lower value
+   * blocks the event loop for less time, but needs more round trips.
+   * @default 512
    */
   readonly maxWordsRows: number;
-  /** Bytes of one packet. Larger messages use a connection. @default 1200 */
+  /** Bytes of the largest packet. Larger messages use a connection. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Bytes sent in one round. The rest follows in the next round (`overBudget`).
+   * Bytes that a node may send in one round. The rest follows in the next round (`overBudget`).
    * @default 32 MiB
    */
   readonly maxRoundBytes: number;
   /**
-   * Messages answered in one round. More are not answered (`tooManyAnswers`).
+   * The maximum number of messages answered in one round. Further messages are ignored
+   * (`tooManyAnswers`).
    * @default 1024
    */
   readonly maxAnswers: number;
   /**
-   * Messages of one comparison, both sides together. More are not answered (`talkTooLong`). @default 16384
+   * The maximum number of messages in one comparison, from both sides together. Further messages
+   * are ignored (`talkTooLong`).
+   * @default 16384
    */
   readonly maxSteps: number;
   /**
-   * Streams at the same time: own ones, and as many of others. More are not opened
-   * (`tooManyTalks`). @default 16
+   * The maximum number of concurrent outgoing streams, and separately of incoming streams. Further
+   * streams are not opened (`tooManyTalks`).
+   * @default 16
    */
   readonly maxStreams: number;
 }

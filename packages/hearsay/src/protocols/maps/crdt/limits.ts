@@ -7,33 +7,41 @@ import type { OptionTable } from "../../../core/kernel/index.ts";
 
 export interface CrdtLimits {
   /**
-   * Keys, elements, or replicas of a `PNCounter`, with deleted ones that are remembered. More are
-   * refused with `ERR_QUEUE_FULL`; those of others are `tooManyEntries`. @default 1048576
+   * The maximum number of keys, elements, or replicas of a `PNCounter`, including tombstones.
+   * Further local entries are rejected with `ERR_QUEUE_FULL`, and received entries as
+   * `tooManyEntries`.
+   * @default 1048576
    */
   readonly maxEntries: number;
   /**
-   * Bytes of a key, an element or a replica's name in UTF-8. Longer ones are refused with
-   * `ERR_OPTION`, or invalid if received (`tooLarge`). @default 1024
+   * Bytes of the longest key, element or replica name, in UTF-8. A longer string is rejected with
+   * `ERR_OPTION`, or as `tooLarge` if it is received.
+   * @default 1024
    */
   readonly maxKeyBytes: number;
   /**
-   * Bytes of an encoded value. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`, or invalid if
-   * received (`tooLarge`). @default 65536
+   * Bytes of the largest encoded value. A larger value is rejected with `ERR_MESSAGE_TOO_LARGE`, or
+   * as `tooLarge` if it is received.
+   * @default 65536
    */
   readonly maxValueBytes: number;
   /**
-   * Replicas that have ever written. A delta with more is refused (`tooManyReplicas`). A node's
-   * maps accept any number, and remember those that wrote last. @default 16384
+   * The maximum number of replicas that have ever written. A delta that exceeds it is rejected
+   * (`tooManyReplicas`). The maps of a node accept any number of replicas, and remember the most
+   * recent writers.
+   * @default 16384
    */
   readonly maxReplicas: number;
   /**
-   * Ranges of seen writes, over all replicas. Each gap adds one. A delta with more is refused
-   * (`tooManyRuns`). @default 131072
+   * The maximum number of ranges of seen writes, over all replicas; each gap adds a range. A delta
+   * that exceeds it is rejected (`tooManyRuns`).
+   * @default 131072
    */
   readonly maxRuns: number;
   /**
-   * Rows of one delta. Others follow in the next. A received delta with more is invalid
-   * (`tooMany`). @default 16384
+   * The maximum number of rows in one delta. Remaining rows follow in the next delta, and a
+   * received delta with more rows is rejected (`tooMany`).
+   * @default 16384
    */
   readonly maxDeltaRows: number;
 }

@@ -17,40 +17,44 @@ import type { PhiConfig } from "./phi-config.ts";
  */
 export type DetectorName = "heartbeat" | "phi" | "gems";
 
-/** Options of failure detection by heartbeats, the same on every node. */
+/** Options of heartbeat-based failure detection. Use the same options on every node. */
 export interface DetectionConfig {
-  /** Which detector decides. @default "phi" */
+  /** The failure detector to use. @default "phi" */
   readonly detector: DetectorName;
   /**
-   * Ms of a round: a node raises its heartbeat, sends its table, and checks for silent members. The
-   * same on all nodes. @default 1000
+   * Milliseconds between rounds. In each round, a node increments its heartbeat, gossips its
+   * heartbeat table, and checks for silent members. Use the same value on every node.
+   * @default 1000
    */
   readonly intervalMs: number;
-  /** Peers that get the table in a round. @default 1 */
+  /** The number of peers that receive the heartbeat table in each round. @default 1 */
   readonly fanout: number;
   /**
-   * `heartbeat`, `gems`: ms of silence after which a member has failed, or is suspected (T_fail).
-   * With one peer a round, a living member exceeds 15 rounds about once in three million.
-   * @default 15,000; of `gems`, where all must agree, 10,000
+   * Milliseconds of silence after which `heartbeat` declares a member failed, or `gems` suspects it
+   * (T_fail). With a `fanout` of 1, a live member stays silent for 15 rounds about once in three
+   * million times.
+   * @default 15,000; 10,000 with `gems`, where all members must agree
    */
   readonly failMs: number;
   /**
-   * `gems`: whether more than half of all members that have not failed must agree. Without it, a
-   * node that is cut off considers all others dead. @default true
+   * With `gems`, whether more than half of the members that have not failed must agree on a
+   * failure. Without this option, an isolated node considers all other members dead.
+   * @default true
    */
   readonly majority: boolean;
-  /** `phi`: how silences are judged. */
+  /** Options of the `phi` detector. */
   readonly phi: PhiConfig;
-  /** Bytes of a message, which must fit into a datagram. @default 1200 */
+  /** Bytes of the largest message, which must fit into a datagram. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Packets of heartbeats, and as many of suspicions, to a peer in a round. Other parts follow in
-   * later rounds. @default 8
+   * The maximum number of heartbeat packets, and separately of suspicion packets, sent to a peer in
+   * one round. The rest follows in later rounds.
+   * @default 8
    */
   readonly maxPackets: number;
 }
 
-/** Options of the detector that runs beside SWIM. */
+/** Options of the second failure detector, which runs in addition to SWIM. */
 export type DetectionOptions = Partial<Omit<DetectionConfig, "phi">> & {
   readonly phi?: Partial<PhiConfig>;
 };

@@ -9,7 +9,10 @@ interface FormerEventOf<Type extends string, Reason> extends JudgementFacts<Reas
   readonly type: Type;
 }
 
-/** @deprecated Each follows a `JudgementEvent` that says the same; `restored` is its state `alive`. */
+/**
+ * @deprecated Use `JudgementEvent`, which precedes each of these events with the same information.
+ *   `restored` corresponds to its state `alive`.
+ */
 export type DetectionEvent =
   | FormerEventOf<"suspected", Silent>
   | FormerEventOf<"failed", Silent | Consensus | Told>

@@ -8,7 +8,7 @@ export interface JudgementFacts<Reason> {
   readonly detector: DetectorName;
   /** The member's name. */
   readonly name: string;
-  /** Time without a newer heartbeat, excluding this node's own pauses. */
+  /** Milliseconds without a new heartbeat, excluding this node's own pauses. */
   readonly silentMs: number;
   readonly reason: Reason;
 }
@@ -37,7 +37,7 @@ export interface Heard {
   readonly type: "heard";
 }
 
-/** The second failure detector has changed its verdict about a member. */
+/** The second failure detector has changed its verdict on a member. */
 interface JudgementOf<State extends string, Reason> extends JudgementFacts<Reason> {
   readonly type: "judgement";
   /** The member's new state. */
@@ -46,8 +46,10 @@ interface JudgementOf<State extends string, Reason> extends JudgementFacts<Reaso
 
 /** The detector has changed its judgement of a member. */
 export type JudgementEvent =
-  /** It is silent, and the others are asked. Only `gems` reports it. */
+  /**
+   * The member is silent, and other members are being consulted. Only `gems` reports this state.
+   */
   | JudgementOf<"suspected", Silent>
   | JudgementOf<"failed", Silent | Consensus | Told>
-  /** Something newer has come from a member that was suspected or had failed. */
+  /** A new heartbeat has arrived from a member that was suspected or had failed. */
   | JudgementOf<"alive", Heard>;

@@ -83,13 +83,13 @@ export interface HeartbeatDetectionOptions {
 export interface Judgement {
   readonly name: string;
   readonly state: "alive" | "suspected" | "failed";
-  /** Its newest heartbeat; `undefined` before the first. */
+  /** The member's latest heartbeat, or `undefined` before the first heartbeat. */
   readonly heartbeat: number | undefined;
-  /** Time without a newer heartbeat, excluding this node's own pauses. */
+  /** Milliseconds without a new heartbeat, excluding this node's own pauses. */
   readonly silentMs: number;
-  /** The evidence: ms of silence, or φ. */
+  /** The suspicion level: milliseconds of silence, or φ. */
   readonly level: number;
-  /** The level above which silence is too long. */
+  /** The threshold for `level`, above which the silence counts as too long. */
   readonly limit: number;
 }
 

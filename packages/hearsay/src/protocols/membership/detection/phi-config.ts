@@ -10,19 +10,22 @@ export type PhiModel = "normal" | "exponential";
 
 /** Options of the phi accrual detector. */
 export interface PhiConfig {
-  /** How intervals are distributed. @default "exponential" */
+  /** The assumed distribution of the intervals between heartbeats. @default "exponential" */
   readonly model: PhiModel;
   /**
-   * φ above which a peer counts as dead. It is wrong for 10^-threshold of all intervals. @default 8
+   * The value of φ above which a peer counts as dead. The verdict is wrong for a fraction
+   * 10^-threshold of all intervals.
+   * @default 8
    */
   readonly threshold: number;
-  /** Intervals remembered for each peer, 8 bytes each. @default 1000 */
+  /** The number of intervals remembered for each peer, at 8 bytes each. @default 1000 */
   readonly windowSize: number;
-  /** Expected interval in ms before any is known. @default 1000 */
+  /** The expected interval in milliseconds, until an interval has been measured. @default 1000 */
   readonly initialIntervalMs: number;
   /**
-   * Normal model: smallest assumed deviation in ms. Without it, the first late heartbeat after a
-   * thousand regular ones would mean death. @default 100
+   * The minimum standard deviation that the normal model assumes, in milliseconds. Without a
+   * minimum, the first late heartbeat after many regular heartbeats would count as a failure.
+   * @default 100
    */
   readonly leastDeviationMs: number;
 }

@@ -21,102 +21,133 @@ import {
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { MAX_PUSH_PULL_NODES, MAX_USER_STATE_BYTES } from "./wire.ts";
 
-/** Values that must agree across the cluster. */
+/** Membership options that must be the same on every node. */
 export interface ClusterOptions {
   /**
-   * Ms between the starts of two probes; also the unit of the suspicion timeout. Must exceed
-   * `probeTimeoutMs`. Sensible: 200..10,000. @default 1000
+   * Milliseconds between probes, and the unit of the suspicion timeout. It must exceed
+   * `probeTimeoutMs`. Typical values are 200 to 10,000.
+   * @default 1000
    */
   readonly probeIntervalMs: number;
   /**
-   * Ms to wait for a direct ack before other members are asked to ping: the network's p99 round
-   * trip with some room. Sensible: 50..5,000. @default 500
+   * Milliseconds to wait for a direct ack before other members are asked to ping. Set it somewhat
+   * above the network's 99th percentile round-trip time. Typical values are 50 to 5,000.
+   * @default 500
    */
   readonly probeTimeoutMs: number;
   /**
-   * Members asked to ping for this node; 0 turns indirect probes off. Sensible: 0..5. @default 3
+   * The number of members that are asked to ping on this node's behalf; 0 disables indirect probes.
+   * Typical values are 0 to 5.
+   * @default 3
    */
   readonly indirectChecks: number;
   /**
-   * Each node sends news `retransmitMult * ceil(log10(n + 1))` times. Sensible: 2..6. @default 4
+   * Each node sends a gossip update `retransmitMult * ceil(log10(n + 1))` times. Typical values are
+   * 2 to 6.
+   * @default 4
    */
   readonly retransmitMult: number;
   /**
-   * A suspect has `suspicionMult * max(1, log10(n)) * probeIntervalMs` to refute before it is
-   * declared dead. Sensible: 3..8. @default 4
+   * A suspected member has `suspicionMult * max(1, log10(n)) * probeIntervalMs` milliseconds to
+   * refute the suspicion before it is declared dead. Typical values are 3 to 8.
+   * @default 4
    */
   readonly suspicionMult: number;
-  /** Members that get news in each `gossipIntervalMs`. Sensible: 2..5. @default 3 */
+  /**
+   * The number of members that receive gossip in each `gossipIntervalMs`. Typical values are 2 to
+   * 5.
+   * @default 3
+   */
   readonly gossipNodes: number;
-  /** Ms between two rounds of gossip. Sensible: 50..1,000. @default 200 */
+  /** Milliseconds between gossip rounds. Typical values are 50 to 1,000. @default 200 */
   readonly gossipIntervalMs: number;
   /**
-   * Ms for which dead members still get the news of their death, so that a living one can refute
-   * it. Then they are forgotten. Should exceed the suspicion timeout. @default 30000
+   * Milliseconds for which a dead member still receives gossip, so that it can refute its death if
+   * it is alive. After that time, the member is forgotten. The value should exceed the suspicion
+   * timeout.
+   * @default 30000
    */
   readonly gossipToTheDeadMs: number;
   /**
-   * Ms between two exchanges of the whole state with up to 32 members; longer with more. @default
-   * 30000
+   * Milliseconds between full state exchanges in a cluster of up to 32 members. The interval is
+   * longer in larger clusters.
+   * @default 30000
    */
   readonly pushPullIntervalMs: number;
   /**
-   * Ms after which a node at another address may take the name of a dead member; 0 is never.
+   * Milliseconds after which a node with a different address may take the name of a dead member; 0
+   * means never.
    * @default 0
    */
   readonly deadNodeReclaimMs: number;
 }
 
-/** Limits on memory, work and time that each node may choose for itself. */
+/** Limits on memory, work and time, which may differ between nodes. */
 export interface MembershipNodeOptions {
   /**
-   * Members in the list, this node included. More are refused (`tooManyMembers`).
+   * The maximum number of members, including this node. Further members are rejected
+   * (`tooManyMembers`).
    * @default 65536
    */
   readonly maxMembers: number;
   /**
-   * Bytes of a member's name in UTF-8. Members with longer names are refused (`badName`).
+   * Bytes of the longest member name, in UTF-8. Members with longer names are rejected (`badName`).
    * @default 128
    */
   readonly maxNameBytes: number;
-  /** Running indirect probes for others. More are refused (`tooManyRelays`). @default 1024 */
+  /**
+   * The maximum number of concurrent indirect probes on behalf of other members. Further probes are
+   * rejected (`tooManyRelays`).
+   * @default 1024
+   */
   readonly maxRelays: number;
   /**
-   * State exchanges opened by others at the same time. More are closed (`tooManyExchanges`), and
-   * joining nodes try again. @default 127
+   * The maximum number of concurrent incoming state exchanges. Further exchanges are closed
+   * (`tooManyExchanges`), and joining nodes retry.
+   * @default 127
    */
   readonly maxInboundExchanges: number;
   /**
-   * Bytes of all states being received. With more, the exchange ends (`tooManyInboundBytes`).
+   * Bytes that all incoming state exchanges may buffer together. An exchange that exceeds the limit
+   * is closed (`tooManyInboundBytes`).
    * @default 83886080
    */
   readonly maxInboundBytes: number;
-  /** Addresses of one `join` that are contacted at the same time. Others wait. @default 8 */
+  /** The number of addresses that one `join` contacts concurrently. @default 8 */
   readonly joinConcurrency: number;
-  /** Addresses of one `join`. More are refused with `ERR_OPTION`. @default 256 */
+  /**
+   * The maximum number of addresses in one `join`. A longer list is rejected with `ERR_OPTION`.
+   * @default 256
+   */
   readonly maxJoinAddresses: number;
   /**
-   * Members in one received state; memberlist's own limit. A state with more is refused
-   * (`tooMany`). @default 1048576
+   * The maximum number of members in a received state, as in memberlist. A larger state is rejected
+   * (`tooMany`).
+   * @default 1048576
    */
   readonly maxStateRows: number;
   /**
-   * Bytes of user state in one received state; memberlist's own limit. A state with more is refused
-   * (`tooLarge`). @default 20971520
+   * Bytes of user state that a received state may contain, as in memberlist. A larger state is
+   * rejected (`tooLarge`).
+   * @default 20971520
    */
   readonly maxUserStateBytes: number;
   /**
-   * Bytes of one received state; memberlist's limit after decompression. A larger state is refused
-   * (`tooLarge`). @default 41943040
+   * Bytes of the largest received state after decompression, as in memberlist. A larger state is
+   * rejected (`tooLarge`).
+   * @default 41943040
    */
   readonly maxStateBytes: number;
-  /** Members of the own state that are encoded at a time. @default 128 */
+  /**
+   * The number of members that are encoded at a time when this node sends its state.
+   * @default 128
+   */
   readonly stateRowsPerWrite: number;
-  /** Ms for one stream of membership, from its opening to its end. @default 10000 */
+  /** The timeout of a whole membership stream, in milliseconds. @default 10000 */
   readonly streamTimeoutMs: number;
-  /** Ms to wait until the news of a leave was sent often enough. @default 5000 */
+  /** Milliseconds to wait until a leave has been gossiped often enough. @default 5000 */
   readonly leaveTimeoutMs: number;
-  /** Ms to wait until the news of changed tags was sent often enough. @default 5000 */
+  /** Milliseconds to wait until a change of tags has been gossiped often enough. @default 5000 */
   readonly updateTimeoutMs: number;
   /**
    * Whether the node emits `probed` for each direct answer to a probe, with its round-trip time and
@@ -126,120 +157,160 @@ export interface MembershipNodeOptions {
 }
 
 /**
- * Switches for Lifeguard and for the parts of plain SWIM, because papers and users compare them.
- * With all switches off, it is plain SWIM on memberlist's wire. Nodes with different switches work
+ * Switches for the parts of Lifeguard and SWIM, so that you can compare them. Without the Lifeguard
+ * parts, the protocol is plain SWIM in memberlist's wire format. Nodes with different switches work
  * together, but the node with the shortest timeouts decides when a member is dead.
  * @see docs/protocols/lifeguard.md, switches
  */
 export interface LifeguardOptions {
   /**
-   * Local health: a node that seems to be slow itself probes up to this many times more slowly. 1
-   * turns it off. Sensible: 8. @default 8
+   * The maximum factor by which a node slows its probes when it seems to be slow itself (local
+   * health). A value of 1 disables this, and 8 is typical.
+   * @default 8
    */
   readonly awarenessMaxMultiplier: number;
   /**
-   * Whether local health scales the probe timeout too, as in the paper, or the interval only, as in
-   * memberlist. @default true
+   * Whether local health also scales the probe timeout, as in the paper. With `false`, it scales
+   * only the probe interval, as in memberlist.
+   * @default true
    */
   readonly awarenessScalesTimeout: boolean;
   /**
-   * Whether relays report a member that does not answer them. A missing report is a sign that this
-   * node is slow. @default true
+   * Whether a relay sends a nack when the probed member does not answer. A missing nack indicates
+   * that the probing node is slow.
+   * @default true
    */
   readonly nacks: boolean;
   /**
-   * Whether a suspicion starts with `suspicionMaxTimeoutMult` times its shortest timeout, and
-   * shrinks as other members confirm it. Without, it has the shortest timeout. @default true
+   * Whether a suspicion starts at `suspicionMaxTimeoutMult` times the minimum timeout, and shortens
+   * as other members confirm it. With `false`, every suspicion has the minimum timeout.
+   * @default true
    */
   readonly confirmations: boolean;
-  /** Longest timeout of a suspicion, as a multiple of the shortest. Sensible: 6. @default 6 */
+  /**
+   * The maximum timeout of a suspicion, as a multiple of the minimum timeout. A typical value is 6.
+   * @default 6
+   */
   readonly suspicionMaxTimeoutMult: number;
-  /** Whether a ping to a suspect contains the suspicion. @default true */
+  /**
+   * Whether a ping to a suspected member includes the suspicion (Lifeguard's buddy system).
+   * @default true
+   */
   readonly buddy: boolean;
   /**
-   * Whether a suspect gets the suspicion several times in its last `probeIntervalMs`, and nodes
-   * answer old accusations at once. An addition of hearsay. @default true
+   * Whether a suspicion is resent to the suspected member several times during its last
+   * `probeIntervalMs`, and nodes answer outdated suspicions immediately. This extension is specific
+   * to hearsay.
+   * @default true
    */
   readonly lastCall: boolean;
   /** Whether a member that has not answered is also pinged over TCP. @default true */
   readonly tcpPing: boolean;
-  /** Whether a node that was itself late gives other members more time. @default true */
+  /**
+   * Whether a node that was itself delayed gives other members more time to answer.
+   * @default true
+   */
   readonly selfDistrust: boolean;
   /**
-   * Ms by which a timer may be late before the node counts itself as late: more than a busy process
-   * needs, less than the probe timeout. Sensible: half of `probeTimeoutMs`, up to 500. @default 250
+   * Milliseconds by which a timer may be late before the node considers itself delayed. Choose a
+   * value above the normal event-loop delay and below the probe timeout. A typical value is half of
+   * `probeTimeoutMs`, up to 500.
+   * @default 250
    */
   readonly lateWakeUpMs: number;
   /**
-   * SWIM's suspicion (§4.2). Without it, a member that does not answer is dead at once. @default
-   * true
+   * Enables SWIM's suspicion mechanism (§4.2). Without it, a member that does not answer is
+   * declared dead immediately.
+   * @default true
    */
   readonly suspicion: boolean;
   /**
-   * SWIM's dissemination by infection (§4.1). Without it, a node sends its news once to every
-   * member. @default true
+   * Enables SWIM's infection-style dissemination (§4.1). Without it, a node sends each update once
+   * to every member.
+   * @default true
    */
   readonly piggyback: boolean;
 }
 
 /**
- * What is remembered of members that are gone, and how often they are contacted. Each node may
- * choose for itself; the bounds on the time in which a cluster heals hold for the slowest.
+ * How long a node remembers members that are gone, and how often it tries to reconnect. The options
+ * may differ between nodes, and the slowest node determines the time that a partition takes to
+ * heal.
  * @see docs/protocols/healing.md
  */
 export interface HealingOptions {
   /**
-   * Forgotten members whose last incarnation is remembered, so that old news cannot revive them.
-   * Beyond it, the oldest is removed (`forgottenGivenUp`). @default 16384
+   * The maximum number of tombstones, which record the last incarnation of forgotten members so
+   * that stale gossip cannot revive them. Beyond it, the oldest tombstone is removed
+   * (`forgottenGivenUp`).
+   * @default 16384
    */
   readonly maxForgotten: number;
-  /** Ms for which these are remembered: longer than any process sleeps. @default 86400000 */
+  /**
+   * Milliseconds for which the tombstone of a forgotten member is kept. It should exceed the
+   * longest pause of any process.
+   * @default 86400000
+   */
   readonly forgottenMs: number;
   /**
-   * Ms for which members that died or left are listed by `members({ gone: true })`. @default
-   * 86400000
+   * Milliseconds for which `members({ gone: true })` lists members that have died or left.
+   * @default 86400000
    */
   readonly goneMs: number;
   /**
-   * Listed members that died or left. Beyond it, the oldest is removed (`goneGivenUp`). @default
-   * 4096
+   * The maximum number of listed members that have died or left. Beyond it, the oldest entry is
+   * removed (`goneGivenUp`).
+   * @default 4096
    */
   readonly maxGone: number;
   /**
-   * Dead members that the node still tries to reach. Beyond it, the oldest is given up
-   * (`lostGivenUp`). @default 1024
+   * The maximum number of dead members that the node still tries to reach. Beyond it, the node
+   * gives up on the oldest entry (`lostGivenUp`).
+   * @default 1024
    */
   readonly maxLost: number;
   /**
-   * Ms for which the node tries to reach a dead member. It never gives up the last few. @default
-   * 86400000
+   * Milliseconds for which the node tries to reach a dead member. The node never gives up on the
+   * last few dead members.
+   * @default 86400000
    */
   readonly reconnectTimeoutMs: number;
   /**
-   * Ms between two rounds of these attempts, if half of the members are lost; longer if fewer are.
-   * Sensible: 5,000..60,000. @default 10000
+   * Milliseconds between reconnection rounds when half of the members are unreachable. The interval
+   * is longer when fewer members are unreachable. Typical values are 5,000 to 60,000.
+   * @default 10000
    */
   readonly reconnectIntervalMs: number;
   /**
-   * Lost members, and seeds, contacted in one round; 0 turns healing off. Sensible: 1..5. @default
-   * 3
+   * The number of dead members and seeds contacted in each reconnection round; 0 disables
+   * reconnection. Typical values are 1 to 5.
+   * @default 3
    */
   readonly reconnectNodes: number;
   /**
-   * Changes of each member that are remembered with their reasons; 0 for none. Beyond it, the
-   * oldest is removed. @default 16
+   * The number of changes remembered for each member, with their reasons; 0 disables the history.
+   * Beyond it, the oldest change is removed.
+   * @default 16
    */
   readonly historyEntries: number;
   /**
-   * Estimated bytes of all these changes. Beyond it, the history of the member without changes for
-   * longest is removed (`historyGivenUp`). @default 1048576
+   * The estimated size limit of all member histories, in bytes. Beyond it, the history that has
+   * been unchanged for the longest time is removed (`historyGivenUp`).
+   * @default 1048576
    */
   readonly maxHistoryBytes: number;
-  /** Attempts to join an address that closes the stream. @default 4 */
+  /** The number of attempts to join an address that closes the connection. @default 4 */
   readonly joinTries: number;
-  /** Longest wait in ms before the second attempt; it doubles for each further one. @default 250 */
+  /**
+   * The maximum delay before the second attempt to join, in milliseconds. It doubles for each
+   * further attempt.
+   * @default 250
+   */
   readonly joinRetryMs: number;
-  /** Ms in which the same name conflict is reported once. @default 60000 */
+  /**
+   * The minimum interval between reports of the same name conflict, in milliseconds.
+   * @default 60000
+   */
   readonly conflictIntervalMs: number;
 }
 
@@ -247,7 +318,7 @@ export interface HealingOptions {
 export interface MembershipConfig
   extends ClusterOptions, MembershipNodeOptions, HealingOptions, LifeguardOptions {}
 
-/** A situation with known good values. */
+/** A named set of membership timings for a kind of network. */
 export type MembershipPreset = "lan" | "wan" | "local" | "tiny";
 
 /** Options as an application gives them. The preset supplies the rest. */

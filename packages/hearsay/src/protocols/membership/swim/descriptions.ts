@@ -56,8 +56,8 @@ export function reasonWords(reason: Reason): string {
 }
 
 /**
- * An explanation as sentences: the member's state, its history, and what happens next. `now` is on
- * the same clock as the explanation.
+ * Formats an explanation as English sentences: the member's state, its history, and what happens
+ * next. `now` must be on the same clock as the explanation.
  */
 export function explainInWords(explanation: Explanation, now: Instant): string[] {
   const { name, history, suspicion, localHealth } = explanation;

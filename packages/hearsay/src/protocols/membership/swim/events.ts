@@ -16,47 +16,51 @@ interface MemberEventOf<Type extends string> {
   readonly type: Type;
   /** The member after the event. */
   readonly member: MemberView;
-  /** Set if the member is this node. Its own start is a `join`, too. */
+  /** Set if the member is this node. A node also emits `join` for its own start. */
   readonly isSelf?: true;
   readonly reason: Reason;
-  /** On the host's monotonic clock. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly at: Instant;
 }
 
 export type MemberEvent =
-  /** A member is new, or is back. */
+  /** A member has joined or rejoined. */
   | MemberEventOf<"join">
-  /** A member does not answer. It has some seconds to refute that. */
+  /** A member is not responding, and has a few seconds to refute the suspicion. */
   | MemberEventOf<"suspect">
-  /** A suspect has refuted: it is alive. */
+  /** A suspected member has refuted the suspicion, and is alive. */
   | MemberEventOf<"alive">
   /** The tags of a member have changed. */
   | MemberEventOf<"update">
-  /** A member has left on purpose. */
+  /** A member has left gracefully. */
   | MemberEventOf<"leave">
-  /** A member is dead: it has not refuted a suspicion in time, or its process has exited. */
+  /** A member is dead, because it did not refute a suspicion in time or its process has exited. */
   | MemberEventOf<"fail">;
 
-/** Another node uses the name of a living member. The member stays, and neither node is stopped. */
+/**
+ * Another node is using the name of a live member. The existing member stays in the list, and
+ * neither node is stopped.
+ */
 export interface ConflictEvent extends MemberEventOf<"conflict"> {
-  /** Where the member is. */
+  /** The address of the existing member. */
   readonly address: Address;
-  /** Where the other claims to be. */
+  /** The address of the other node that claims the name. */
   readonly claimed: Address;
 }
 
 /**
- * A member has answered a probe directly and in time. Only with the option `probeEvents`, and not
- * if this node was late itself, because its lateness would be measured.
+ * A member has answered a probe directly and in time. The event requires the option `probeEvents`.
+ * It is not emitted if this node was itself delayed, because the delay would distort the round-trip
+ * time.
  */
 export interface ProbedEvent {
   readonly type: "probed";
   readonly member: MemberView;
-  /** From the ping to its ack. */
+  /** Round-trip time from the ping to its ack, in milliseconds. */
   readonly rttMs: number;
   /** The member's ack payload, if it has one. */
   readonly payload: Uint8Array | undefined;
-  /** On the host's monotonic clock. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly at: Instant;
 }
 
@@ -68,7 +72,7 @@ export interface SeedsWantedEvent {
   readonly type: "seedsWanted";
 }
 
-/** Every change of a member, and every conflict of names. */
+/** Any change of a member, or a name conflict. */
 export type MembershipEvent = MemberEvent | ConflictEvent;
 
 /** What an application can ask of `Membership`. */

@@ -25,19 +25,19 @@ export interface RunningSuspicion {
   readonly excusedMs: number;
 }
 
-/** Plain data; `explainInWords` turns it into sentences. */
+/** Why a member has its current state, as plain data. `explainInWords` formats it as sentences. */
 export interface Explanation {
   readonly name: string;
-  /** The node that explains. */
+  /** The name of the node that gives the explanation. */
   readonly observer: string;
-  /** The row, unless it is forgotten. */
+  /** The member, or `undefined` if the node has forgotten it. */
   readonly member: MemberView | undefined;
-  /** Its latest changes, oldest first. */
+  /** The member's latest changes, oldest first. */
   readonly history: readonly HistoryEntry[];
   readonly suspicion: RunningSuspicion | undefined;
-  /** Set if it is dead and the node still tries to reach it. */
+  /** Set if the member is dead and the node still tries to reach it. */
   readonly lost: LostMember | undefined;
-  /** Claims up to this incarnation are ignored. */
+  /** Gossip about the member up to this incarnation is ignored. */
   readonly forgottenUpTo: Incarnation | undefined;
   /** Lifeguard's local health score; 0 is healthy. */
   readonly localHealth: number;

@@ -17,24 +17,26 @@ import type { MemberView } from "./members/member.ts";
 import { channelsIn } from "./tags.ts";
 import { NODE_STATE } from "./wire.ts";
 
-/** A node's claims about itself, before they are accepted. */
+/** What a node announces about itself before it is admitted. */
 export type Candidate = Pick<
   MemberView,
   "name" | "address" | "incarnation" | "tags" | "meta" | "versions" | "channels"
 >;
 
-/** Functions of the application that decide which nodes may join. */
+/** Callbacks that decide which nodes may join. */
 export interface MembershipHooks {
   /**
-   * Decides whether a node may be a member. Called whenever news of it would be accepted: when it
-   * joins, changes its tags, moves or refutes. If you refuse a present member, it is gone after a
-   * while. @default yes
+   * Decides whether a node may be a member. It is called before gossip about the node is accepted:
+   * when the node joins, changes its tags or address, or refutes a suspicion. If you reject a
+   * current member, that member is removed after a while.
+   * @default every node is admitted
    */
   readonly admit?: ((candidate: Candidate) => boolean) | undefined;
   /**
-   * Decides whether another cluster may merge with this one. Called with its living members when
-   * this node joins it or it joins this node, and with a single unknown node that a stranger
-   * reports. Not called between members. `false` makes the join fail. @default yes
+   * Decides whether another cluster may merge with this cluster; `false` makes the join fail. It is
+   * called with the other cluster's live members when either side joins the other, and with a
+   * single unknown node that a non-member reports. It is not called for exchanges between members.
+   * @default every merge is admitted
    */
   readonly admitMerge?: ((candidates: readonly Candidate[], from: Address) => boolean) | undefined;
 }

@@ -22,26 +22,26 @@ export type ClaimSource = Pick<Informant, "via" | "address">;
 
 /** Why a member has its state. */
 export type Reason =
-  /** This node itself has started. */
+  /** This node has started. */
   | { readonly type: "started" }
-  /** The first claim of a member, or a higher incarnation of one that was gone. */
+  /** The member was announced for the first time, or has returned with a higher incarnation. */
   | { readonly type: "heardAlive"; readonly from: Informant }
   /** The member has refuted a suspicion of incarnation `was`. */
   | { readonly type: "refuted"; readonly was: Incarnation; readonly from: Informant }
   /**
-   * This node has refuted a claim about itself: that it is suspect or dead, or something that it
-   * never sent.
+   * This node has refuted gossip about itself: that it is suspect or dead, or an announcement that
+   * it never made.
    */
   | {
       readonly type: "refuting";
       readonly claim: "suspect" | "dead" | "alive";
-      /** The incarnation in that claim. */
+      /** The incarnation in the refuted message. */
       readonly was: Incarnation;
-      /** The origin, if the claim names it. */
+      /** The origin of the refuted message, if the message names it. */
       readonly by: string | undefined;
       readonly from: Informant;
     }
-  /** A member has come back under another address. */
+  /** The member has returned with a different address. */
   | { readonly type: "moved"; readonly previous: Address; readonly from: Informant }
   /** The member has changed its tags. */
   | { readonly type: "tagsChanged"; readonly from: Informant }
@@ -55,50 +55,53 @@ export type Reason =
       /** The timeout for a direct ack, and for the whole round. */
       readonly timeoutMs: number;
       readonly intervalMs: number;
-      /** Names of the members asked. */
+      /** The names of the members that were asked to relay the ping. */
       readonly relays: readonly string[];
-      /** Nacks that were requested from the relays, and nacks that arrived. */
+      /** The number of nacks that were requested from the relays. */
       readonly nacksExpected: number;
       readonly nacksReceived: number;
       /** The result of the TCP ping. */
       readonly tcp: TcpPingResult;
       /** The local health score when the round began; 0 is healthy. */
       readonly localHealth: number;
-      /** Time added because this node was late itself. */
+      /** Milliseconds added because this node was itself delayed. */
       readonly excusedMs: number;
     }
-  /** Another node suspects it. */
+  /** Another node suspects the member. */
   | { readonly type: "accused"; readonly by: string; readonly from: Informant }
-  /** A state exchange reported it. `dead` counts only as a suspicion, so the member may refute. */
+  /**
+   * A state exchange reported the member's state. A reported `dead` counts only as a suspicion, so
+   * that the member can refute it.
+   */
   | {
       readonly type: "toldByState";
       readonly state: "suspect" | "dead";
       readonly from: Informant;
     }
-  /** It has refused a state exchange, because it has another cluster name now. */
+  /** The member has rejected a state exchange, because it now has a different cluster name. */
   | { readonly type: "otherCluster" }
-  /** No refutation came in time. */
+  /** The member did not refute a suspicion in time. */
   | {
       readonly type: "suspicionExpired";
       readonly startedAt: Instant;
-      /** The first accuser. */
+      /** The first member that raised the suspicion. */
       readonly by: string;
-      /** Further accusers, and how many could have shortened the suspicion. */
+      /** The other members that confirmed the suspicion. */
       readonly confirmedBy: readonly string[];
       readonly confirmationsNeeded: number;
       readonly timeoutMs: number;
-      /** Time added because this node was late itself. */
+      /** Milliseconds added because this node was itself delayed. */
       readonly excusedMs: number;
     }
-  /** Another node has declared it dead. */
+  /** Another node has declared the member dead. */
   | { readonly type: "declaredDead"; readonly by: string; readonly from: Informant }
-  /** Its process has certainly exited. */
+  /** The member's process has certainly exited. */
   | { readonly type: "exited" }
-  /** It has announced its leave. */
+  /** The member has announced a graceful leave. */
   | { readonly type: "left"; readonly from: Informant }
-  /** This node leaves. */
+  /** This node is leaving. */
   | { readonly type: "leaving" }
-  /** An operator has declared it gone. */
+  /** An operator has removed the member. */
   | { readonly type: "forcedOut" }
-  /** Another node claims the name of a member that is there. */
+  /** Another node claims the name of an existing member. */
   | { readonly type: "nameTaken"; readonly from: Informant };

@@ -20,9 +20,9 @@ import { VERSION_BYTES } from "./wire.ts";
 export const OWN_VERSIONS: Uint8Array = /* @__PURE__ */ Uint8Array.of(1, 5, 2, 2, 5, 4);
 
 /**
- * The versions of an application's own protocol on top of memberlist's, as memberlist's
- * `DelegateProtocolMin`, `Max` and `Version`. Two clusters whose ranges do not overlap refuse each
- * other.
+ * The versions of an application's own protocol on top of memberlist, like memberlist's
+ * `DelegateProtocolMin`, `DelegateProtocolMax` and `DelegateProtocolVersion`. Two clusters cannot
+ * join if their ranges do not overlap.
  */
 export interface ApplicationVersions {
   readonly least: number;

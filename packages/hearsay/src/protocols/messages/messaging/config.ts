@@ -8,13 +8,14 @@ import { MAX_USER_MESSAGE_BYTES } from "./wire.ts";
 
 export interface MessagingConfig {
   /**
-   * Bytes of the largest datagram message with its header: `packetBytes` less 16.
+   * Bytes of the largest datagram message, including its header. It equals `packetBytes` minus 16.
    * @default 1384
    */
   readonly datagramBytes: number;
   /**
-   * Bytes of the largest reliable message, up to 20 MiB as in memberlist. Larger ones are refused
-   * with `ERR_MESSAGE_TOO_LARGE`, or aborted if received (`tooLarge`). @default 1 MiB
+   * Bytes of the largest reliable message, up to 20 MiB as in memberlist. A larger message is
+   * rejected with `ERR_MESSAGE_TOO_LARGE`, or as `tooLarge` if it is received.
+   * @default 1 MiB
    */
   readonly reliableBytes: number;
   /**
@@ -22,27 +23,34 @@ export interface MessagingConfig {
    * 4
    */
   readonly retransmitMult: number;
-  /** Reliable messages being sent. More are refused with `ERR_QUEUE_FULL`. @default 64 */
+  /**
+   * The maximum number of outgoing reliable messages in flight. Further messages are rejected with
+   * `ERR_QUEUE_FULL`.
+   * @default 64
+   */
   readonly maxReliableSends: number;
   /**
-   * Bytes of the reliable messages being sent. More are refused with `ERR_QUEUE_FULL`. @default 16
-   * MiB, or `reliableBytes` if that is more
+   * Bytes of outgoing reliable messages that may be in flight. Further messages are rejected with
+   * `ERR_QUEUE_FULL`.
+   * @default 16 MiB, or `reliableBytes` if that is more
    */
   readonly maxOutboundBytes: number;
   /**
-   * Bytes of the reliable messages being received. A message beyond it is aborted (`receiverFull`),
-   * and its sender informed. @default 16 MiB, or `reliableBytes` if that is more
+   * Bytes of incoming reliable messages that may be in flight. A message that exceeds the limit is
+   * aborted (`receiverFull`), and its sender is notified.
+   * @default 16 MiB, or `reliableBytes` if that is more
    */
   readonly maxInboundBytes: number;
   /**
-   * Limits of the queue of broadcasts, own ones and those of others. @default the composition's
-   * `queue`
+   * Limits of the queue for broadcasts, including those that this node forwards.
+   * @default the composition's `queue`
    */
   readonly broadcastQueue: QueueLimits | undefined;
   /**
-   * Senders whose broadcasts are remembered. One that was silent for a minute is replaced
-   * (`originGivenUp`); otherwise broadcasts of new ones are dropped (`tooManyOrigins`). @default
-   * 4096
+   * The maximum number of senders whose broadcasts are tracked. At the limit, a sender that has
+   * been silent for a minute is replaced (`originGivenUp`); otherwise, broadcasts from new senders
+   * are dropped (`tooManyOrigins`).
+   * @default 4096
    */
   readonly maxOrigins: number;
 }

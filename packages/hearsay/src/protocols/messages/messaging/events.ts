@@ -22,7 +22,7 @@ export type MessagingEvent = MessageEvent | SendOutcome;
 /** A message that another member has sent or broadcast. */
 export interface MessageEvent {
   readonly type: "message";
-  /** Name of the sender or origin; not verified. */
+  /** The name of the sender, which is not verified. */
   readonly from: string;
   readonly address: Address;
   readonly payload: Uint8Array;

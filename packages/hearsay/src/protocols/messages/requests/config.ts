@@ -8,22 +8,27 @@ import type { OptionTable } from "../../../core/kernel/index.ts";
 /** Limits of requests between members. */
 export interface RequestsConfig {
   /**
-   * Running requests of this node to one member; to all members together, eight times as many. More are refused with
-   * `ERR_QUEUE_FULL`. @default 65536
+   * The maximum number of requests in flight from this node to one member. The limit for all
+   * members together is eight times as high. Further requests reject with `ERR_QUEUE_FULL`.
+   * @default 65536
    */
   readonly maxRequests: number;
   /**
-   * Requests that one handler of this node has at the same time; all handlers together, eight times as many. More are refused
-   * (`tooManyHandled`), and fail with `ERR_QUEUE_FULL` at the sender. @default 16384
+   * The maximum number of concurrent requests for one handler on this node. The limit for all
+   * handlers together is eight times as high. Further requests are counted as `tooManyHandled`, and
+   * reject with `ERR_QUEUE_FULL` on the sender.
+   * @default 16384
    */
   readonly maxHandled: number;
   /**
-   * Bytes of requests and answers for one member that it has not acknowledged. More are refused with `ERR_QUEUE_FULL`, until half of
-   * them have arrived. @default 64 MiB
+   * Bytes of unacknowledged requests and responses that may be queued for one member. At the limit,
+   * further requests reject with `ERR_QUEUE_FULL` until half of those bytes have been delivered.
+   * @default 64 MiB
    */
   readonly maxWaitingBytes: number;
   /**
-   * Links that this node opens for requests, channels and writes. Beyond it, members take turns: that costs time, and loses nothing.
+   * The maximum number of connections that this node opens for requests, channels and writes. With
+   * more members, connections are rotated, which adds latency but loses nothing.
    * @default 512
    */
   readonly maxMembers: number;

@@ -11,30 +11,40 @@ import type { Holding } from "./wire.ts";
 export interface AggregateResult {
   readonly aggregate: string;
   readonly epoch: number;
-  /** Exchanges of this node in the epoch. After a few, the result means little. */
+  /**
+   * The number of this node's exchanges in the epoch. A result after only a few exchanges is
+   * unreliable.
+   */
   readonly exchanges: number;
   /** Whether the epoch has ended. Before that, the result is an estimate. */
   readonly settled: boolean;
-  /** Ms since the values were taken that it is made of. */
+  /** Milliseconds since the values in this result were sampled. */
   readonly ageMs: number;
   readonly mean: number;
   /**
-   * Its standard error: how much the means of nodes still differ, and how far lost answers have
-   * moved all of them, as estimated from the counts. `Infinity` before the first exchange.
+   * The standard error of the mean. It combines the remaining differences between the nodes' means
+   * with the bias from lost responses, which is estimated from the counts. It is `Infinity` before
+   * the first exchange.
    */
   readonly meanError: number;
-  /** Of the population: the mean square of how far values are from their mean. */
+  /** The population variance of the values. */
   readonly variance: number;
   readonly min: number;
   readonly max: number;
-  /** Nodes with a value; `undefined` if no node has led a count. */
+  /** The estimated number of nodes with a value, or `undefined` if no node has started a count. */
   readonly count: number | undefined;
-  /** Its standard error, from the spread of the counts; `undefined` with fewer than four. */
+  /**
+   * The standard error of `count`, from the spread of the individual counts. It is `undefined` with
+   * fewer than four counts.
+   */
   readonly countError: number | undefined;
   readonly sum: number | undefined;
-  /** What `quantileOf` reads quantiles from; `undefined` where they are not gathered. */
+  /**
+   * The sketch from which `quantileOf` reads quantiles, or `undefined` if quantiles are not
+   * collected.
+   */
   readonly sketch: SketchData | undefined;
-  /** How far a quantile may be from a value of that rank, relative to it. */
+  /** The maximum relative error of a quantile. */
   readonly quantileError: number | undefined;
 }
 

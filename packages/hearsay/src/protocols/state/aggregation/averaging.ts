@@ -59,7 +59,7 @@ export interface AveragingOptions {
   readonly nodes?: number;
 }
 
-/** An epoch of an aggregate has ended here. */
+/** An epoch of an aggregate has ended on this node. */
 export interface Aggregated {
   readonly type: "aggregated";
   readonly result: AggregateResult;

@@ -7,23 +7,32 @@ import type { OptionTable } from "../../../core/kernel/index.ts";
 
 export interface AveragingConfig {
   /**
-   * Ms between two exchanges that a node begins (a cycle); the same on all nodes.
+   * Milliseconds between the exchanges that a node starts, which is the length of a cycle. Use the
+   * same value on every node.
    * @default 200
    */
   readonly intervalMs: number;
   /**
-   * Cycles of an epoch. Then nodes report the result and begin again with new values. Each cycle
-   * reduces the variance to 0.30. The same on all nodes. @default 30
+   * The number of cycles in an epoch, after which nodes report the result and sample new values.
+   * Each cycle multiplies the variance of the estimates by about 0.30. Use the same value on every
+   * node.
+   * @default 30
    */
   readonly cycles: number;
   /**
-   * Ms to wait for an answer before the node answers others again: more than a round trip. @default 50
+   * Milliseconds that a node waits for a response before it answers other nodes again. It should
+   * exceed the round-trip time.
+   * @default 50
    */
   readonly replyMs: number;
-  /** Counts in an epoch, on average. More make `count` more exact. @default 8 */
+  /**
+   * The average number of parallel counts in an epoch. More counts make `count` more accurate.
+   * @default 8
+   */
   readonly leaders: number;
   /**
-   * Whether quantiles are collected, with up to 700 bytes in each message; the same on all nodes.
+   * Whether quantiles are collected, which adds up to 700 bytes to each message. Use the same
+   * setting on every node.
    * @default false
    */
   readonly quantiles: boolean;

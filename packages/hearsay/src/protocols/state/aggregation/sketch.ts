@@ -36,7 +36,7 @@ export interface Bucket {
   readonly weight: number;
 }
 
-/** A sketch as it travels and as results hold it: ordered by key. */
+/** A quantile sketch, ordered by key, as it appears in messages and results. */
 export interface SketchData {
   readonly level: number;
   readonly buckets: readonly Bucket[];
@@ -75,8 +75,8 @@ export function relativeErrorOf({ level }: SketchData): number {
 }
 
 /**
- * The value below which a share `q` of all is; `undefined` of an empty sketch. It stays within
- * `min` and `max`, if they are given.
+ * Returns the `q` quantile of a sketch, or `undefined` if the sketch is empty. The result is
+ * clamped to `min` and `max`, if you pass them.
  */
 export function quantileOf(
   { level, buckets }: SketchData,

@@ -13,79 +13,97 @@ import {
 import type { OptionTable } from "../../../core/kernel/index.ts";
 
 /**
- * Whose changes go first if not all fit the budget. `fair`: all owners get the same bytes, in
- * turns, so that a small key does not wait for a large one. `breadth`: all get the same number of
- * keys. `depth`: the owner with most missing keys goes first.
+ * Which changes are sent first when they do not all fit into the budget. With `fair`, members get
+ * equal shares of the bytes in turn, so a small key does not wait for a large key. With `breadth`,
+ * members get equal numbers of keys. With `depth`, the member with the most missing keys goes
+ * first.
  */
 export type DeltaOrder = "fair" | "breadth" | "depth";
 
-/** Pace, limits and order of three-way exchanges. */
+/** Timing, limits and ordering of the exchanges that replicate per-member state. */
 export interface StateConfig {
   /**
-   * Ms between two exchanges that a node begins while nothing changes. @default
-   * 1000
+   * Milliseconds between the exchanges that a node starts while nothing is changing.
+   * @default 1000
    */
   readonly intervalMs: number;
-  /** The same while there is news; at most `intervalMs`. @default 200 */
+  /**
+   * Milliseconds between exchanges while changes are spreading. It must not exceed `intervalMs`.
+   * @default 200
+   */
   readonly eagerMs: number;
   /**
-   * How nodes find differences. `summary`: by sums over parts of the owners. `full`: by the digests
-   * of all owners, 20 bytes each, in every exchange. @default "summary"
+   * How nodes find differences. `summary` compares checksums over groups of members. `full` sends a
+   * 20-byte digest of every member in each exchange.
+   * @default "summary"
    */
   readonly digest: "summary" | "full";
-  /** Whose changes go first if not all fit. */
+  /** Which changes are sent first when they do not all fit into the budget. */
   readonly order: DeltaOrder;
-  /** Bytes of one packet. @default 1200 */
+  /** Bytes of the largest packet. @default 1200 */
   readonly packetBytes: number;
-  /** Bytes of changes in one step of an exchange; at least `packetBytes`. @default 8192 */
+  /**
+   * Bytes of changes that one step of an exchange may carry. It must be at least `packetBytes`.
+   * @default 8192
+   */
   readonly budgetBytes: number;
   /**
-   * Keys in one step of an exchange; `Infinity` leaves the limit to the bytes. @default Infinity
+   * The maximum number of keys in one step of an exchange. With `Infinity`, only `budgetBytes`
+   * applies.
+   * @default Infinity
    */
   readonly budgetKeys: number;
   /**
-   * A node that lacks more bytes than this, or a value that fits no packet, uses a stream. @default
-   * 32768
+   * A node uses a stream if it is missing more than this many bytes, or a value that does not fit
+   * into a packet.
+   * @default 32768
    */
   readonly streamBytes: number;
   /**
-   * Whether dead members and seeds also get gossip, with Cassandra's probabilities. This reconnects
-   * parts that were cut off. @default true
+   * Whether dead members and seeds also receive gossip, with the same probabilities as in
+   * Cassandra. This reconnects the sides of a partition.
+   * @default true
    */
   readonly toDeadAndSeeds: boolean;
   /**
-   * Ms for which a deletion is remembered: longer than a member is usually away. A member that
-   * returns later gets the whole state of the owner. @default 1 hour
+   * Milliseconds for which the tombstone of a deleted key is kept. It should exceed a member's
+   * usual downtime, because a member that returns later must receive the owner's whole state.
+   * @default 1 hour
    */
   readonly graceMs: number;
   /**
-   * Versions of a run start at a random number below this, which distinguishes two runs that begin
-   * in the same second; 0 starts at 1. @default 65,536
+   * The upper bound for the random first version of a generation, which distinguishes two processes
+   * that start in the same second. With 0, versions start at 1.
+   * @default 65,536
    */
   readonly versionsBelow: number;
   /**
-   * Bytes of a key in UTF-8. Longer ones are refused with `ERR_OPTION`. Received ones may have
-   * 1,024 (`tooLarge`). @default 256
+   * Bytes of the longest key, in UTF-8. A longer key is rejected with `ERR_OPTION`. Received keys
+   * may have up to 1,024 bytes (`tooLarge`).
+   * @default 256
    */
   readonly maxKeyBytes: number;
   /**
-   * Bytes of a value. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. Received ones may have
-   * 1 MiB (`tooLarge`). @default 65,536
+   * Bytes of the largest value. A larger value is rejected with `ERR_MESSAGE_TOO_LARGE`. Received
+   * values may have up to 1 MiB (`tooLarge`).
+   * @default 65,536
    */
   readonly maxValueBytes: number;
   /**
-   * Keys of one member. Deletions are forgotten early if their room is needed. More are refused
-   * with `ERR_QUEUE_FULL`; those of others are ignored (`ownerTooLarge`). @default
-   * 1024
+   * The maximum number of keys of one member. Tombstones are dropped early to make room. Further
+   * local keys are rejected with `ERR_QUEUE_FULL`, and received keys are ignored (`ownerTooLarge`).
+   * @default 1024
    */
   readonly maxKeys: number;
   /**
-   * Bytes of the state of one member, with 32 for each key. More are refused with `ERR_QUEUE_FULL`;
-   * those of others are ignored (`ownerTooLarge`). @default 1 MiB
+   * Bytes that one member's state may use, counting 32 extra bytes for each key. Further local
+   * writes are rejected with `ERR_QUEUE_FULL`, and received writes are ignored (`ownerTooLarge`).
+   * @default 1 MiB
    */
   readonly maxOwnerBytes: number;
   /**
-   * Bytes of the state of all members. More are not stored (`stateFull`).
+   * Bytes that the state of all members may use together. Further state is not stored
+   * (`stateFull`).
    * @default 256 MiB
    */
   readonly maxBytes: number;

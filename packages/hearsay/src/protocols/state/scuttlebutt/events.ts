@@ -16,15 +16,15 @@ export type StateCommand =
   /** Where the seeds are now. */
   | { readonly type: "seeds"; readonly addresses: readonly Address[] };
 
-/** Why a key has no value any more. */
+/** Why a key no longer has a value. */
 export type StateLoss =
-  /** Its owner has deleted it. */
+  /** The key's owner has deleted it. */
   | "deleted"
-  /** Its time was over. */
+  /** The key has expired. */
   | "expired"
-  /** Its owner has started anew, without it. */
+  /** The key's owner has restarted without it. */
   | "restarted"
-  /** Its owner has failed, left, or was forgotten. */
+  /** The key's owner has failed, has left, or was forgotten. */
   | "memberGone";
 
 /** A key has another value, or none. */

@@ -16,11 +16,11 @@ import type { MemberState } from "./member.ts";
 
 export type HistoryConfig = Pick<MembershipConfig, "historyEntries" | "maxHistoryBytes">;
 
-/** One change of a member, as this node has seen it. */
+/** One change of a member, as seen by this node. */
 export interface HistoryEntry {
   readonly type: MembershipEvent["type"];
   readonly at: Instant;
-  /** The member after the change. */
+  /** The member's state after the change. */
   readonly state: MemberState;
   readonly incarnation: Incarnation;
   readonly address: Address;

@@ -21,11 +21,9 @@ import type { Alive } from "../wire.ts";
 import type { StoredClaim } from "./stored-claim.ts";
 
 /**
- *     unknown ──▶ alive ──▶ suspect ──▶ dead ──▶ forgotten
- *                  ▲ │ ◀──────┘ │        │
- *                  │ └──▶ left ◀┘        │        left ──▶ forgotten
- *                  └───────┴─────────────┘
- *                    a higher incarnation
+ * The state of a member. A member that stops responding goes from `alive` to `suspect`, and then to
+ * `dead` unless it refutes the suspicion. A member that leaves gracefully becomes `left`. Dead and
+ * left members are eventually forgotten, or become `alive` again with a higher incarnation.
  */
 export type MemberState = "alive" | "suspect" | "dead" | "left";
 
@@ -113,17 +111,20 @@ export type StateMember = { readonly aliveClaim: Alive } & Pick<Member, "incarna
 export interface MemberView {
   readonly name: string;
   readonly address: Address;
-  /** `NO_PEER` if the member is long gone. */
+  /** The member's peer id, or `NO_PEER` if the member has been gone for a long time. */
   readonly peer: PeerId;
   readonly state: MemberState;
   readonly incarnation: Incarnation;
   readonly stateChangedAt: Instant;
   readonly reason: Reason;
-  /** Without hearsay's own tags. Empty if the metadata is missing or has another format. */
+  /**
+   * The member's tags, excluding hearsay's internal tags. Empty if the member's metadata is missing
+   * or has another format.
+   */
   readonly tags: Tags;
   readonly meta: Uint8Array;
   readonly versions: Uint8Array;
-  /** The channels that it reads; none unless it is a hearsay node. */
+  /** The protocol channels that the member handles. Empty unless the member is a hearsay node. */
   readonly channels: ChannelSet;
 }
 

@@ -27,10 +27,10 @@ import type { Ack, Ping } from "../wire.ts";
 /** The result of a TCP ping. */
 export type TcpPingResult =
   | "notTried"
-  /** Nothing had come when the time was up. */
+  /** No response arrived before the timeout. */
   | "silent"
   | "answered"
-  /** Closed without an ack: another node lives at this address. */
+  /** The connection closed without an ack, which means that another node has this address. */
   | "closed"
   | StreamFailure;
 

@@ -22,19 +22,19 @@ import type {
 import { viewOf } from "../members/member.ts";
 import type { Member, MemberView } from "../members/member.ts";
 
-/** A member has answered a ping over TCP, but no UDP packet of the same probe came through. */
+/** A member has answered a ping over TCP, but no UDP packet of the same probe got through. */
 export interface UdpBlockedEvent extends NodeEvent {
   readonly type: "udpBlocked";
   readonly member: MemberView;
-  /** On the host's monotonic clock. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly at: Instant;
 }
 
-/** UDP reaches a member again that was reported as `udpBlocked`. */
+/** A member that was reported as `udpBlocked` is reachable over UDP again. */
 export interface UdpRestoredEvent extends NodeEvent {
   readonly type: "udpRestored";
   readonly member: MemberView;
-  /** On the host's monotonic clock. */
+  /** The time of the event, on the host's monotonic clock. */
   readonly at: Instant;
 }
 

@@ -8,14 +8,15 @@ import { countOrInfinity } from "../publication.ts";
 import type { PacingLimits } from "./paced-sender.ts";
 
 export interface MailConfig extends PacingLimits {
-  /** Packets sent at once; `Infinity` sends all. @default 256 */
+  /** The number of packets sent in one burst. `Infinity` sends all packets at once. @default 256 */
   readonly burst: number;
-  /** Ms between two bursts. @default 10 */
+  /** Milliseconds between bursts. @default 10 */
   readonly burstMs: number;
-  /** Bytes of one packet, and so of one publication. @default 1200 */
+  /** Bytes of the largest packet, which also limits the size of a message. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Senders that are remembered. Others are ignored (`tooManyOrigins`).
+   * The maximum number of tracked publishers. Messages from further publishers are ignored
+   * (`tooManyOrigins`).
    * @default 4096
    */
   readonly maxOrigins: number;

@@ -8,18 +8,19 @@ import { DAY_MS, option, optionTable } from "../../../../core/kernel/index.ts";
 /** Options of `Ordered`. */
 export interface OrderOptions {
   /**
-   * Ms to wait for a missing publication: longer than a repair takes. @default
-   * 10,000
+   * Milliseconds to wait for a missing message. It should exceed the time that a retransmission
+   * takes.
+   * @default 10,000
    */
   readonly waitMs?: number;
-  /** Publications that wait for an earlier one. @default 4096 */
-  readonly maxHeld?: number;
   /**
-   * Bytes of the publications that wait for an earlier one. @default 16
-   * MiB
+   * The maximum number of messages that are held while an earlier message is missing.
+   * @default 4096
    */
+  readonly maxHeld?: number;
+  /** Bytes of messages that may be held while an earlier message is missing. @default 16 MiB */
   readonly maxHeldBytes?: number;
-  /** Senders whose order is kept. @default 4096 */
+  /** The maximum number of publishers whose order is tracked. @default 4096 */
   readonly maxOrigins?: number;
   /** Whether all topics are ordered, or only those named by commands. @default "all" */
   readonly topics?: "all" | "named";

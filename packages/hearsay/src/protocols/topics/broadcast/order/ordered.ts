@@ -55,14 +55,17 @@ export interface OrderCommand extends Command {
   readonly history: boolean;
 }
 
-/** Messages of an origin are missing, and the node no longer waits for them. */
+/** Messages from a publisher are missing, and the node has stopped waiting for them. */
 export interface Skipped extends NodeEvent {
   readonly type: "skipped";
   readonly origin: string;
   readonly epoch: number;
   readonly from: number;
   readonly to: number;
-  /** The topic, and how many of these numbers were on it. Topics of a node report both; `Ordered` knows neither. */
+  /**
+   * The topic of the missing messages. A node's topics report it, but the `Ordered` protocol does
+   * not know it.
+   */
   readonly topic?: string;
   readonly count?: number;
 }

@@ -13,41 +13,53 @@ import {
 
 export interface PlumtreeConfig {
   /**
-   * `one`: one tree for all publishers, as in the paper. `each`: a tree for each publisher, so that
-   * many can publish at the same moment. @default "one"
+   * With `one`, all publishers share one tree, as in the paper. With `each`, every publisher has
+   * its own tree, which suits many concurrent publishers.
+   * @default "one"
    */
   readonly trees: "one" | "each";
   /**
-   * Ms to wait for an announced message before the node requests it: longer than a message takes
-   * through the tree. @default 1000
+   * Milliseconds to wait for an announced message before the node requests it. It should exceed the
+   * time that a message takes through the tree.
+   * @default 1000
    */
   readonly graftAfterMs: number;
-  /** Ms to wait before the node requests it from the next announcer. @default 250 */
+  /**
+   * Milliseconds to wait before the node requests the message from the next peer that announced it.
+   * @default 250
+   */
   readonly graftAgainMs: number;
   /**
-   * Ms in which further announcements to a peer are collected; 0 sends each at once. @default 0
+   * Milliseconds for which further announcements to a peer are batched; 0 sends each announcement
+   * immediately.
+   * @default 0
    */
   readonly announceEveryMs: number;
   /**
-   * Hops that an announcement must be nearer to replace the parent; 0 is never.
+   * How many hops shorter an announcement's path must be for its sender to replace the parent; 0
+   * means never.
    * @default 7
    */
   readonly optimizeHops: number;
   /**
-   * Whether a node that loses its parent makes all links of the tree eager at once. Otherwise it
-   * waits for announcements, as in the paper. @default false
+   * Whether a node that loses its parent immediately makes all of its links in the tree eager.
+   * Otherwise, the node waits for announcements, as in the paper.
+   * @default false
    */
   readonly replaceParent: boolean;
-  /** Payloads kept for requests. @default 1024 */
+  /** The maximum number of payloads kept for retransmission. @default 1024 */
   readonly maxKept: number;
-  /** Bytes of the payloads kept for requests. @default 16 MiB */
+  /** Bytes of payloads that may be kept for retransmission. @default 16 MiB */
   readonly maxKeptBytes: number;
   /**
-   * Announced messages that have not arrived. One neighbour may announce a quarter of them. @default 4096
+   * The maximum number of announced messages that have not arrived yet. One neighbour may account
+   * for a quarter of them.
+   * @default 4096
    */
   readonly maxMissing: number;
   /**
-   * Senders that are remembered. Others are ignored (`tooManyOrigins`).
+   * The maximum number of tracked publishers. Messages from further publishers are ignored
+   * (`tooManyOrigins`).
    * @default 4096
    */
   readonly maxOrigins: number;

@@ -9,17 +9,21 @@ import type { OptionTable, PeerSampler } from "../../../../core/kernel/index.ts"
 export interface RepairOptions {
   /** Chooses the peers to compare with. */
   readonly sampler: PeerSampler;
-  /** Name of an overlay. The node compares at once with each new neighbour in it. @default none */
+  /**
+   * The name of an overlay. The node immediately compares its log with each new neighbour in that
+   * overlay.
+   * @default none
+   */
   readonly overlay?: string;
-  /** Ms between two comparisons that a node begins. @default 2000 */
+  /** Milliseconds between the comparisons that a node starts. @default 2000 */
   readonly intervalMs?: number;
-  /** Publications in the log. @default 4096 */
+  /** The maximum number of messages in the log. @default 4096 */
   readonly maxCount?: number;
-  /** Bytes of the publications in the log. @default 16 MiB */
+  /** Bytes of messages that the log may hold. @default 16 MiB */
   readonly maxBytes?: number;
-  /** Senders in the log. @default 4096 */
+  /** The maximum number of publishers in the log. @default 4096 */
   readonly maxOrigins?: number;
-  /** Bytes of one packet. @default 1200 */
+  /** Bytes of the largest packet. @default 1200 */
   readonly packetBytes?: number;
 }
 

@@ -16,62 +16,76 @@ export type RumorExpiry =
   | { readonly afterPushes: number }
   | { readonly afterRounds: number };
 
-/** How rumors spread and when they end, the same on every node. */
+/** How rumors spread and when they stop. Use the same options on every node. */
 export interface RumorConfig {
-  /** Ms of a cycle, in which a node contacts `fanout` peers. @default 200 */
+  /**
+   * The length of a cycle in milliseconds. In each cycle, a node contacts `fanout` peers.
+   * @default 200
+   */
   readonly intervalMs: number;
   /**
-   * `push`: a node sends its rumors. `pull`: it requests those of others. `pushpull` does both:
-   * fast at the beginning and at the end, for a small packet in each cycle. @default "push"
+   * With `push`, a node sends its rumors to peers. With `pull`, it requests their rumors.
+   * `pushpull` does both, which is fast in both the early and the late phase, and costs a small
+   * packet in each cycle.
+   * @default "push"
    */
   readonly direction: "push" | "pull" | "pushpull";
-  /** Peers contacted in a cycle. @default 1 */
+  /** The number of peers contacted in each cycle. @default 1 */
   readonly fanout: number;
   /**
-   * Which contacts count: `blind`, all; `feedback`, those that already knew the rumor. @default
-   * "feedback"
+   * Which contacts count towards stopping a rumor: all contacts with `blind`, or only peers that
+   * already knew the rumor with `feedback`.
+   * @default "feedback"
    */
   readonly response: "blind" | "feedback";
   /**
-   * When a node stops to spread a rumor: `counter`, after `k` such contacts; `coin`, at each with
-   * probability 1/k. @default "counter"
+   * When a node stops spreading a rumor: after `k` counted contacts with `counter`, or with
+   * probability 1/k at each counted contact with `coin`.
+   * @default "counter"
    */
   readonly interest: "coin" | "counter";
-  /**
-   * See `interest`. `Infinity` leaves the end to `expiry`. @default
-   * 4
-   */
+  /** The parameter of `interest`. With `Infinity`, only `expiry` stops a rumor. @default 4 */
   readonly k: number;
   /**
-   * Whether a contact that needed the rumor sets the counter to 0. For `counter` and `feedback`
-   * only. @default true
+   * Whether a contact that did not know the rumor resets the counter to 0. It applies only to
+   * `counter` with `feedback`.
+   * @default true
    */
   readonly resetOnNeed: boolean;
   /**
-   * If both nodes know a rumor, only the smaller counter grows, or both if they are equal. For
-   * `pushpull`, `feedback` and `counter` only. @default false
+   * Whether only the node with the smaller counter increments it when both nodes know a rumor.
+   * Equal counters are both incremented. It applies only to `pushpull` with `feedback` and
+   * `counter`.
+   * @default false
    */
   readonly minimization: boolean;
   /**
-   * `cycleStart`: a contact counts by what the receiver knew when the cycle began, once for each
-   * cycle. `atOnce`: by what it knew at that moment. @default "cycleStart"
+   * With `cycleStart`, a contact is judged once per cycle, by what the receiver knew when the cycle
+   * began. With `atOnce`, it is judged by what the receiver knew at the moment of contact.
+   * @default "cycleStart"
    */
   readonly judged: "cycleStart" | "atOnce";
-  /** Contacts that a node accepts in a cycle. @default Infinity */
+  /** The maximum number of contacts that a node accepts in a cycle. @default Infinity */
   readonly connectionLimit: number;
-  /** Further peers that a node tries in a cycle after a refusal. @default 0 */
+  /**
+   * The number of other peers that a node tries in a cycle after a peer refuses the contact.
+   * @default 0
+   */
   readonly huntLimit: number;
-  /** When a node stops to spread a rumor in any case. @default "none" */
+  /** When a node stops spreading a rumor regardless of `interest`. @default "none" */
   readonly expiry: RumorExpiry;
-  /** Bytes of one packet of rumors, and so of one rumor. @default 1200 */
+  /** Bytes of the largest packet, which also limits the size of a rumor. @default 1200 */
   readonly packetBytes: number;
   /**
-   * Rumors spread at the same time. Beyond it, the oldest is given up (`tooManyRumors`). @default 512
+   * The maximum number of rumors that a node spreads at the same time. Beyond it, the oldest rumor
+   * is dropped (`tooManyRumors`).
+   * @default 512
    */
   readonly maxHot: number;
   /**
-   * Senders that are remembered. One that was silent for a minute is replaced; otherwise new ones
-   * are ignored (`tooManyOrigins`). @default 4096
+   * The maximum number of tracked publishers. At the limit, a publisher that has been silent for a
+   * minute is replaced; otherwise, new publishers are ignored (`tooManyOrigins`).
+   * @default 4096
    */
   readonly maxOrigins: number;
 }

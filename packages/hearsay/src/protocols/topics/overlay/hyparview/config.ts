@@ -13,32 +13,47 @@ import {
 } from "../../../../core/kernel/index.ts";
 
 export interface HyParViewConfig {
-  /** Links that a node keeps: log10(n) + 1 for n nodes. @default 5 */
+  /**
+   * The size of the active view, which is the number of links that a node keeps. Use log10(n) + 1
+   * for n nodes.
+   * @default 5
+   */
   readonly activeSize: number;
-  /** Known peers without a link, six times as many. @default 30 */
+  /**
+   * The size of the passive view, which holds known peers without a link. Use six times
+   * `activeSize`.
+   * @default 30
+   */
   readonly passiveSize: number;
-  /** Hops of the random walk of a join (ARWL). @default 6 */
+  /** The number of hops in the random walk of a join (ARWL). @default 6 */
   readonly activeWalk: number;
   /**
-   * Remaining hops at which a node adds the newcomer to its passive view (PRWL).
+   * The number of remaining hops at which a node adds the joining node to its passive view (PRWL).
    * @default 3
    */
   readonly passiveWalk: number;
-  /** Neighbours named in a shuffle (ka). @default 3 */
+  /** The number of peers from the active view that a shuffle includes (ka). @default 3 */
   readonly shuffleActive: number;
-  /** Spares named in a shuffle (kp). @default 4 */
+  /** The number of peers from the passive view that a shuffle includes (kp). @default 4 */
   readonly shufflePassive: number;
-  /** Ms between two shuffles; 0 is never. @default 10000 */
+  /** Milliseconds between shuffles; 0 disables shuffles. @default 10000 */
   readonly shuffleIntervalMs: number;
-  /** Ms to wait for a new neighbour before another peer is asked. @default 2000 */
+  /**
+   * Milliseconds to wait for a new neighbour to answer before another peer is asked.
+   * @default 2000
+   */
   readonly neighbourTimeoutMs: number;
   /**
-   * Ms between two beats. A neighbour that misses three is removed; 0 relies on the links. @default 0
+   * Milliseconds between heartbeats. A neighbour that misses three heartbeats is removed. With 0,
+   * only a closed link reveals a failure.
+   * @default 0
    */
   readonly keepAliveMs: number;
   /**
-   * Ms between two replacements of a neighbour by a spare, which connect overlays that formed
-   * separately; 0 is never, as in the paper. @default 0
+   * Milliseconds between replacements of a neighbour with a peer from the passive view, which
+   * connects overlays that formed separately. With 0, neighbours are never replaced this way, as in
+   * the paper.
+   * @default 0
    */
   readonly swapMs: number;
 }

@@ -13,21 +13,28 @@ import {
 
 export interface RandomLinksConfig {
   /**
-   * Links that a node looks for beyond ln n. With c of them, n nodes are connected with probability
-   * e^(-e^(-c)). @default 1
+   * The number of links that a node opens in addition to ln n. With c additional links, n nodes are
+   * connected with probability e^(-e^(-c)).
+   * @default 1
    */
   readonly spareLinks: number;
-  /** Links that a node looks for at most. @default 16 */
+  /** The maximum number of links that a node tries to open. @default 16 */
   readonly maxWanted: number;
-  /** Ms to wait for a new neighbour before another member is asked. @default 2000 */
+  /**
+   * Milliseconds to wait for a new neighbour to answer before another peer is asked.
+   * @default 2000
+   */
   readonly neighbourTimeoutMs: number;
   /**
-   * Ms to wait if no member is left to ask, and before a member that refused is asked again. @default 1000
+   * Milliseconds to wait if there is no member left to ask, and before asking a member again that
+   * has refused.
+   * @default 1000
    */
   readonly retryMs: number;
   /**
-   * Ms after which a link is replaced by a new one, so that a badly connected graph does not last;
-   * 0 is never. @default 600000
+   * Milliseconds after which a link is replaced, so that a poorly connected graph does not persist;
+   * 0 means never.
+   * @default 600000
    */
   readonly renewMs: number;
 }

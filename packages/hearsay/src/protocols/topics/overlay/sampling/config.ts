@@ -27,30 +27,35 @@ export const SAMPLING_PRESETS = ["blind", "healer", "swapper", "newscast", "cycl
 /** The name of a preset from the peer sampling paper. */
 export type SamplingPreset = (typeof SAMPLING_PRESETS)[number];
 
-/** All but the times must be the same at all nodes of an overlay. */
+/**
+ * Options of peer sampling. All options except the times must be the same on every node of an
+ * overlay.
+ */
 export interface PeerSamplingConfig {
-  /** Entries of a view (c). @default 30; with `cyclon` 35 */
+  /** The number of entries in a view (c). @default 30; 35 with `cyclon` */
   readonly viewSize: number;
   /**
-   * Entries of a message, with the sender's own; c/2 in the paper. @default
-   * by preset
+   * The number of entries in a message, including the sender's own entry; c/2 in the paper.
+   * @default by preset
    */
   readonly exchangeSize: number;
   /** Which peer a node contacts: a random entry, or the oldest (section 2.3). @default by preset */
   readonly peerSelection: "rand" | "tail";
   /**
-   * Whether a node sends entries, gets some, or both (section 2.3). With `pull` alone, nodes that
-   * are in no view are lost. @default "pushpull"
+   * Whether a node sends entries, requests entries, or does both (section 2.3). With `pull` alone,
+   * nodes that appear in no view are lost.
+   * @default "pushpull"
    */
   readonly propagation: "push" | "pull" | "pushpull";
   /**
-   * Surplus entries after an exchange that are removed because they are the oldest (H). @default by
-   * preset
+   * The number of oldest entries that are removed from the surplus after an exchange (H).
+   * @default by preset
    */
   readonly healing: number;
   /**
-   * Surplus entries that are then removed because they were sent (S). H + S may be `exchangeSize`
-   * at most. @default by preset
+   * The number of sent entries that are then removed from the surplus (S). H + S must not exceed
+   * `exchangeSize`.
+   * @default by preset
    */
   readonly swapping: number;
   /** Whether the contacted peer leaves the view, as in Cyclon. @default by preset */
@@ -58,18 +63,23 @@ export interface PeerSamplingConfig {
   /** Whether an answer contains the entry of its sender. @default by preset */
   readonly answersWithSelf: boolean;
   /**
-   * Whether entries also grow older in exchanges that others begin, as in the paper (figure 1), or
-   * only in own ones, as in Cyclon. @default by preset
+   * Whether entries also age in exchanges that other nodes start, as in the paper (figure 1). With
+   * `false`, they age only in this node's own exchanges, as in Cyclon.
+   * @default by preset
    */
   readonly agesWhenAsked: boolean;
   /**
-   * Whether a peer that does not answer leaves the view. The paper leaves this to H. With `tail`, a
-   * dead oldest entry would then be contacted for ever. @default true
+   * Whether a peer that does not answer is removed from the view. The paper leaves this to H, but
+   * with `tail`, a dead oldest entry would then be contacted forever.
+   * @default true
    */
   readonly removesSilent: boolean;
-  /** Ms between two exchanges that a node begins (a cycle). @default 10000 */
+  /**
+   * Milliseconds between the exchanges that a node starts, which is the length of a cycle.
+   * @default 10000
+   */
   readonly intervalMs: number;
-  /** Ms to wait for an answer. @default 2000, at most intervalMs */
+  /** Milliseconds to wait for a response. @default 2000, at most intervalMs */
   readonly timeoutMs: number;
 }
 
