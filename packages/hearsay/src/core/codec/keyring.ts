@@ -137,7 +137,7 @@ export class Keyring {
     const row = this.#find(parseKey(key));
     if (row === undefined) return;
     if (row === this.#rows[0]) {
-      const message = "removing the primary key is not allowed: use another one first";
+      const message = "removing the primary key is not allowed: make another key the primary first";
       throw keyError(message, "a key that is not the primary", "the primary key");
     }
     this.#set(this.#rows.filter((other) => other !== row));
@@ -164,7 +164,7 @@ export function parseKey(key: KeyInput, option = "key"): Uint8Array {
   const expected = "16, 24 or 32 bytes, or base64 of as many";
   const bytes = typeof key === "string" ? decodeBase64(key) : key;
   if (!(bytes instanceof Uint8Array)) {
-    const received = typeof key === "string" ? `text of ${key.length} characters` : typeof key;
+    const received = typeof key === "string" ? `a string of ${key.length} characters` : typeof key;
     throw keyError(`${option}: expected ${expected}, got ${received}`, expected, received, option);
   }
   if (bytes.length !== 16 && bytes.length !== 24 && bytes.length !== 32) {

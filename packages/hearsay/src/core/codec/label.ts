@@ -39,7 +39,7 @@ export const NO_LABEL: LabelRule = { label: NO_BYTES, skipInboundCheck: false };
 export function labelBytes(label: string): Uint8Array {
   const size = typeof label === "string" ? utf8Size(label) : 0;
   if (size < 1 || size > MAX_LABEL_BYTES) {
-    throw optionError("label", `text of 1 to ${MAX_LABEL_BYTES} bytes`, label);
+    throw optionError("label", `a string of 1 to ${MAX_LABEL_BYTES} bytes`, label);
   }
   const bytes = new Uint8Array(size);
   writeUtf8(label, bytes, 0);

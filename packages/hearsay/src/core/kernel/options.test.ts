@@ -24,7 +24,7 @@ describe("options", () => {
     expect(refused({ seeds: 3, key: undefined })).toBe("taken");
     expect(refused({ seed: "secret" })).toBe("seed: there is no such option; did you mean seeds?");
     expect(refused({ port: 1 }, "maps")).toBe(
-      "maps.port: there is no such option; there are seeds, probeIntervalMs, key",
+      "maps.port: there is no such option; the options are seeds, probeIntervalMs, key",
     );
   });
 

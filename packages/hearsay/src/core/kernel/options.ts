@@ -192,7 +192,7 @@ export function checkNames(given: object, known: object, group?: string): void {
     const nearest = nearestName(name, names);
     const path = group === undefined ? name : `${group}.${name}`;
     const advice =
-      nearest === undefined ? `there are ${names.join(", ")}` : `did you mean ${nearest}?`;
+      nearest === undefined ? `the options are ${names.join(", ")}` : `did you mean ${nearest}?`;
     throw new HearsayError("ERR_OPTION", `${path}: there is no such option; ${advice}`, {
       option: path,
       expected: nearest ?? names.join(", "),

@@ -74,7 +74,10 @@ export class HostedStores {
       throw optionError("store", `a name of 1..${MAX_STORE_NAME} bytes`, store);
     }
     if (this.rows.size >= this.#maxStores) {
-      throw new HearsayError("ERR_QUEUE_FULL", `maxStores: there are ${this.#maxStores} stores`);
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `maxStores: ${this.#maxStores} stores are already open: close some of them`,
+      );
     }
     const spec: StoreSpec = { store, kind, options };
     this.rows.set(store, new StoreRow(spec, this.#make(spec)));

@@ -367,7 +367,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     if (addsKey && this.valueCount >= this.limits.maxEntries) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
-        `limits.maxEntries: it is ${this.limits.maxEntries}, and there are ${this.valueCount} entries: no room for ${JSON.stringify(key)}`,
+        `limits.maxEntries: it is ${this.limits.maxEntries}, and there are ${this.valueCount} entries: no room for ${JSON.stringify(key)}. Delete keys, or raise the limit`,
         { option: "limits.maxEntries" },
       );
     }
