@@ -22,11 +22,11 @@ import type { NodeOrOptions } from "../node/program-node.ts";
 
 export type { NodeOrOptions } from "../node/program-node.ts";
 
-/** Options of `createExtension`. Give all instances the same. */
+/** Options of `createExtension`. Use the same options on every instance. */
 export interface ExtensionOptions {
   /**
-   * Instances with the same key share their documents. Give each application its own if several share a cluster. Up to 64 letters,
-   * digits, and `_.:/-`.
+   * Instances with the same key share their documents. If several applications share a cluster, give each application its own key.
+   * A key has up to 64 letters, digits and the characters `_.:/-`.
    * @default "hocuspocus"
    */
   readonly key?: string;
@@ -46,17 +46,17 @@ const EXTENSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
 
 /** An extension of Hocuspocus. */
 export interface HearsayExtension {
-  /** Its name in the start screen of Hocuspocus. */
+  /** The name that Hocuspocus prints at startup. */
   readonly extensionName: string;
-  /** Above that of other extensions, so that it loads a document first. */
+  /** Higher than the priority of other extensions, so that this extension loads a document first. */
   readonly priority: number;
-  /** Stores what is not stored yet, ends the extension, and closes the node if the extension has made it. `server.destroy()` calls it. */
+  /** Stores unsaved edits and closes the extension, as `server.destroy()` does. Also closes the node if the adapter created it. */
   close(): Promise<void>;
 }
 
 /**
- * Makes an extension for Hocuspocus 2.15.3, 3 or 4.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes and starts; `close()` stops that
+ * Creates an extension for Hocuspocus 2.15.3, 3 or 4.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, also for a second extension with the same key on one node
  */
 export function createExtension(

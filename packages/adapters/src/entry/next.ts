@@ -1,5 +1,5 @@
 /**
- * `@hearsay/adapters/next`: what one instance of a Next.js application revalidates, all revalidate.
+ * `@hearsay/adapters/next`: sends the revalidations of a Next.js application to all instances.
  *
  * @example
  * ```ts
@@ -28,7 +28,7 @@ export type { NodeOrOptions } from "../node/program-node.ts";
 /** Options of `createCacheHandler`. */
 export interface CacheHandlerOptions {
   /**
-   * Instances with the same key are connected. Give each application its own if several share a cluster.
+   * Instances with the same key are connected. If several applications share a cluster, give each application its own key.
    * @default "next"
    */
   readonly key?: string;
@@ -57,9 +57,9 @@ const CACHE_HANDLER_OPTIONS: OptionTable<Required<CacheHandlerOptions>> = option
 requireVersion("next", installedVersion("next"), "16.0.0");
 
 /**
- * A value for the option `cacheHandlers` of Next.js: its own cache in memory, which follows the revalidations of other instances.
- * Resolves when it knows what they have revalidated before. It starts no node in `next build` and `next dev`.
- * @param node by default `sharedNode()`; or a node that your program has started, or options of one that the handler makes and starts; `close()` ends that
+ * Creates a handler for the Next.js option `cacheHandlers`: an in-memory cache that applies the revalidations of other instances.
+ * Resolves when the handler has their earlier revalidations. Starts no node in `next build` and `next dev`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`, and the error of a node that does not start
  */
 export async function createCacheHandler(

@@ -1,5 +1,5 @@
 /**
- * `@hearsay/adapters/socket.io`: several socket.io servers as one, without Redis.
+ * `@hearsay/adapters/socket.io`: connects several socket.io servers without Redis.
  *
  * @example
  * ```ts
@@ -28,7 +28,7 @@ export type { Namespace } from "../socket.io/adapter.ts";
 /** Options of `createAdapter`. */
 export interface AdapterOptions {
   /**
-   * Servers with the same key are connected. Give each application its own if several share a cluster.
+   * Servers with the same key are connected. If several applications share a cluster, give each application its own key.
    * @default "socket.io"
    */
   readonly key?: string;
@@ -38,7 +38,7 @@ export interface AdapterOptions {
 export interface AdapterFactory {
   (namespace: Namespace): HearsayAdapter;
   /**
-   * Sends the last events, and ends the connection to the other servers. It also closes a node that the adapter has made.
+   * Flushes the last events and disconnects from the other servers. Also closes the node if the adapter created it.
    * `io.close()` does the same, after the HTTP server has finished its requests.
    */
   close(): Promise<void>;
@@ -54,8 +54,8 @@ const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
 );
 
 /**
- * The value for the option `adapter` of a socket.io server.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the adapter makes, starts, and stops with the server
+ * Creates the value for the option `adapter` of a socket.io server.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {

@@ -30,7 +30,7 @@ export interface DriverOptions extends DurableStoreOptions, ItemOptions {}
 
 /** Options of a write. */
 export interface ItemOptions {
-  /** Seconds after which an item is gone, as in the other drivers of unstorage; 0 for never. @default that of the driver, or 0 */
+  /** The time to live in seconds, or 0 for no expiry. @default the driver's `ttl`, or 0 */
   readonly ttl?: number | undefined;
 }
 
@@ -40,23 +40,23 @@ export interface HearsayDriver {
   readonly name: string;
   /** The driver lets items expire by itself. */
   readonly flags: { ttl: boolean };
-  /** Resolves when this instance has what the others have. All other functions wait for that by themselves. */
+  /** Resolves when this instance has a copy of the items. Reads and writes wait for that automatically. */
   ready(options?: ReadyOptions): Promise<void>;
   /** Whether the key has an item. */
   hasItem(key: string): Promise<boolean>;
-  /** The item as text. */
+  /** Returns the item as a string. */
   getItem(key: string): Promise<string | null>;
-  /** Text if text was set, or else a `Buffer`. */
+  /** Returns a string if a string was stored, and otherwise a `Buffer`. */
   getItemRaw(key: string): Promise<string | Uint8Array | null>;
-  /** When the item was written, its bytes, and the seconds that it has left. */
+  /** Returns the item's modification time, its size in bytes, and its remaining time to live in seconds. */
   getMeta(key: string): Promise<{ mtime: Date; size: number; ttl?: number } | null>;
   /** The keys below a base. */
   getKeys(base?: string): Promise<string[]>;
   /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_TIMEOUT`, `ERR_STATE`, `ERR_DATABASE` */
   setItem(key: string, value: string, options?: ItemOptions): Promise<void>;
-  /** Takes text, an `ArrayBuffer`, or a view of one. */
+  /** Accepts a string, an `ArrayBuffer`, or a view of one. */
   setItemRaw(key: string, value: unknown, options?: ItemOptions): Promise<void>;
-  /** Sets each item as `setItem` does. After an error, some may be set. */
+  /** Sets each item as `setItem` does. After an error, some items may have been set. */
   setItems(
     items: { key: string; value: string; options?: ItemOptions }[],
     options?: ItemOptions,
@@ -65,9 +65,9 @@ export interface HearsayDriver {
   removeItem(key: string): Promise<void>;
   /** Removes the items below a base. */
   clear(base?: string): Promise<void>;
-  /** Reports the changes of all instances, also expiry and eviction, until the returned function is called. */
+  /** Reports the changes of all instances, including expiry and eviction, until the returned function is called. */
   watch(callback: (event: "update" | "remove", key: string) => unknown): () => void;
-  /** Waits for the writes that were begun, and ends the driver, and its node if it is the driver's own. The others keep the items. */
+  /** Waits for pending writes and closes the driver. The other instances keep the items. Also closes the node if the adapter created it. */
   close(): Promise<void>;
   /** The same as `close`. */
   dispose(): Promise<void>;
@@ -85,8 +85,8 @@ const DRIVER_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
 );
 
 /**
- * Makes the value for the option `driver` of `createStorage`, or for `mount`.
- * @param node by default `sharedNode()`; or a node that your program has made, or options of one that the driver makes
+ * Creates a driver for the option `driver` of `createStorage`, or for `mount`.
+ * @param node your node, or options for a node that the adapter starts and closes; by default, `sharedNode()`
  * @throws HearsayError `ERR_OPTION`
  */
 export function createDriver(node?: NodeOrOptions, options: DriverOptions = {}): HearsayDriver {
@@ -133,7 +133,7 @@ export interface NitroMount extends DriverOptions {
 }
 
 /**
- * Makes the driver for a mount in the option `storage` of Nitro or Nuxt, on the node of the process.
+ * Creates the driver for a mount in the option `storage` of Nitro or Nuxt, using the shared node.
  * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not replace the mount
  */
 export default function createNitroDriver({

@@ -31,7 +31,7 @@ const HANDSHAKE = "";
 const ACK_REQUEST = "?";
 const ACK = "!";
 
-/** What moleculer hands over beside the bytes. */
+/** The metadata that moleculer passes with a packet. */
 interface SentPacket {
   readonly packet?: {
     readonly type?: string;
@@ -61,7 +61,7 @@ interface Connection {
   readonly close: () => Promise<void>;
 }
 
-/** The transporter of one broker. Made by `createTransporter`. */
+/** The transporter of one broker. Created by `createTransporter`. */
 export class HearsayTransporter extends BaseTransporter {
   // What the base class has, and its types do not declare.
   declare readonly broker: ServiceBroker;
@@ -149,7 +149,7 @@ export class HearsayTransporter extends BaseTransporter {
     await this.#connection?.close();
   }
 
-  /** Ends the connection to the other brokers, and closes a node that the transporter has made. `broker.stop()` does that, too. */
+  /** Disconnects from the other brokers, as `broker.stop()` does. Also closes the node if the adapter created it. */
   async close(): Promise<void> {
     await this.#connection?.close();
   }
@@ -158,7 +158,7 @@ export class HearsayTransporter extends BaseTransporter {
     this.#topics.add(this.getTopicName(cmd, nodeID));
   }
 
-  /** Queues that several brokers share are made by moleculer's own balancer. */
+  /** moleculer's own balancer distributes work among brokers. */
   override async subscribeBalancedRequest(): Promise<void> {}
 
   override async subscribeBalancedEvent(): Promise<void> {}

@@ -14,7 +14,7 @@ import type { MiddlewareRunner } from "./recovery/refusal.ts";
 /** How long socket.io's own adapters wait for the answers of servers, ms. */
 const ANSWER_MS = 5000;
 
-/** A namespace as socket.io hands it over. */
+/** A namespace as socket.io passes it to an adapter. */
 export interface Namespace {
   readonly name: string;
 }
@@ -27,7 +27,7 @@ interface LocalSocket {
   readonly data: unknown;
 }
 
-/** The adapter of one namespace. socket.io makes it, with the function that `createAdapter` returns. */
+/** The adapter of one namespace. socket.io creates it with the function that `createAdapter` returns. */
 export class HearsayAdapter extends BaseAdapter {
   readonly #cluster: Cluster;
   readonly #namespace: ClusterNamespace;
@@ -69,10 +69,10 @@ export class HearsayAdapter extends BaseAdapter {
     this.on("leave-room", (room: string, id: string) => recoverable.roomChanged(id, room, false));
   }
 
-  /** Does nothing: the adapter works from its construction on. */
+  /** Does nothing, because the constructor has initialized the adapter. */
   override init(): void {}
 
-  /** Ends this namespace. The last one also ends the connection to the other servers. */
+  /** Closes this namespace. Closing the last namespace also disconnects from the other servers. */
   override close(): Promise<void> {
     return this.#cluster.remove(this.nsp as object, this.#namespace);
   }
@@ -114,7 +114,7 @@ export class HearsayAdapter extends BaseAdapter {
     this.#emit(packet, options, position);
   }
 
-  /** The same, for an event that clients acknowledge. The other servers report their clients as one count. */
+  /** Broadcasts an event that clients acknowledge. The other servers report their clients as one count. */
   override broadcastWithAck(
     packet: unknown,
     options: BroadcastOptions,
@@ -167,7 +167,7 @@ export class HearsayAdapter extends BaseAdapter {
     return new Set([...(await own), ...others.map(({ id }) => id)]);
   }
 
-  /** Emits an event at the other servers that have this namespace. A function at the end of `packet` gets their answers. */
+  /** Emits an event on the other servers that have this namespace. A function at the end of `packet` gets their answers. */
   override serverSideEmit(packet: unknown[]): void {
     const ack = packet.at(-1);
     if (typeof ack !== "function") {

@@ -56,7 +56,7 @@ class AesGcmKey implements AeadKey {
 /**
  * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their ranges
  * overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
- * @see docs/encryption.md
+ * @see docs/internals/encryption.md
  */
 export class PooledNonces implements NonceSource {
   /** Drawn at the first use, so that a start-up snapshot of the process does not contain it. */

@@ -1,6 +1,6 @@
 /**
  * The key that a secret stands for. All versions of hearsay must derive the same.
- * @see RFC 5869; docs/encryption.md
+ * @see RFC 5869; docs/internals/encryption.md
  * @module
  */
 import { crypto } from "./builtins.ts";

@@ -2,7 +2,7 @@
  * `node.keys`: the encryption keys of a node. Changes take effect with the next packet; they are this node's
  * alone and are not kept: give the new keys as options at the next start. A node with a `secret` refuses
  * to install or remove keys: change the secret instead.
- * @see docs/encryption.md
+ * @see docs/internals/encryption.md
  * @module
  */
 import type { Keyring, KeyInput, KeyView } from "../../core/codec/index.ts";

@@ -4,7 +4,7 @@
  *     rotation, on every node in turn     install new ─▶ use new ─▶ remove old
  *
  * All nodes must be able to read the new key before the first one uses it. Rules are memberlist's.
- * @see docs/encryption.md
+ * @see docs/internals/encryption.md
  * @module
  */
 import { HearsayError } from "../kernel/index.ts";

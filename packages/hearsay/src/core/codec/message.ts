@@ -18,11 +18,14 @@ import type { RecordTable, StructTable } from "./struct.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { Writer } from "./writer.ts";
 
-/** A message type that can also be read where the end of its bytes is not known: from a stream. */
+/**
+ * A message type that can also be read from a stream, where the end of the message is not known in
+ * advance.
+ */
 export interface WireMessage<M extends Message = Message> extends MessageType<M> {
   /**
-   * Reads the body that starts at the cursor, and leaves it behind the body.
-   * @throws DecodeError `truncated` when it goes on behind the end
+   * Reads the body at the cursor, and moves the cursor past the body.
+   * @throws DecodeError `truncated` if the body continues beyond the available bytes
    */
   read(reader: Reader): M;
 }
@@ -48,7 +51,8 @@ export function memberlistMessage<M extends Message>(
 }
 
 /**
- * A message of an application on memberlist, such as Serf: `kind` is its own first byte, below all channel letters.
+ * Defines a message of an application on top of memberlist, such as Serf. `kind` is the message's
+ * first byte, and must be lower than all channel letters.
  */
 export function applicationMessage<M extends Message>(
   kind: number,
@@ -63,9 +67,9 @@ export function applicationMessage<M extends Message>(
 export type FastBody<M> = Pick<Field<M>, "read" | "write" | "sizeOf">;
 
 /**
- * A message of a tenant, inside memberlist's user message. Add new fields at the end of `fields`:
- * nodes that do not know them skip them, and missing ones read as zero values.
- * @param fast makes what takes the place of the table
+ * Defines a tenant's message, which is sent inside memberlist's user message. Add new fields at the
+ * end of `fields`: older nodes skip unknown fields, and missing fields decode to zero values.
+ * @param fast creates a hand-written codec that replaces the table
  */
 export function channelMessage<M extends Message>(
   channel: Channel,

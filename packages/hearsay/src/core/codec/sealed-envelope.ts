@@ -4,7 +4,7 @@
  *     [payload [ CRC ] packet ]           the whole datagram, or what a label is around
  *
  * Opening tries every key; sealing uses the primary, in place. It does not prevent replay attacks:
- * see docs/encryption.md.
+ * see docs/internals/encryption.md.
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";

@@ -10,7 +10,7 @@
  * The number makes lost, repeated and moved frames unreadable. The ids, random for every stream, do
  * the same for frames of another stream or of the other side. The last frame distinguishes an end
  * from a cut. memberlist opens no stream with E2, and its authenticated data has another length.
- * @see docs/encryption.md
+ * @see docs/internals/encryption.md
  * @module
  */
 import { NO_BYTES } from "./field.ts";

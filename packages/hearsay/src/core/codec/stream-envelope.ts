@@ -3,7 +3,7 @@
  *
  * Two nodes that both have the handshake use `noise-stream.ts`. All others use the old formats of
  * `stream-opener.ts` and `stream-sealer.ts`, which also carry the offer of a handshake.
- * @see docs/encryption.md
+ * @see docs/internals/encryption.md
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";

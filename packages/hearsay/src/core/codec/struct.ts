@@ -50,7 +50,7 @@ export function struct<T extends object>(table: StructTable<T>): Field<T> {
 
 /**
  * An array of fields: the layout of hearsay's messages.
- * @param added fields at the end that later versions have added: those that are empty are left out
+ * @param added trailing fields that later versions added, which are omitted when empty
  */
 export function record<T extends object>(table: RecordTable<T>, added = 0): Field<T> {
   return lazily(() => new RecordField<T>(undefined, slots(table), added));

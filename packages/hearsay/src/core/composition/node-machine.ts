@@ -50,7 +50,7 @@ import { WireRegistry } from "./wire-registry.ts";
 export interface NodeMachineOptions {
   /** The name of this node. */
   readonly name: string;
-  /** The address at which others reach this node. */
+  /** The address at which other nodes reach this node. */
   readonly address: Address;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: PeerTable;
@@ -66,14 +66,14 @@ export interface NodeMachineOptions {
 
 /** The saved state of a node. Its other fields are those that `saveState` gives. */
 export interface SavedNode {
-  /** What `save` of each tenant has returned: by name, in their order. */
+  /** The result of each tenant's `save`, by name, in the order of the tenants. */
   readonly tenants: ReadonlyMap<string, Saved>;
 }
 
 export class NodeMachine {
   readonly name: string;
   readonly address: Address;
-  /** What this node understands: the channels of its tenants. */
+  /** The channels of this node's tenants. */
   readonly channels: ChannelSet;
   readonly #peers: PeerTable;
   readonly #tenants: readonly Tenant[];
@@ -169,12 +169,12 @@ export class NodeMachine {
     this.outbox.eachQueue(visit);
   }
 
-  /** Streams that are open, links among them. */
+  /** The number of open streams, including links. */
   get openStreams(): number {
     return this.streams.size;
   }
 
-  /** Links that are open. */
+  /** The number of open links. */
   get openLinks(): number {
     return this.links.size;
   }
@@ -279,9 +279,9 @@ export class NodeMachine {
   }
 
   /**
-   * Restores a saved state in place of `start`. It needs a new node with the same options, and a
+   * Restores a saved state, instead of `start`. It needs a new node with the same options, and a
    * restored peer table.
-   * @throws HearsayError `ERR_STATE` if the tenants are others, or one has no `restore`
+   * @throws HearsayError `ERR_STATE` if the tenants differ, or if a tenant has no `restore`
    */
   restore({ tenants, ...state }: SavedNode): void {
     checkTenants(this.#tenants, [...tenants.keys()]);

@@ -29,7 +29,7 @@ export interface NodeStats {
   readonly drops: Readonly<Record<string, number>>;
   /** Queue of each tenant, by its name. */
   readonly queues: Readonly<Record<string, QueueStats>>;
-  /** Streams that are open, links among them. */
+  /** The number of open streams, including links. */
   readonly streams: number;
   readonly links: number;
 }

@@ -13,13 +13,16 @@
 import type { Brand } from "./brand.ts";
 import { HearsayError } from "./errors.ts";
 
-/** `ip:port` in canonical form; made by `parseAddress` and `formatAddress` alone. */
+/**
+ * An `ip:port` string in canonical form. Only `parseAddress` and `formatAddress` create such
+ * strings.
+ */
 export type Address = Brand<string, "Address">;
 
 /** Ports have 16 bits. */
 const MAX_PORT = 65535;
 
-/** Text for 4 or 16 raw bytes and a port, or `undefined` for any other length. */
+/** Formats an IP address of 4 or 16 bytes and a port. Returns `undefined` for any other length. */
 export function formatAddress(ip: Uint8Array, port: number): Address | undefined {
   if (ip.length === 4) return `${ip[0]}.${ip[1]}.${ip[2]}.${ip[3]}:${port}` as Address;
   if (ip.length !== 16) return undefined;
@@ -79,7 +82,7 @@ export function isNamed(parts: AddressParts, ip: Uint8Array, port: number): bool
   return true;
 }
 
-/** The IP address without brackets, as sockets take it. */
+/** The IP address without brackets, in the form that sockets accept. */
 export function addressHost(address: Address): string {
   const colon = lastColon(address);
   return address.charCodeAt(0) === 0x5b ? address.slice(1, colon - 1) : address.slice(0, colon);
@@ -104,7 +107,7 @@ function lastColon(address: Address): number {
 /** A host and a port, as a user writes them. */
 export interface HostPort {
   readonly host: string;
-  /** `undefined` when the text names none. */
+  /** `undefined` if the string has no port. */
   readonly port: number | undefined;
 }
 

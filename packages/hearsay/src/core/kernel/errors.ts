@@ -21,7 +21,7 @@ export type ErrorCode =
   | "ERR_INVALID"
   /**
    * An encryption key cannot be used as requested. The message says what to do, and
-   * docs/encryption.md lists the cases.
+   * docs/internals/encryption.md lists the cases.
    */
   | "ERR_KEY"
   /**

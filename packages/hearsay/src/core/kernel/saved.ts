@@ -23,9 +23,9 @@ import { HearsayError, invariant } from "./errors.ts";
 import { LazyMap, LazySet } from "./lazy-collections.ts";
 
 /**
- * Plain data: `undefined`, `null`, booleans, numbers, strings, `Uint8Array`s, and arrays, `Map`s,
- * `Set`s and object literals of them, without cycles. Only the build that saved the state of a
- * machine can interpret it.
+ * Plain data: `undefined`, `null`, booleans, numbers, strings and `Uint8Array`s, and arrays,
+ * `Map`s, `Set`s and object literals of these values, without cycles. Only the build that saved a
+ * machine's state can interpret it.
  */
 export type Saved = unknown;
 

@@ -8,7 +8,7 @@ import { checkOptions } from "./call-options.ts";
 import { optionError } from "./errors.ts";
 import type { Instant } from "./time.ts";
 
-/** What the library needs of an `AbortSignal`, which fits as it is. */
+/** The part of `AbortSignal` that hearsay uses. Any `AbortSignal` satisfies it. */
 export interface AbortSignalLike {
   /** Whether the caller no longer waits. */
   readonly aborted: boolean;
