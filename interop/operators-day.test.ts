@@ -161,7 +161,7 @@ const DAY: readonly Step[] = [
     what: "A machine with another key starts",
     act: ([a, , , d]) => d.start({ name: "e", join: a, key: OTHER_KEY }),
     ...RENAMED,
-    log: "refused what 10.77.0.4 sends",
+    log: "rejected traffic from 10.77.0.4",
     metrics: `${RENAMED.metrics}, undecryptable`,
     doctor: "key-differs a 10.77.0.4",
     serfLog: "No installed keys could decrypt",
@@ -185,7 +185,7 @@ const DAY: readonly Step[] = [
 
 /** What the machine with another key reports itself. */
 const STRANGER = {
-  log: "no seed answered, node started, refused what 10.77.0.1 sends",
+  log: "no seed answered, node started, rejected traffic from 10.77.0.1",
   doctor: "key-differs e 10.77.0.1",
 };
 

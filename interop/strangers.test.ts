@@ -102,7 +102,7 @@ describe.skipIf(lacksSerf)("strangers beside serf agents", () => {
     await expectUnharmed(hosts, wrong, wrongAgent);
     expect(told).toEqual([
       expect.stringMatching(
-        /^refused what 127\.0\.0\.1 sends: none of the receiver's keys decrypts it/u,
+        /^rejected traffic from 127\.0\.0\.1: none of the receiver's keys decrypts it/u,
       ),
     ]);
   });

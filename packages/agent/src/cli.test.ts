@@ -51,7 +51,10 @@ describe("the command line", () => {
       "agent --advertise x",
       'hearsay: --advertise: expected an IP address that others reach, with a port, such as 10.0.0.7:7946, got "x"\n',
     ],
-    ["agent --tag hs=x", 'hearsay: --tag: expected another name: hs is hearsay\'s own, got "x"\n'],
+    [
+      "agent --tag hs=x",
+      'hearsay: --tag: expected another name: hs is reserved by hearsay, got "x"\n',
+    ],
     [
       "agent --allow x",
       'hearsay: --allow: expected a range such as 10.0.0.0/8 or fd00::/8, got "x"\n',

@@ -294,8 +294,8 @@ describe("hearsay kv", () => {
     [["set", "m", "x", "1", "--if-match", ""], 2, /--if-match: expected an ETag/],
     [["set", "m", "x", "1", "--if-absent", "--copies", "1"], 1, /copies: expected none/],
     [["watch", "m", "--count", "0"], 2, /--count: expected a whole number of 1 or more/],
-    [["get", "x".repeat(65), "x"], 1, /map: expected text of 1 to 64 bytes/],
-    [["set", "m", "k".repeat(1025), "1"], 1, /key: expected text of at most 1024 bytes/],
+    [["get", "x".repeat(65), "x"], 1, /map: expected a string of 1 to 64 bytes/],
+    [["set", "m", "k".repeat(1025), "1"], 1, /key: expected a string of at most 1024 bytes/],
     [["set", "m", "x", "v".repeat(65_600)], 1, /body: expected at most 65536 bytes/],
   ])("%j ends with %i and says why", async (line, status, why) => {
     const result = await kv(0, ...line);

@@ -109,7 +109,7 @@ describe("publish and subscribe", () => {
       2,
       '--count: expected a whole number of 1 or more, got "0"',
     ],
-    [["publish", "x".repeat(129), "x"], 1, /topic: expected text of 1 to 128 bytes/],
+    [["publish", "x".repeat(129), "x"], 1, /topic: expected a string of 1 to 128 bytes/],
   ])("hearsay %j ends with %i and says why", async (line, status, why) => {
     const result = await run(0, line);
     expect(result).toMatchObject({ status, stdout: "" });

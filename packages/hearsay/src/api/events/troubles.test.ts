@@ -97,7 +97,7 @@ test("seeds that do not answer and strangers are told, with the cure, once a min
   await cluster.sleep("50s");
   expect(troubles).toEqual([
     expect.stringMatching(
-      /^ERR_STRANGER: refused what \S+ sends: none of the receiver's keys decrypts it\. Compare/u,
+      /^ERR_STRANGER: rejected traffic from \S+: none of the receiver's keys decrypts it\. Compare/u,
     ),
     expect.stringMatching(/^ERR_JOIN: no seed answered \(10\.9\.9\.9:7946: .*check the addresses/u),
   ]);
