@@ -1,5 +1,5 @@
 /**
- * `hearsay/arbiters`: PostgreSQL or Kubernetes decides which side of a cut network acts.
+ * `hearsay/arbiters`: PostgreSQL or Kubernetes decides which side of a partition continues.
  * @see docs/arbiters.md
  * @module
  */

@@ -26,6 +26,7 @@ export interface AggregatePorts {
   readonly buffer: EventBuffer;
 }
 
+/** Cluster-wide statistics of one number per node, returned by `node.aggregate`. */
 export class Aggregate {
   readonly name: string;
   readonly #ports: AggregatePorts;

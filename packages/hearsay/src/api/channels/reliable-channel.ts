@@ -61,6 +61,9 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
   incapable: ["ERR_PEER_INCAPABLE", "it runs a version without channels: upgrade it"],
 };
 
+/**
+ * A reliable, ordered channel between members, returned by `node.channel`. See docs/channels.md.
+ */
 export class ReliableChannel<T = unknown> {
   /** The name of the channel. */
   readonly name: string;

@@ -74,6 +74,7 @@ const NOT_GRANTED = {
   missing: [],
 };
 
+/** A job that runs on one member, returned by `node.single`. See docs/run-it-once.md. */
 export class SingleJob {
   /** The name of the job. */
   readonly name: string;

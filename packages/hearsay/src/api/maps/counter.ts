@@ -26,6 +26,7 @@ export interface CounterChange {
   readonly isLocal: boolean;
 }
 
+/** A replicated counter, returned by `node.counter`. Every addition counts exactly once. */
 export class ReplicatedCounter extends SharedValue<CounterChange> {
   constructor(name: string, ports: SharedPorts) {
     super(name, ports, ["count"]);

@@ -19,6 +19,7 @@ import type { OptionRow, OptionTable } from "../../core/kernel/index.ts";
 import type { MapsConfig, SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Resolved } from "../rings/ring-options.ts";
 
+/** Options that apply to all maps, sets and counters of a node. */
 export interface MapsOptions {
   /**
    * Where the node saves snapshots of its maps: a directory, or your own `SnapshotStore`.

@@ -66,6 +66,10 @@ export interface MapForm<V> {
 
 const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
 
+/**
+ * A replicated key-value store, returned by `node.map`. Each node that opens the map holds a full
+ * copy in memory, so reads are local. See docs/maps.md.
+ */
 export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChange<V>> {
   #form: MapForm<V>;
   /** The calls that wait for an asynchronous schema, and the changes that do. */

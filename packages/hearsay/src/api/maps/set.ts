@@ -27,6 +27,9 @@ export interface SetChange {
 /** The value of every element. */
 const PRESENT: Uint8Array = Uint8Array.of(1);
 
+/**
+ * A replicated set of strings, returned by `node.set`. An addition wins over a concurrent removal.
+ */
 export class ReplicatedSet extends SharedValue<SetChange> {
   constructor(name: string, ports: SharedPorts) {
     super(name, ports, ["add", "delete"]);

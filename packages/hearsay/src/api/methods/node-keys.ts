@@ -9,6 +9,10 @@ import type { Keyring, KeyInput, KeyView } from "../../core/codec/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
 import { checkKeysOfSecret } from "./secret-keys.ts";
 
+/**
+ * The encryption keys of one node, available as `node.keys`. Changes take effect with the next
+ * packet. They are not saved, so also pass the new keys as options at the next start.
+ */
 export class NodeKeys {
   readonly #keyring: Keyring | undefined;
   readonly #hasSecret: boolean;

@@ -101,6 +101,10 @@ export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = cal
   ttlMs: number | undefined;
 }>({ ttlMs: option.integer(1, MAX_TTL_MS, undefined) }, { group: "options" });
 
+/**
+ * Per-member state, available as `node.state`. Each member writes its own keys, and reads the keys
+ * of all other members. See docs/state.md.
+ */
 export class NodeState implements Subsystem {
   readonly #config: StateConfig;
   readonly #encoding: TopicEncoding<unknown>;

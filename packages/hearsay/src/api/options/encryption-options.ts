@@ -16,6 +16,7 @@ import {
 import type { Address, OptionTable } from "../../core/kernel/index.ts";
 import { secretsIn } from "./secret.ts";
 
+/** The node option `encryption`. */
 export interface EncryptionOptions {
   /**
    * Up to 16 encryption keys of 16, 24 or 32 bytes each, as bytes or in base64. The first key

@@ -190,7 +190,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   /** The logger that receives the node's log messages, such as a pino instance. @default silent */
   readonly logger?: Logger;
   /**
-   * The `@opentelemetry/api` module. With this option, a request handler runs in the trace of its
+   * The OpenTelemetry API module. With this option, a request handler runs in the trace of its
    * caller.
    * @default none
    */

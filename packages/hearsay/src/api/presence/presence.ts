@@ -46,6 +46,10 @@ const MAX_PRESENCE_KEY_BYTES = 1024;
 /** Characters of the meta of an entry of presence, as JSON. Every member stores every entry. */
 const MAX_META_LENGTH = 16_384;
 
+/**
+ * A presence room, returned by `node.presence`. A key, such as a user id, is present while at least
+ * one live member tracks it. See docs/presence.md.
+ */
 export class Presence<Meta = unknown> {
   /** The name of the room. */
   readonly room: string;

@@ -79,6 +79,7 @@ const PAUSED: Refused<NoOwnerReason> = {
 /** Owners that one call returns. Above any cluster. */
 const MAX_OWNERS = 65_536;
 
+/** Assigns each key to one live member. Returned by `node.ring`; see docs/ownership.md. */
 export class Ring {
   /** The name of the ring. */
   readonly name: string;

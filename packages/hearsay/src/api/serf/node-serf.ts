@@ -94,6 +94,7 @@ export type SerfNotice = SerfUserEvent | SerfQuestion;
 
 const TENANT = "serf";
 
+/** Serf's user events and queries, available as `node.serf`. See docs/serf.md. */
 export class NodeSerf implements Subsystem {
   /**
    * Changes the encryption keys of all members, whereas `node.keys` changes only the keys of this

@@ -64,6 +64,10 @@ const NO_KEY = new Uint8Array(0);
 
 type Ask = (name: string, payload: Uint8Array, options: AbortOptions) => SerfQuery;
 
+/**
+ * Changes the encryption keys of all members, including Serf agents. Available as `node.serf.keys`.
+ * To rotate a key, call `install` and `use` with the new key, and then `remove` with the old key.
+ */
 export class SerfKeys {
   readonly #keyring: Keyring | undefined;
   readonly #rules: KeyRules | undefined;

@@ -17,6 +17,7 @@ import type { Delivery } from "./delivery-options.ts";
 import { jsonEncoding } from "./topic-encoding.ts";
 import type { TopicEncoding } from "./topic-encoding.ts";
 
+/** Options of `node.topic`. */
 export interface TopicOptions<T> {
   /**
    * How the messages that this node publishes are delivered; subscribers need no setting. `tree`

@@ -16,8 +16,9 @@ import { leaseName } from "./lease-name.ts";
 const API_VERSION = "coordination.k8s.io/v1";
 
 /**
- * An arbiter in Leases of Kubernetes. It uses the pod's service account, which needs the verbs `get`, `create` and `update` on
- * `leases`. Its calls reject with `ERR_ARBITER`.
+ * Creates an arbiter that stores its records in Kubernetes Leases. It uses the pod's service
+ * account, which needs the verbs `get`, `create` and `update` on `leases`. Failed calls reject with
+ * `ERR_ARBITER`.
  *
  * @example
  * ```ts

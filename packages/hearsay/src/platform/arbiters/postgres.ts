@@ -15,15 +15,16 @@ import { withArbiterErrors } from "./arbiter-error.ts";
 import { ARBITER_COLUMNS, postgresStatements } from "./postgres-statements.ts";
 
 /**
- * An arbiter in a table of PostgreSQL. It creates the table at its first call if that is missing. It holds no connection and no
- * lock between calls. Its calls reject with `ERR_ARBITER`.
+ * Creates an arbiter that stores its records in a PostgreSQL table. The table is created on first
+ * use if it is missing. The arbiter holds no connection or lock between calls. Failed calls reject
+ * with `ERR_ARBITER`.
  *
  * @example
  * ```ts
  * const arbiter = postgresArbiter(new pg.Pool());
  * node.single("billing", bill, { policy: { arbiter } });
  * ```
- * @param database a pool of `pg`, a client that runs no transactions, or a function that runs a statement
+ * @param database a `pg` pool, a client that runs no transactions, or a function that runs a statement
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresArbiter(

@@ -23,8 +23,8 @@ const MIGRATIONS: readonly ((schema: string) => string)[] = [firstTables];
 export const SCHEMA_VERSION: number = MIGRATIONS.length;
 
 /**
- * The SQL that creates or migrates the tables of `postgres(pool)`, for teams that migrate by hand.
- * It can run repeatedly, and while nodes are running.
+ * Returns the SQL that creates or migrates the tables of `postgres(pool)`, for use in your own
+ * migrations. The SQL is idempotent, and can run while nodes are running.
  *
  * @example
  * ```ts

@@ -18,14 +18,15 @@ import { rowsIn } from "./postgres-rows.ts";
 import { migrationStatement } from "./postgres-schema.ts";
 
 /**
- * PostgreSQL 13 or later as the source of truth for discovery, jobs, locks, ticks and durable maps.
- * The tables are created on first use. No connection is held between calls.
+ * Uses PostgreSQL 13 or later as the source of truth for discovery, jobs, locks, ticks and durable
+ * maps. The tables are created on first use. No connection is held between calls.
  *
  * @example
  * ```ts
  * const node = createNode({ database: postgres(new pg.Pool()) });
  * ```
- * @param pool a pool of `pg`, or a function that runs a statement; docs/postgres.md has one for each driver
+ * @param pool a `pg` pool, or a function that runs a statement; docs/postgres.md shows that
+ *   function for other drivers
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgres(

@@ -44,14 +44,14 @@ interface Registry extends Discovery {
 }
 
 /**
- * Finds the instances in a table of your database, and creates the table if it is missing. Nodes with different `cluster` names can
- * share it.
+ * Discovers instances through a PostgreSQL table, which is created if it is missing. Nodes with
+ * different `cluster` names can share the table.
  *
  * @example
  * ```ts
  * const node = createNode({ discovery: postgresDiscovery(new pg.Pool()) });
  * ```
- * @param database a pool of `pg`, a client that runs no transactions, or a function that runs a statement
+ * @param database a `pg` pool, a client that runs no transactions, or a function that runs a statement
  * @throws HearsayError `ERR_OPTION`
  */
 export function postgresDiscovery(

@@ -13,6 +13,11 @@
  * @module
  */
 
+/**
+ * Custom storage for the snapshots of maps, for the option `maps.snapshots`. A store should replace
+ * a snapshot atomically. It does not need to detect damage, because the node verifies what it
+ * reads.
+ */
 export interface SnapshotStore {
   /**
    * Whether only one node at a time uses this store, as with a local disk. Only then does the node

@@ -23,6 +23,7 @@ interface MemberEventOf<Type extends string> {
   readonly at: Instant;
 }
 
+/** A change of a member's state or tags. */
 export type MemberEvent =
   /** A member has joined or rejoined. */
   | MemberEventOf<"join">
