@@ -239,12 +239,11 @@ export class Sessions {
       if (written === undefined) throw NO_WRITE;
       return written;
     };
+    const { platform } = this.#program;
+    const endsAt = platform.now() + this.#timeoutMs;
     const update = (): Promise<unknown> => {
-      return this.#map.update(key, changeOrAbort, {
-        ttlMs,
-        timeoutMs: this.#timeoutMs,
-        optimistic: true,
-      });
+      const timeoutMs = Math.max(1, Math.round(endsAt - platform.now()));
+      return this.#map.update(key, changeOrAbort, { ttlMs, timeoutMs, optimistic: true });
     };
     // If the owner is lost on the way, the next one is asked. Each change may be made twice.
     await update()
