@@ -103,7 +103,9 @@ export function readDeclarations(path, source) {
         exported.set(nameOf(specifier.exported), link);
       }
     } else {
-      const declaration = node.type === "ExportNamedDeclaration" ? node.declaration : node;
+      const isDefault = node.type === "ExportDefaultDeclaration";
+      const declaration =
+        isDefault || node.type === "ExportNamedDeclaration" ? node.declaration : node;
       // `export {}` only makes a file a module.
       if (declaration === null) continue;
       const start = commentBefore(node)?.start ?? node.start;
@@ -111,7 +113,7 @@ export function readDeclarations(path, source) {
       const isType = /^TS(?:Interface|TypeAlias)Declaration$/u.test(declaration.type);
       const words = wordsOf(declaration, start, internalStarts);
       const isExported = declaration !== node;
-      for (const name of namesOf(declaration, path)) {
+      for (const name of isDefault ? ["default"] : namesOf(declaration, path)) {
         const known = declared.get(name);
         const statements = [...(known?.statements ?? []), { text, isType, words }];
         declared.set(name, { name, file, isExported, tier, statements });

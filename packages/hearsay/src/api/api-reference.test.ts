@@ -24,7 +24,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Keys",
-    intro: "`node.keys`. See [encryption](encryption.md).",
+    intro: "`node.keys`. See [security](guides/security.md#keys).",
     from: [["api/methods/node-keys.ts", "NodeKeys"]],
   },
   {
