@@ -104,15 +104,14 @@ export function readDeclarations(path, source) {
       }
     } else {
       const isDefault = node.type === "ExportDefaultDeclaration";
-      const declaration =
-        isDefault || node.type === "ExportNamedDeclaration" ? node.declaration : node;
+      const declaration = node.type === "ExportNamedDeclaration" ? node.declaration : node;
       // `export {}` only makes a file a module.
       if (declaration === null) continue;
       const start = commentBefore(node)?.start ?? node.start;
       const text = source.slice(start, node.end);
       const isType = /^TS(?:Interface|TypeAlias)Declaration$/u.test(declaration.type);
       const words = wordsOf(declaration, start, internalStarts);
-      const isExported = declaration !== node;
+      const isExported = isDefault || declaration !== node;
       for (const name of isDefault ? ["default"] : namesOf(declaration, path)) {
         const known = declared.get(name);
         const statements = [...(known?.statements ?? []), { text, isType, words }];
