@@ -31,7 +31,7 @@ export function methodsOf(path: string, name: string): DocumentedMethod[] {
   return Array.from(members, ({ groups = {} }) => {
     const { comment = "", method = "", rest = "", getter } = groups;
     const [text = "", ...tags] = textOf(comment).split(
-      /\s*@(?=throws |param |returns |default |internal)/,
+      /\s*@(?=throws |param |returns |default |example\b|internal)/,
     );
     const isMethod = getter === undefined && /^[(<]/.test(rest);
     const throws = tags.filter((tag) => tag.startsWith("throws "));
