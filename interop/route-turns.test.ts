@@ -61,6 +61,14 @@ const SWAPPED = "/v1/maps/large/keys/swapped";
 /** Conditions take values of 8 KiB. */
 const SWAPPED_VALUE = (DENSE as unknown[]).slice(0, 900);
 const setSwapped = () => agent.text("PUT", SWAPPED, JSON.stringify(SWAPPED_VALUE));
+const TOKEN = "/v1/maps/tokens/keys/t";
+async function setToken(): Promise<string> {
+  const [path, body] = [`${TOKEN}?policy=majority`, JSON.stringify(SWAPPED_VALUE)];
+  const answer = await agent.open("PUT", path, body, { "if-none-match": "*" });
+  const text = (await answer.toArray()).join("");
+  expect(answer.statusCode, text).toBe(200);
+  return text;
+}
 const UNKNOWN_ID = { body: 1, refusal: "ERR_NOT_FOUND" };
 const installKey = () => agent.text("POST", "/v1/keys", JSON.stringify({ key: OTHER_KEY }));
 
@@ -78,7 +86,9 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
     { path: SWAPPED, body: SWAPPED_VALUE, headers: { "if-match": "*" }, before: setSwapped },
   ],
   "POST /v1/maps/{map}/keys/{key}/add": [{ path: "/v1/maps/large/keys/n/add", body: {} }],
-  "POST /v1/maps/{map}/keys/{key}/take": [{ path: `${SWAPPED}/take`, before: setSwapped }],
+  "POST /v1/maps/{map}/keys/{key}/take": [
+    { path: `${TOKEN}/take?policy=majority`, before: setToken },
+  ],
   "POST /v1/counters/{counter}": [{ body: {} }],
   "PUT /v1/state/keys/{key}": [{ body: DENSE }],
   "POST /v1/topics/{topic}": [{ body: "x".repeat(1_000_000) }],

@@ -45,8 +45,11 @@ test("with holdAll, the maps of a disk are opened as soon as it can be read", as
 
 // A counter is folded only after more than a thousand processes: see `killed-writers.slow.test.ts`.
 test.each([
-  [0, "folded its sums. Additions that only one side has seen may be lost: check the value"],
-  [5, "folded its sums. It has added its own 5 of that time again. Additions"],
+  [0, "compacted its entries. Additions that only one side has seen may be lost: check the value"],
+  [
+    5,
+    "compacted its entries. The node has reapplied its own additions from that time .5.. Additions",
+  ],
 ])(
   "a counter that was folded without this node is a trouble: %d added again",
   async (addedAgain, words) => {
