@@ -39,14 +39,14 @@ const FAULTS: readonly Fault[] = [
     check: "counters",
     seed: 3,
     faults: `cluster n1..n3 seed=3\n${REDEPLOYED}calm`,
-    message: /not within 1m/u,
+    message: /not met within 1m/u,
   },
   {
     fault: "keys of the state that had expired took the room of others",
     check: "state",
     seed: 3,
     faults: "cluster n1..n3 seed=3\ncalm",
-    message: /not within 1m/u,
+    message: /not met within 1m/u,
   },
   {
     fault: "a newcomer was ready without the large values",
@@ -60,7 +60,7 @@ const FAULTS: readonly Fault[] = [
     check: "powerCut",
     seed: 4,
     faults: "cluster n1..n3 seed=4\ncalm",
-    message: /not within 1m/u,
+    message: /not met within 1m/u,
   },
 ];
 

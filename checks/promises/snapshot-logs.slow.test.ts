@@ -77,7 +77,7 @@ test("a snapshot of 0.3 gets a log; 0.3 reports the log, and reads a rewritten s
 
     const rolledBack = await start("0.3");
     expect(rolledBack.map.size).toBe(3000);
-    expect(troubles.splice(0)).toEqual([expect.stringMatching(/data after its end.*is kept at/u)]);
+    expect(troubles.splice(0)).toEqual([expect.stringMatching(/more behind its end.*is kept at/u)]);
     expect(disk.copy().get("damaged/data/m")?.length).toBe(withLog.get("data/m")?.length);
     await rolledBack.node.stop();
 
