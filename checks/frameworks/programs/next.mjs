@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { build, SERVES_EARLY } from "./support/next-application.mjs";
+import { build, servesEarly } from "./support/next-application.mjs";
 import { Instance, until } from "./support/next-instance.mjs";
 
 // A build takes long, and the other two sets have both ends of one major version.
@@ -57,7 +57,7 @@ async function tell(standalone) {
   let two = start({ SLOW_START: "1" });
   const changed = two.change("tag");
   await two.held();
-  if (SERVES_EARLY) await changed;
+  if (servesEarly()) await changed;
   two.release();
   await changed;
   await Promise.all([one.shows("2"), two.shows("2")]);

@@ -15,10 +15,11 @@ const root = dirname(project);
 /** The folder of the application inside the standalone output. */
 export const APPLICATION = join(basename(project), "next-application");
 
-const { version } = createRequire(import.meta.url)("next/package.json");
-
 /** Before 16.4, Next.js answers requests while it loads the cache handler. */
-export const SERVES_EARLY = version.localeCompare("16.4", "en", { numeric: true }) < 0;
+export function servesEarly() {
+  const { version } = createRequire(import.meta.url)("next/package.json");
+  return version.localeCompare("16.4", "en", { numeric: true }) < 0;
+}
 
 const FILES = {
   "package.json": `{ "private": true }\n`,
@@ -89,7 +90,7 @@ const INSTRUMENTATION = `export async function register() {
 /** Runs `next build`, and returns the folder of the standalone output. */
 export async function build(env) {
   const cwd = join(root, APPLICATION);
-  const files = SERVES_EARLY ? { ...FILES, "instrumentation.js": INSTRUMENTATION } : FILES;
+  const files = servesEarly() ? { ...FILES, "instrumentation.js": INSTRUMENTATION } : FILES;
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, file)), { recursive: true });
     writeFileSync(join(cwd, file), text);
