@@ -12,7 +12,7 @@ import { root } from "./sources.mjs";
  * @typedef {{
  *   name: string, version: string, private?: boolean, main?: string, exports: Record<string, unknown>, bin?: Record<string, string>,
  *   dependencies?: Record<string, string>, optionalDependencies?: Record<string, string>,
- *   peerDependencies?: Record<string, string>,
+ *   peerDependencies?: Record<string, string>, files?: string[],
  * }} Manifest
  * @typedef {{ folder: string, manifest: Manifest, tarball: string, files: string[] }} Packed
  */

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { manifestOf } from "../packages.mjs";
 import { root } from "../sources.mjs";
 
-const { exports, bin } = manifestOf(root);
+const { exports, bin, files } = manifestOf(root);
 
 test.each(["hearsay", "adapters", "agent"])("the root exports the files of packages/%s", (name) => {
   const folder = `packages/${name}`;
@@ -18,7 +18,10 @@ test.each(["hearsay", "adapters", "agent"])("the root exports the files of packa
   }
 });
 
-test("the root has the agent's command", () => {
-  const agent = manifestOf(join(root, "packages/agent"));
-  expect(bin).toEqual({ hearsay: `packages/agent/${agent.bin?.["hearsay"]}` });
+test.each(["hearsay", "agent"])("the root has the command of packages/%s", (name) => {
+  const folder = `packages/${name}`;
+  const commands = Object.entries(manifestOf(join(root, folder)).bin ?? {});
+  expect(commands).toHaveLength(1);
+  for (const [command, file] of commands) expect(bin?.[command]).toBe(`${folder}/${file}`);
+  expect(files).toContain(`${folder}/bin`);
 });
