@@ -12,7 +12,7 @@ import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts
 import { writeCertificate } from "./test/certificate.ts";
 import { API_PORT, KubernetesServer, lacksKubernetes } from "./test/kubernetes-server.ts";
 import { blockOfManual } from "./test/manual.ts";
-import { recordsOf, runToday, versionsWith } from "./test/stored-records.ts";
+import { recordsOf, runToday, ticksAfter, versionsWith } from "./test/stored-records.ts";
 import { until } from "./test/until.ts";
 
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/shop/leases";
@@ -82,7 +82,9 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
     });
     const { leases, server } = await emptyNamespace();
     for (const lease of dump) await kubernetes.call("POST", leases, lease);
-    expect((await runToday(server)).token).toBeGreaterThan(token);
+    const today = await runToday(server);
+    expect(today.token).toBeGreaterThan(token);
+    expect(today.ran).toEqual(ticksAfter(version));
   });
 
   test.each(["127.0.0.1", "::1"])("a pod finds the server at %s, and can end", async (host) => {

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { NODE_STORIES, play, SERVER_STORIES } from "./test/arbitrated-stories.ts";
 import { blockOfManual } from "./test/manual.ts";
 import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
-import { ADDRESSES, recordsOf, runToday, versionsWith } from "./test/stored-records.ts";
+import { ADDRESSES, recordsOf, runToday, ticksAfter, versionsWith } from "./test/stored-records.ts";
 
 const failure = (words: string): object => ({
   code: "ERR_ARBITER",
@@ -69,6 +69,7 @@ describe.skipIf(lacksPostgres())("PostgreSQL", () => {
     const today = await runToday({ postgres: connection });
     expect(today.token).toBeGreaterThan(token);
     expect(today.addresses).toEqual(ADDRESSES);
+    expect(today.ran).toEqual(ticksAfter(version));
   });
 
   test("ten connections that miss the table at once all go on, and one creates the record", async () => {

@@ -20,7 +20,7 @@ import { checkNodes } from "./nodes.mjs";
 import { checkPrograms } from "./programs.mjs";
 import { checkRecordings } from "./recordings.mjs";
 import { checkRolling } from "./rolling.mjs";
-import { checkStored } from "./stored.mjs";
+import { checkNewVotes, checkStored } from "./stored.mjs";
 
 /** Parts that run at a time. Clusters mostly wait. */
 const WIDTH = 3;
@@ -70,11 +70,14 @@ try {
       return { part, title: `${part} of ${baseline.name}`, run };
     }),
   );
-  jobs.push({
-    part: "recordings",
-    title: "recordings",
-    run: (own) => checkRecordings(today, own, assertions),
-  });
+  jobs.push(
+    { part: "stored", title: "new votes", run: (own) => checkNewVotes(own, assertions) },
+    {
+      part: "recordings",
+      title: "recordings",
+      run: (own) => checkRecordings(today, own, assertions),
+    },
+  );
   await each(jobs, WIDTH, async ({ part, title, run }) => {
     if (chosen.length > 0 && !chosen.includes(part)) return;
     const started = performance.now();

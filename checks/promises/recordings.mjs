@@ -1,6 +1,6 @@
 /**
  * Promise: recordings of every version since 8 are shown whole. `recordings/<version>/` has a node's and a world's,
- * written by the last commit that had that version of the format.
+ * written by a commit that had that version of the format.
  * @module
  */
 import { cpSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
@@ -39,11 +39,11 @@ async function versionToday(folder) {
 export async function checkRecordings(today, work, assertions) {
   const version = await versionToday(work);
   const samples = readdirSync(recordingsFolder);
-  for (let old = BASELINE_VERSION + 1; old < version; old++) {
+  for (let old = BASELINE_VERSION + 1; old <= version; old++) {
     assertions.that(
       samples.includes(`${old}`),
       `there are recordings of version ${old}`,
-      "README.md beside this check tells how to write them",
+      "README.md in this folder explains how to write them",
     );
   }
   await each(samples, 2, async (name) => {

@@ -7,7 +7,8 @@ import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { startAgent } from "./agent.mjs";
-import { commandOf, copyPrograms, isRepeated, readJson, runProgram } from "./baseline.mjs";
+import { BASELINES, baselinesFolder, commandOf, copyPrograms } from "./baseline.mjs";
+import { isRepeated, readJson, runProgram } from "./baseline.mjs";
 import { eventually } from "./member.mjs";
 import { checkRecording } from "./recordings.mjs";
 import { checkSerfFiles } from "./serf-files.mjs";
@@ -48,6 +49,20 @@ export async function checkStored(comparison, assertions) {
       rmSync(join(work, "scenarios", file));
   }
   await checkScenarios(name, work, assertions);
+}
+
+/**
+ * A version that has no whole baseline yet may already have a sample of its votes.
+ * @param {string} work An empty folder in today's project.
+ * @param {Assertions} assertions
+ */
+export async function checkNewVotes(work, assertions) {
+  for (const name of readdirSync(baselinesFolder).filter((one) => !BASELINES.includes(one))) {
+    const own = join(work, name);
+    cpSync(join(baselinesFolder, name, "stored", "votes"), join(own, "votes"), { recursive: true });
+    copyPrograms(own);
+    await checkVotes(name, own, assertions);
+  }
 }
 
 /**

@@ -14,14 +14,14 @@ const baselines = join(root, "checks", "promises", "baselines");
 /** As `VERSION=CHECKOUT`: the tests first let this built checkout write the records of its baseline. */
 const [newVersion, checkout] = process.env["HEARSAY_NEW_BASELINE"]?.split("=") ?? [];
 
-/** Takes a lock under an arbiter, and registers in the table of nodes. It runs unchanged with every version. */
+/** Takes a lock and claims ticks under an arbiter, and registers in the table of nodes. It runs unchanged with every version. */
 const PROGRAM = `
 import { createNode } from "hearsay";
 import { kubernetesArbiter, postgresArbiter } from "hearsay/arbiters";
 import { postgresDiscovery } from "hearsay/discovery";
 import pg from "pg";
 
-const { postgres, kubernetes, name, address, wallClock } = JSON.parse(process.argv[1]);
+const { postgres, kubernetes, name, address, ticks, wallClock } = JSON.parse(process.argv[1]);
 if (wallClock !== undefined) Date.now = () => Date.parse(wallClock);
 const cluster = "naïve 鍵";
 const pool = postgres && new pg.Pool(postgres);
@@ -34,9 +34,13 @@ const node = createNode({ name, bind: "127.0.0.1:0" });
 node.on("trouble", () => {});
 await node.start();
 const token = await node.lock("invoice", ({ token }) => token, { policy: { arbiter }, timeoutMs: 240000 });
+const ring = node.ring("billing", { policy: { arbiter } });
+await ring.ready();
+const ran = [];
+for (const tick of ticks) if (await ring.once(tick, { ttlMs: 86400000 })) ran.push(tick);
 await node.close();
 await pool?.end();
-console.log(JSON.stringify({ token, addresses }));
+console.log(JSON.stringify({ token, addresses, ran }));
 `;
 
 type Server = { readonly postgres: object } | { readonly kubernetes: object };
@@ -44,6 +48,8 @@ type Server = { readonly postgres: object } | { readonly kubernetes: object };
 interface Outcome {
   readonly token: number;
   readonly addresses: readonly string[];
+  /** The ticks that the program was allowed to run. */
+  readonly ran: readonly string[];
 }
 
 interface Records {
@@ -64,7 +70,13 @@ async function runIn(cwd: string, settings: object): Promise<Outcome> {
 
 /** Runs today's version with a wall clock in the past, so that only the records can give it a greater token. */
 export function runToday(server: Server): Promise<Outcome> {
-  return runIn(root, { ...server, name: "new", address: ADDRESSES[1], wallClock: "2020-01-01" });
+  const node = { name: "new", address: ADDRESSES[1], ticks: ["old", "new"] };
+  return runIn(root, { ...server, ...node, wallClock: "2020-01-01" });
+}
+
+/** The ticks that `runToday` must run. The records of 0.3 list no ticks. */
+export function ticksAfter(version: string): string[] {
+  return version === "0.3" ? ["old", "new"] : ["new"];
 }
 
 /** The versions whose baseline has this file. */
@@ -86,7 +98,8 @@ export async function recordsOf(
   const path = join(baselines, version, "stored", file);
   if (version === newVersion && checkout !== undefined) {
     const { server, dump } = await source();
-    const { token } = await runIn(checkout, { ...server, name: "old", address: ADDRESSES[0] });
+    const node = { name: "old", address: ADDRESSES[0], ticks: ["old"] };
+    const { token } = await runIn(checkout, { ...server, ...node });
     writeFileSync(path, `${JSON.stringify({ token, dump: await dump() }, null, 1)}\n`);
   }
   return JSON.parse(readFileSync(path, "utf8")) as Records;
