@@ -9,8 +9,9 @@ import { constants } from "node:os";
 /**
  * @param {readonly string[]} args Arguments to Node, the program's file first.
  * @param {string} cwd
+ * @param {(status: number) => number | Promise<number>} [finish] Runs after the program has exited, and returns the exit status to use.
  */
-export function runChild(args, cwd) {
+export function runChild(args, cwd, finish = (status) => status) {
   const child = spawn(process.execPath, args, { cwd, stdio: "inherit" });
   // On a terminal, Ctrl-C reaches the child directly. Passing it on would make it look like two,
   // which most programs understand as "now". This process only must not end before its child.
@@ -21,7 +22,7 @@ export function runChild(args, cwd) {
     process.stderr.write(`${error.message}\n`);
     process.exitCode = 1;
   });
-  child.on("exit", (code, signal) => {
-    process.exit(code ?? 128 + (signal === null ? 0 : constants.signals[signal]));
+  child.on("exit", async (code, signal) => {
+    process.exit(await finish(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
   });
 }

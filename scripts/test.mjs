@@ -3,10 +3,12 @@
  *
  * Without a file or a project in them, only the quick tests run. The modes `quick` and `slow` are
  * those of `vitest.config.ts`; `npm run test:slow` and `npm run test:all` name theirs.
+ * A run that leaves a process behind fails.
  * @module
  */
 import { join } from "node:path";
 import { bootstrap, root } from "./bootstrap.mjs";
+import { guardAgainstLeftovers } from "./leftover-processes.mjs";
 import { runChild } from "./run-child.mjs";
 
 bootstrap();
@@ -14,7 +16,7 @@ const args = process.argv.slice(2);
 const mode = (await selectsTests(args)) ? [] : ["--mode", "quick"];
 // `run`: once, never the watch mode, whether or not the output is a terminal.
 const program = join(root, "node_modules", "vitest", "vitest.mjs");
-runChild([program, "run", ...mode, ...args], root);
+runChild([program, "run", ...mode, ...args], root, guardAgainstLeftovers());
 
 /**
  * Whether the arguments name files, projects or a mode.
