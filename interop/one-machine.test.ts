@@ -1,11 +1,13 @@
 /** Processes of one machine that are told nothing about each other. */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { appendFileSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNode } from "hearsay";
 import { expect, onTestFinished, test } from "vitest";
 import { LOOPBACK } from "../scripts/gate.mjs";
+import { RUN_VARIABLE } from "../scripts/leftover-processes.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { removeFolder } from "./test/remove-folder.ts";
 import { until } from "./test/until.ts";
@@ -71,15 +73,22 @@ function application(): string {
   return folder;
 }
 
+/** Runs its arguments, and kills its own process group when its input closes, which also happens if the test's process is killed. */
+const SUPERVISOR = '"$@" & read -r _; kill -KILL 0';
+
 /** Starts Node with its children in a group of their own. `machine` is their folder for temporary files. */
 function start(machine: string, cwd: string, ...line: string[]): { output: string } {
-  const child = spawn(process.execPath, line, { cwd, env: { TMPDIR: machine }, detached: true });
+  const env = { TMPDIR: machine, [RUN_VARIABLE]: process.env[RUN_VARIABLE] };
+  const words = ["-c", SUPERVISOR, "sh", process.execPath, ...line];
+  const child = spawn("/bin/sh", words, { cwd, env, detached: true });
+  const closed = once(child, "close");
   const running = { output: "" };
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding("utf8").on("data", (text) => (running.output += text));
   }
-  onTestFinished(() => {
-    if (child.exitCode === null) process.kill(-(child.pid as number), "SIGKILL");
+  onTestFinished(async () => {
+    child.stdin.end();
+    await closed;
   });
   return running;
 }
