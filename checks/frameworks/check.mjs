@@ -34,12 +34,10 @@ function chosen(names) {
 }
 
 /**
- * The gate runs each adapter with its newest framework, and the suites that only the set `common` has.
- * @type {(set: string, program: string) => boolean}
+ * The gate runs each adapter with its newest framework. The set `common` also runs the test suites of Keyv and bentocache, which
+ * must read values within a TTL of about one second, and so need a quiet machine.
  */
-function isInGate(set, program) {
-  return set === "newest" || (set === "common" && ["keyv", "bentocache"].includes(program));
-}
+const GATE_SET = "newest";
 
 /**
  * @param {string} set
@@ -90,9 +88,8 @@ async function reportNewMajors(folder) {
 const isFull = isNightly || asked.length > 0;
 const isLatestOnly = asked.includes("--latest");
 const assertions = new Assertions();
-for (const set of chosen(SETS)) {
-  const programs = chosen(PROGRAMS).filter((program) => isFull || isInGate(set, program));
-  if (programs.length === 0) continue;
+for (const set of isFull ? chosen(SETS) : [GATE_SET]) {
+  const programs = chosen(PROGRAMS);
   if (!isLatestOnly) await runPrograms(set, programs);
   if (!isLatestOnly && !isNightly) continue;
   const latest = await installLatest(set);

@@ -55,7 +55,6 @@ await closeAll(nodes);
 
 if (process.env.SET === "common") {
   const vitest = dirname(require.resolve("vitest/package.json"));
-  // Some of its tests read a value within its second to live.
-  const options = ["--retry=3", "--testTimeout=120000", "--hookTimeout=120000", "--pool=threads"];
+  const options = ["--testTimeout=120000", "--hookTimeout=120000", "--pool=threads"];
   runSuite(join(vitest, "vitest.mjs"), "run", "--root=support", "keyv-suite", ...options);
 }

@@ -18,8 +18,6 @@ configure({
   plugins: [assert()],
   importer() {
     test.group("hearsayDriver", (group) => {
-      // One test reads a value within its 1.5 s to live.
-      group.tap((one) => one.retry(3));
       registerCacheDriverTestSuite({ test, group, createDriver });
     });
   },
