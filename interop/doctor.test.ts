@@ -3,8 +3,7 @@
  * cause the faults, and the command finds them.
  */
 import { afterEach, expect, test } from "vitest";
-import { LOOPBACK } from "../scripts/gate.mjs";
-import { SILENCE } from "./test/chance.ts";
+import { isNightly, LOOPBACK } from "../scripts/gate.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
@@ -115,9 +114,12 @@ async function foundUnder(sick: Ward, ...rules: string[]): ReturnType<Ward["diag
 const FROM_A = "ip saddr 10.77.0.1 ip daddr 10.77.0.2";
 const FROM_B = "ip saddr 10.77.0.2 ip daddr 10.77.0.1";
 
-test.skipIf(lacksNamespaces)(
+// The doctor draws these conclusions from silence, and a process that gets no CPU time is as silent as a blocked path.
+// The gate checks the same findings in virtual time, in packages/simulator/src/programs/doctor.slow.test.ts.
+const nightlyTest = test.runIf(isNightly && !lacksNamespaces);
+
+nightlyTest(
   "what a firewall drops is found: UDP, UDP one way, TCP, large packets; and nothing where nothing is dropped",
-  SILENCE,
   async () => {
     const { ward: sick } = await pair();
     const found = async (...rules: string[]) => (await foundUnder(sick, ...rules)).codes;
@@ -137,17 +139,16 @@ test.skipIf(lacksNamespaces)(
 );
 
 // Each with a new pair: half a minute after a death the agent forgets the member, and the doctor no longer tries the path.
-test.skipIf(lacksNamespaces).each([
+nightlyTest.each([
   [FROM_A, "one-way a b"],
   [FROM_B, "unreachable a b"],
-])("a firewall that drops all with %s is found as %s", SILENCE, async (way, code) => {
+])("a firewall that drops all with %s is found as %s", async (way, code) => {
   const { ward: sick } = await pair();
   expect((await foundUnder(sick, `${way} counter drop`)).codes).toEqual([code]);
 });
 
-test.skipIf(lacksNamespaces)(
+nightlyTest(
   "a process that is stopped is told from one whose machine is gone, and has stood still when it goes on",
-  SILENCE,
   async () => {
     const { ward: sick, agent, b } = await pair();
     b.kill("SIGSTOP");

@@ -11,7 +11,7 @@ import { existsSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isNightly, lacks, sized } from "../scripts/gate.mjs";
+import { isNightly, lacks, PATIENCE_MS, sized } from "../scripts/gate.mjs";
 import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
@@ -69,6 +69,7 @@ async function setToken(): Promise<string> {
   expect(answer.statusCode, text).toBe(200);
   return text;
 }
+const PATIENT = `timeoutMs=${PATIENCE_MS}`;
 const UNKNOWN_ID = { body: 1, refusal: "ERR_NOT_FOUND" };
 const installKey = () => agent.text("POST", "/v1/keys", JSON.stringify({ key: OTHER_KEY }));
 
@@ -102,15 +103,22 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
   "PUT /v1/keys/primary": [{ body: { fingerprint: fingerprintOf(KEY) } }],
   "DELETE /v1/keys/{fingerprint}": [{ before: installKey }],
   "DELETE /v1/rings/{ring}": [{ before: () => agent.text("PUT", "/v1/rings/ring") }],
+  "POST /v1/rings/{ring}/once/{key}": [{ path: `?${PATIENT}` }],
   "POST /v1/leases/{lease}": [{ refusal: "ERR_LEASE_OVER" }],
-  "POST /v1/requests/{name}": [{ path: "/v1/requests/echo?member=full", body: DENSE }],
-  "POST /v1/requests/{name}/parts": [{ path: "/v1/requests/echo/parts?member=full", body: DENSE }],
+  "POST /v1/requests/{name}": [{ path: `/v1/requests/echo?member=full&${PATIENT}`, body: DENSE }],
+  "POST /v1/requests/{name}/parts": [
+    { path: `/v1/requests/echo/parts?member=full&${PATIENT}`, body: DENSE },
+  ],
   // The two before are answered through the first of these.
   "POST /v1/answers/{id}": [UNKNOWN_ID],
   "POST /v1/answers/{id}/error": [{ ...UNKNOWN_ID, body: { message: "no" } }],
   "PUT /v1/tracked/{id}": [UNKNOWN_ID],
-  // It waits for the next result of the cluster.
-  "GET /v1/aggregates/{aggregate}": [{ before: () => agent.text("POST", "/v1/aggregates/rss") }],
+  // A result takes 8 s of the fixed timeout of 13 s, which a busy machine can miss. The gate has `commands/aggregate.slow.test.ts`.
+  "POST /v1/aggregates/{aggregate}": sized([], [{}]),
+  "GET /v1/aggregates/{aggregate}": sized(
+    [],
+    [{ before: () => agent.text("POST", "/v1/aggregates/rss") }],
+  ),
 });
 
 /** They are no part of the API's document. */
@@ -357,8 +365,6 @@ async function ask(route: string, asking: Asking): Promise<void> {
     end = text.slice(-300);
     if (isStream && text.includes("\n\n")) break;
   }
-  // A busy machine can miss the agent's own limits on time.
-  if (!isNightly && end.includes("ERR_TIMEOUT")) return ask(route, asking);
   if (refusal === undefined) expect.soft(answer.statusCode, `${route}: ${end}`).toBe(200);
   else expect.soft(end, route).toContain(refusal);
 }

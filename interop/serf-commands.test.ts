@@ -3,7 +3,8 @@
  * output and exit status.
  *
  * Both agents are members of one cluster. Names, ports and times are made equal before the
- * comparison, and lines are sorted, because members answer in any order.
+ * comparison, and lines are sorted, because members answer in any order. With only two members,
+ * gossip cannot miss one.
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
@@ -13,9 +14,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
+import { isNightly } from "../scripts/gate.mjs";
 import { removeFolder } from "./test/remove-folder.ts";
-import { lacksSerf, SerfAgent } from "./test/serf.ts";
-import { QUERY } from "./test/chance.ts";
+import { lacksSerf, queryUntil, SerfAgent } from "./test/serf.ts";
+import type { SerfMember } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
 const KEY = "MDEyMzQ1Njc4OWFiY2RlZg==";
@@ -33,12 +35,18 @@ interface Outcome {
 }
 
 const RPC_KEY = "sesame";
-const HANDLER = "-event-handler=query:load=echo $SERF_SELF_ROLE";
+const HANDLERS = [
+  "-event-handler=query:load=echo $SERF_SELF_ROLE",
+  '-event-handler=query:half=test "$SERF_SELF_NAME" = ours && echo yes',
+];
 
 /** What `serf info` says of Go, and how often coordinates began anew. */
 const NOT_OURS = new Set(["runtime.goroutines", "runtime.max_procs", "serf.coordinate_resets"]);
 
 const UNKNOWN_KEY = "MDAwMDAwMDAwMDAwMDAwMA==";
+
+/** Marks a command whose output depends on which responses arrive within a timeout of a few seconds. Only the nightly run has it. */
+const timed = (...words: string[]): string[][] => (isNightly ? [words] : []);
 
 /** Each with its arguments; `MEMBER` is the address of one. The address of the agent and its key are in the environment. */
 const TABLE: readonly (readonly string[])[] = [
@@ -61,24 +69,24 @@ const TABLE: readonly (readonly string[])[] = [
   ["event"],
   ["event", "too", "many", "words"],
   ["event", "deploy", "x".repeat(600)],
-  ["query", "-timeout=1s", "none"],
-  ["query", "-timeout=1s", "-no-ack", "none", "payload"],
-  ["query", "-timeout=1s", "-node=theirs", "-tag=role=web", "none"],
-  ["query", "-timeout=1s", "-relay-factor=1", "none"],
+  ...timed("query", "-timeout=1s", "none"),
+  ...timed("query", "-timeout=1s", "-no-ack", "none", "payload"),
+  ...timed("query", "-timeout=1s", "-node=theirs", "-tag=role=web", "none"),
+  ...timed("query", "-timeout=1s", "-relay-factor=1", "none"),
   ["query", "-timeout=1s", "none", "x".repeat(1100)],
   ["query", "_serf_other"],
-  ["query", "_serf_ping"],
+  ...timed("query", "_serf_ping"),
   ["query", "_serf_ping", "payload"],
-  ["query", "-timeout=1s", "-format=json", "load"],
+  ...timed("query", "-timeout=1s", "-format=json", "load"),
   ["query", "-timeout=1s", "-node=nobody", "load"],
   ["query", "-timeout=1s", "-tag=role=none", "load"],
   ["query", "-timeout=soon", "load"],
   ["query", "-relay-factor=256", "load"],
-  ["query", "-timeout=300ms", "-format=json", "none"],
+  ...timed("query", "-timeout=1s", "-format=json", "none"),
   ["query", "too", "many", "words"],
   ["query"],
-  ["reachability"],
-  ["reachability", "-verbose"],
+  ...timed("reachability"),
+  ...timed("reachability", "-verbose"),
   ["info", "-format=xml"],
   ["join"],
   ["join", "MEMBER"],
@@ -102,15 +110,15 @@ const TABLE: readonly (readonly string[])[] = [
   ["tags", "-set=empty=1", "-delete=empty"],
   ["tags", `-set=long=${"x".repeat(600)}`],
   ["tags"],
-  ["keys", "-list"],
-  ["keys", `-install=${NEXT_KEY}`],
-  ["keys", `-install=${NEXT_KEY}`],
-  ["keys", `-remove=${KEY}`],
-  ["keys", `-remove=${UNKNOWN_KEY}`],
+  ...timed("keys", "-list"),
+  ...timed("keys", `-install=${NEXT_KEY}`),
+  ...timed("keys", `-install=${NEXT_KEY}`),
+  ...timed("keys", `-remove=${KEY}`),
+  ...timed("keys", `-remove=${UNKNOWN_KEY}`),
   ["keys", "-list", `-use=${NEXT_KEY}`],
-  ["keys", `-use=${NEXT_KEY}`],
-  ["keys", `-remove=${KEY}`],
-  ["keys", "-list"],
+  ...timed("keys", `-use=${NEXT_KEY}`),
+  ...timed("keys", `-remove=${KEY}`),
+  ...timed("keys", "-list"),
   ["keys"],
   ["members", "-detailed", "-format=json"],
   ["version"],
@@ -156,17 +164,37 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
     });
   };
 
+  /** Waits until gossip has brought each agent the current tags of the other. */
+  const agree = async (): Promise<void> => {
+    const view = async (address: string): Promise<string> => {
+      const { text } = await print(address, ["members", "-format=json"]);
+      const { members } = JSON.parse(text) as { members: SerfMember[] };
+      const rows = members.flatMap(({ name, status, tags: { hs: _, ...tags } }) => {
+        return [status, ...Object.entries(tags)].map((fact) => `${name} ${String(fact)}`);
+      });
+      return rows.toSorted().join();
+    };
+    await until("both list the same members", 30_000, async () => {
+      return (await view(theirs.rpc)) === (await view(rpc));
+    });
+  };
+
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "hearsay-serf-commands-"));
     const file = join(folder, "serf.json");
     // Only a file can have it.
     writeFileSync(file, JSON.stringify({ rpc_auth: RPC_KEY }));
     vi.stubEnv("SERF_RPC_AUTH", RPC_KEY);
-    const flags = [`-encrypt=${KEY}`, "-profile=lan", `-config-file=${file}`, HANDLER];
+    const flags = [`-encrypt=${KEY}`, "-profile=lan", `-config-file=${file}`, ...HANDLERS];
     theirs = await SerfAgent.start("theirs", { role: "web" }, ...flags);
     rpc = `127.0.0.1:${await freePort()}`;
-    const options = ["--name=ours", "--bind=127.0.0.1:0", "--http=127.0.0.1:0", "--preset=local"];
-    const more = [`--join=${theirs.address}`, `--rpc-addr=${rpc}`, "--tag=role=web", `-${HANDLER}`];
+    const options = ["--name=ours", "--bind=127.0.0.1:0", "--http=127.0.0.1:0", "--preset=lan"];
+    const more = [
+      `--join=${theirs.address}`,
+      `--rpc-addr=${rpc}`,
+      "--tag=role=web",
+      ...HANDLERS.map((flag) => `-${flag}`),
+    ];
     const env = { ...process.env, HEARSAY_ENCRYPT: KEY, HEARSAY_RPC_AUTH: RPC_KEY };
     ours = spawn(process.execPath, [COMMAND, "agent", ...options, ...more], {
       env,
@@ -209,15 +237,34 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
     expect(own?.text).toContain("expected a regular expression of RE2");
   });
 
+  test("serf query prints acknowledgments and responses as they arrive", async () => {
+    const lines = ["Ack from 'ours'\n", "Ack from 'theirs'\n", "Response from 'ours': yes\n"];
+    const expected = await queryUntil(theirs.rpc, ["half"], lines);
+    expect(comparable(await queryUntil(rpc, ["half"], lines))).toEqual(comparable(expected));
+  });
+
+  test("serf keys installs and removes a key on both members", async () => {
+    const bothHave = (...keys: string[]): Promise<number> => {
+      return until(`both have ${keys.join()}`, 30_000, async () => {
+        const { lines } = await run(rpc, ["keys", "-list"]);
+        const rows = lines.filter((line) => line.endsWith("/2]"));
+        return rows.join() === keys.map((key) => `${key} [2/2]`).join();
+      });
+    };
+    await run(rpc, ["keys", `-install=${NEXT_KEY}`]);
+    await bothHave(KEY, NEXT_KEY);
+    await run(rpc, ["keys", `-remove=${NEXT_KEY}`]);
+    await bothHave(KEY);
+  });
+
   for (const words of TABLE) {
-    // `keys` is a query too, and the others depend on gossip or on a time limit.
-    const isQuery = /^(?:query|reachability|keys|members|join)$/u.test(words[0] ?? "");
-    test(`serf ${words.join(" ").slice(0, 60)}`, isQuery ? QUERY : {}, async () => {
+    test(`serf ${words.join(" ").slice(0, 60)}`, async () => {
       const line = words.map((word) => (word === "MEMBER" ? theirs.address : word));
       // One after another, because some change the cluster.
       const expected = await run(theirs.rpc, line);
       expect(await run(rpc, line)).toEqual(expected);
       if (words[0] === "force-leave") await rejoin();
+      if (words[0] === "tags") await agree();
     });
   }
 });

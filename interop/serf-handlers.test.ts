@@ -10,8 +10,7 @@ import { isNightly } from "../scripts/gate.mjs";
 import { freePort } from "../scripts/free-port.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { removeFolder } from "./test/remove-folder.ts";
-import { lacksSerf, SerfAgent } from "./test/serf.ts";
-import { QUERY } from "./test/chance.ts";
+import { lacksSerf, queryUntil, SerfAgent } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
 /** Both hold changes of members for up to three seconds. What gossip misses comes with a state exchange, every 30 s. */
@@ -102,18 +101,15 @@ describe.skipIf(lacksSerf)("event handlers", () => {
     expect(runs("ours").filter((run) => run.includes("deploy"))).toHaveLength(1);
   });
 
-  test(
-    "answers have both outputs, and none comes from a handler that fails or is silent",
-    QUERY,
-    async () => {
-      const answers = await other.query("load", "-timeout=3s");
-      expect(answers["ours"]).toBe("web east\nwarned\n");
-      expect(answers["ours"]).toBe(answers["theirs"]);
-      expect(await other.query("fails", "-timeout=2s")).toEqual({});
-      expect(await other.query("quiet", "-timeout=2s")).toEqual({});
-      await areSame("queries", "SERF_QUERY_NAME=quiet");
-    },
-  );
+  test("answers have both outputs, and none comes from a handler that fails or is silent", async () => {
+    const answers = ["ours", "theirs"].map((name) => `Response from '${name}': web east\nwarned\n`);
+    await queryUntil(other.rpc, ["load"], answers);
+    await areSame("a query", "SERF_QUERY_NAME=load");
+    for (const name of ["fails", "quiet"]) {
+      expect(await other.query(name, "-timeout=2s")).toEqual({});
+      await areSame("a query without an answer", `SERF_QUERY_NAME=${name}`);
+    }
+  });
 
   test("members join, change, fail, leave and are removed", async () => {
     // With the profile `local`, Serf sends the intent to leave only twice, and it can miss a member.

@@ -3,12 +3,12 @@
  * nodes.
  */
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { isNightly, promptly } from "../scripts/gate.mjs";
 import { listed, MixedCluster } from "./test/mixed-cluster.ts";
-import { lacksSerf } from "./test/serf.ts";
+import { lacksSerf, queryUntil } from "./test/serf.ts";
 import type { SerfAgent } from "./test/serf.ts";
-import { probing, QUERY } from "./test/chance.ts";
+import { probing } from "./test/chance.ts";
 import { until } from "./test/until.ts";
 
 /**
@@ -17,6 +17,9 @@ import { until } from "./test/until.ts";
  */
 const TOLD_MS = 100_000;
 
+/** With the profile `local`, Serf sends each message only twice. */
+const FLAGS = ["-profile=lan", "-event-handler=query:load=echo $SERF_SELF_NAME"];
+
 describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
   const cluster = new MixedCluster();
   let theirs: SerfAgent[];
@@ -24,12 +27,10 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
   const heard = new Map<string, string[]>();
 
   beforeAll(async () => {
-    // With the profile `local` Serf sends each message twice only, and a query may miss members.
-    const flags = ["-profile=lan", "-event-handler=query:load=echo $SERF_SELF_NAME"];
-    const first = await cluster.agent("serf-1", { role: "db" }, ...flags);
+    const first = await cluster.agent("serf-1", { role: "db" }, ...FLAGS);
     theirs = [first];
     for (const name of ["serf-2", "serf-3"]) {
-      theirs.push(await cluster.agent(name, { role: "web" }, ...flags, `-join=${first.address}`));
+      theirs.push(await cluster.agent(name, { role: "web" }, ...FLAGS, `-join=${first.address}`));
     }
     ours = [];
     for (const name of ["ours-1", "ours-2", "ours-3"]) {
@@ -42,8 +43,8 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     }
     const all = [...theirs, ...ours];
     await until("all list all", TOLD_MS, async () => {
-      const lists = await Promise.all(all.map(listed));
-      return lists.every((list) => list.filter((row) => row.endsWith(" alive")).length === 6);
+      const views = await Promise.all(all.map(listed));
+      return views.every((list) => list.filter((row) => row.endsWith(" alive")).length === 6);
     });
   });
 
@@ -72,14 +73,32 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     for (const list of received()) expect(list.toSorted()).toEqual(names.toSorted());
   });
 
-  test("a query of theirs is answered by all", QUERY, async () => {
-    const answers = await theirs[0]!.query("load", "-timeout=3s");
-    const names = ["ours-1", "ours-2", "ours-3", "serf-1", "serf-2", "serf-3"];
-    expect(Object.keys(answers).toSorted()).toEqual(names);
-    for (const name of names) expect(answers[name]?.trim()).toBe(name);
+  // Serf only gossips a query, and gossip can miss one of six members. It cannot miss the only other member.
+  test("a query of theirs is answered by both sides, if its filters match", async () => {
+    const pair = new MixedCluster();
+    onTestFinished(() => pair.end());
+    const agent = await pair.agent("serf", { role: "db" }, ...FLAGS);
+    const node = await pair.node("ours", { seeds: [agent.address], tags: { role: "web" } });
+    const asked: string[] = [];
+    node.serf.on("query", (query) => {
+      asked.push(query.name);
+      void query.respond("ours");
+    });
+    await until("serf lists ours", TOLD_MS, async () => (await agent.members()).length === 2);
+    const [ourAnswer, theirAnswer] = [
+      "Response from 'ours': ours\n",
+      "Response from 'serf': serf\n",
+    ];
+    await queryUntil(agent.rpc, ["load"], [ourAnswer, theirAnswer]);
+    await queryUntil(agent.rpc, ["-tag=role=db", "by-tag"], ["Ack from 'serf'"]);
+    await queryUntil(agent.rpc, ["-node=serf", "by-name"], ["Ack from 'serf'"]);
+    await queryUntil(agent.rpc, ["-tag=role=web", "-node=ours", "matching"], [ourAnswer]);
+    await probing([node], 1000);
+    expect(asked).toEqual(["load", "matching"]);
   });
 
-  test("a query of ours ends when all have answered", QUERY, async () => {
+  // A hearsay node sends its query again, directly, to members that gossip has missed.
+  test("a query of ours ends when all have answered", async () => {
     const query = ours[0]!.serf.query("load", "", { timeoutMs: promptly(10_000), acks: true });
     const startedAt = performance.now();
     const answers = await query.all();
@@ -90,17 +109,12 @@ describe.skipIf(lacksSerf)("Serf's layer beside serf agents", () => {
     expect(performance.now() - startedAt).toBeLessThan(promptly(10_000) - 1000);
   });
 
-  test("filters choose by name and by tag, on both sides", QUERY, async () => {
+  test("the filters of a query of ours choose members of both sides by name and by tag", async () => {
     const filter = { tags: { role: "^web$" }, nodes: ["ours-1", "ours-2", "serf-1", "serf-2"] };
-    const answers = await ours[2]!.serf.query("load", "", { filter, timeoutMs: 10_000 }).all();
+    const answers = await ours[2]!.serf
+      .query("load", "", { filter, timeoutMs: promptly(10_000) })
+      .all();
     expect(answers.map(({ from }) => from).toSorted()).toEqual(["ours-1", "ours-2", "serf-2"]);
-    const theirAnswers = await theirs[0]!.query(
-      "load",
-      "-tag=role=web",
-      "-node=ours-3",
-      "-timeout=2s",
-    );
-    expect(Object.keys(theirAnswers)).toEqual(["ours-3"]);
   });
 
   test("force-leave of a living node of ours is refuted", async () => {

@@ -1,10 +1,12 @@
 /**
  * A firewall between two hearsay nodes drops UDP packets and lets streams through, a common mistake
  * in cloud networks. Real sockets and real rules, with the messages that an operator reads.
+ *
+ * Only the nightly run has this test, because a process that gets no CPU time is as silent as a blocked
+ * path. The gate checks the same behavior in virtual time, in `udp-watch.test.ts` and `tcp-only.slow.test.ts`.
  */
 import { expect, test } from "vitest";
-import { isNightly, sized } from "../scripts/gate.mjs";
-import { SILENCE } from "./test/chance.ts";
+import { isNightly } from "../scripts/gate.mjs";
 import { HearsayCommand } from "./test/hearsay-command.ts";
 import { lacksNamespaces, Namespaces } from "./test/namespaces.ts";
 import { TellingProcess } from "./test/telling-process.ts";
@@ -16,9 +18,8 @@ const BLOCKED_MS = 10_000;
 /** The round that had begun before, and one more. */
 const ROUNDS_MS = 2000;
 
-test.skipIf(lacksNamespaces)(
+test.runIf(isNightly && !lacksNamespaces)(
   "where packets are dropped and streams are not, streams keep members alive, and it is told, until packets pass",
-  SILENCE,
   async () => {
     const network = new Namespaces(2);
     const running: { kill(signal: "SIGKILL"): void }[] = [];
@@ -50,7 +51,7 @@ test.skipIf(lacksNamespaces)(
       expect(await rescues()).toBe(0);
 
       network.rules("ip protocol udp counter drop");
-      const end = performance.now() + sized(0, BLOCKED_MS);
+      const end = performance.now() + BLOCKED_MS;
       await until("both know that packets are dropped", 2 * BLOCKED_MS, () => {
         const knows = node.told.some(({ type }) => type === "udpBlocked");
         return knows && monitor.stdout.includes("udpBlocked") && performance.now() >= end;
@@ -77,8 +78,8 @@ test.skipIf(lacksNamespaces)(
       await until("the agent knows it", 5 * ROUNDS_MS, () => monitor.stdout.includes(over));
       expect(await rescues()).toBe(1);
 
-      expect(node.accusations().filter(({ type }) => isNightly || type === "fail")).toEqual([]);
-      expect(monitor.stdout).not.toMatch(sized(/ fail /, / (?:suspect|fail) /));
+      expect(node.accusations()).toEqual([]);
+      expect(monitor.stdout).not.toMatch(/ (?:suspect|fail) /);
     } finally {
       for (const process of running) process.kill("SIGKILL");
       network.remove();

@@ -1,19 +1,7 @@
-/** What keeps chance out of the gate where a test depends on real time, or on Serf's gossip. */
+/** A wait for later messages, for tests that assert that something does not happen. */
 import type { HearsayNode } from "hearsay";
 import { sized } from "../../scripts/gate.mjs";
 import { until } from "./until.ts";
-
-/**
- * Options of a test of queries. By Serf's design a query can miss a member, an answer can come
- * after its deadline, and nothing is sent again. The gate asks again; the nightly run does not.
- */
-export const QUERY = { retry: sized(3, 0) };
-
-/**
- * Options of a test of what a node concludes from silence. A process that gets no processor for some seconds is as silent as a
- * blocked path, and the node has then concluded rightly. The gate sets the fault up again; the nightly run does not.
- */
-export const SILENCE = { ...QUERY };
 
 /**
  * Waits until each node has received further messages, so that what was sent before has arrived.

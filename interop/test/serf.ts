@@ -22,6 +22,29 @@ function patiently(flag: string): string[] {
 
 export const lacksSerf: boolean = lacksProgram("serf");
 
+/**
+ * Runs `serf query` until it has printed all `expected` strings, and returns its output. The command itself always waits for its
+ * whole timeout, so a timeout that is long enough for a busy machine would make every test slow.
+ */
+export async function queryUntil(
+  rpc: string,
+  words: readonly string[],
+  expected: readonly string[],
+): Promise<string> {
+  const line = ["query", `-rpc-addr=${rpc}`, `-timeout=${PATIENCE_MS}ms`, ...words];
+  const child = spawn("serf", line, { stdio: ["ignore", "pipe", "inherit"] });
+  let output = "";
+  try {
+    for await (const text of child.stdout.setEncoding("utf8")) {
+      output += text;
+      if (expected.every((part) => output.includes(part))) return output;
+    }
+  } finally {
+    child.kill("SIGKILL");
+  }
+  throw new Error(`serf ${line.join(" ")} did not print ${JSON.stringify(expected)}:\n${output}`);
+}
+
 export interface SerfMember {
   readonly name: string;
   readonly addr: string;
