@@ -116,9 +116,9 @@ const FROM_B = "ip saddr 10.77.0.2 ip daddr 10.77.0.1";
 
 // The doctor draws these conclusions from silence, and a process that gets no CPU time is as silent as a blocked path.
 // The gate checks the same findings in virtual time, in packages/simulator/src/programs/doctor.slow.test.ts.
-const nightlyTest = test.runIf(isNightly && !lacksNamespaces);
+const canJudgeSilence = isNightly && !lacksNamespaces;
 
-nightlyTest(
+test.runIf(canJudgeSilence)(
   "what a firewall drops is found: UDP, UDP one way, TCP, large packets; and nothing where nothing is dropped",
   async () => {
     const { ward: sick } = await pair();
@@ -139,7 +139,7 @@ nightlyTest(
 );
 
 // Each with a new pair: half a minute after a death the agent forgets the member, and the doctor no longer tries the path.
-nightlyTest.each([
+test.runIf(canJudgeSilence).each([
   [FROM_A, "one-way a b"],
   [FROM_B, "unreachable a b"],
 ])("a firewall that drops all with %s is found as %s", async (way, code) => {
@@ -147,7 +147,7 @@ nightlyTest.each([
   expect((await foundUnder(sick, `${way} counter drop`)).codes).toEqual([code]);
 });
 
-nightlyTest(
+test.runIf(canJudgeSilence)(
   "a process that is stopped is told from one whose machine is gone, and has stood still when it goes on",
   async () => {
     const { ward: sick, agent, b } = await pair();

@@ -169,8 +169,9 @@ describe.skipIf(lacksSerf)("serf's command line", () => {
     const view = async (address: string): Promise<string> => {
       const { text } = await print(address, ["members", "-format=json"]);
       const { members } = JSON.parse(text) as { members: SerfMember[] };
-      const rows = members.flatMap(({ name, status, tags: { hs: _, ...tags } }) => {
-        return [status, ...Object.entries(tags)].map((fact) => `${name} ${String(fact)}`);
+      const rows = members.flatMap(({ name, status, tags }) => {
+        const given = Object.entries(tags).filter(([tag]) => tag !== "hs");
+        return [status, ...given].map((fact) => `${name} ${String(fact)}`);
       });
       return rows.toSorted().join();
     };

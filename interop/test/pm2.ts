@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
+import { RUN_VARIABLE } from "../../scripts/leftover-processes.mjs";
 import { removeFolder } from "./remove-folder.ts";
 
 const PM2 = createRequire(import.meta.url).resolve("pm2/bin/pm2");
@@ -15,7 +16,8 @@ export function usePm2(workerEnv: Readonly<Record<string, string>>) {
   const home = mkdtempSync(join(tmpdir(), "hearsay-pm2-"));
   // Without the last two, PM2 asks its makers' server for its latest version.
   const quiet = { PM2_HOME: home, PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" };
-  const env = { PATH: process.env["PATH"], TMPDIR: home, ...workerEnv, ...quiet };
+  const inherited = { PATH: process.env["PATH"], [RUN_VARIABLE]: process.env[RUN_VARIABLE] };
+  const env = { ...inherited, TMPDIR: home, ...workerEnv, ...quiet };
   const pm2 = (...line: string[]) => promisify(execFile)(process.execPath, [PM2, ...line], { env });
   const define = 'node=$1 pm2=$2; pm2() { "$node" "$pm2" "$@"; }';
   const shell = (script: string, cwd: string) =>
