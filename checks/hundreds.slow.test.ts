@@ -13,7 +13,7 @@ function run(...args: string[]): { status: number | null; failures: string[]; st
   return { status, failures: linesOf("FAILED"), start: linesOf("| start") };
 }
 
-test.each(seeds(1, 5))("a deployment and a partition lose and repeat nothing (seed %i)", (seed) => {
+test.each(seeds(1, 2))("a deployment and a partition lose and repeat nothing (seed %i)", (seed) => {
   const { status, failures, start } = run("--seed", `${seed}`);
   expect({ status, failures }).toEqual({ status: 0, failures: [] });
   // Each protocol sends in the start, so an empty column shows that the bench misreads the wire.

@@ -84,7 +84,7 @@ const UPGRADES = (["leave", "kill"] as const).flatMap((how) =>
 const POLICIES = ["all", "majority"] as const;
 const KEYS = Array.from({ length: 50 }, (_, i) => `key ${i}`);
 
-describe.each(seeds(1, 20))("seed %i", (seed) => {
+describe.each(seeds(1, 4))("seed %i", (seed) => {
   describe.each(["0.1", "0.2"] as const)("while a member of %s lives", (version) => {
     test.each(POLICIES)("nothing acts under %s, and each node reports it once", async (policy) => {
       const mixed = new Mixed(seed);

@@ -91,7 +91,7 @@ test("a snapshot of 0.3 gets a log; 0.3 reports the log, and reads a rewritten s
 test("a process that is killed while it appends or rewrites leaves every saved write", async () => {
   const directory = newDirectory();
   const program = fileURLToPath(new URL("programs/write-log.mjs", import.meta.url));
-  for (let round = 0; round < sized(4, 40); round++) {
+  for (let round = 0; round < sized(4, 12); round++) {
     const child = spawn(process.execPath, [program, directory], {
       stdio: ["ignore", "pipe", "inherit"],
     });

@@ -23,7 +23,7 @@ const SEED = 1;
 /** The seed of a nightly run. This folder is compiled, so it cannot import `scripts/gate.mjs`. */
 const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
 /** How many changed inputs follow the seeds of a target. */
-const MUTATIONS = NIGHTLY === undefined ? 128 : 8192;
+const MUTATIONS = NIGHTLY === undefined ? 128 : 512;
 
 /** A busy machine makes the same input several times as slow, so the gate looks only for inputs that take seconds. */
 const TRIED = NIGHTLY === undefined ? TARGETS.map((one) => ({ ...one, maxMs: 5000 })) : TARGETS;

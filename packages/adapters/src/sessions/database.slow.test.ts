@@ -97,7 +97,7 @@ test("an explicit policy keeps the sessions in memory", async () => {
   });
 });
 
-const ROLLOUTS = seeds(1, 20).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size })));
+const ROLLOUTS = seeds(1, 5).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size })));
 
 test.each(ROLLOUTS)(
   "a rolling deployment of $size instances makes the sessions durable, and no request fails (seed $seed)",

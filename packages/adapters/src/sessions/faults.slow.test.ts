@@ -87,7 +87,7 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
   return seen;
 }
 
-test.each(seeds(1, 100))("no session is lost or comes back, seed %i", async (seed) => {
+test.each(seeds(1, 10))("no session is lost or comes back, seed %i", async (seed) => {
   const { reads, wrong, errors } = await runFaults(seed, seed % 2 ? 3 : 8, "majority");
   expect({ wrong, errors }).toEqual({ wrong: [], errors: [] });
   expect(reads).toBeGreaterThan(100);

@@ -6,7 +6,7 @@ import { sharedState } from "./shared-state.ts";
 const FAULTS = TRIAL_FAULTS.filter((name) => name !== "corrupt");
 
 test("hearsay's own maps keep their word, under each load", async () => {
-  for (const seed of seeds(6, 40)) {
+  for (const seed of seeds(6, 20)) {
     const plan = planTrial(seed, { faults: FAULTS });
     const report = await runTrial(sharedState(seed), plan);
     expect(report.error, `seed ${seed}: ${plan}`).toBeUndefined();

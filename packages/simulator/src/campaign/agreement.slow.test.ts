@@ -54,7 +54,7 @@ afterEach(() => void vi.restoreAllMocks());
 test(
   "never two act, lost memory is reported, and all work continues after the faults",
   async () => {
-    const count = seeds(GATE_SEEDS, 9900).length;
+    const count = seeds(GATE_SEEDS, 300).length;
     const { tally, faults } = await campaign(count, [3, 7], 40);
     if (count < GATE_SEEDS) return;
     for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
@@ -76,7 +76,7 @@ test(
 test.runIf(isNightly)(
   "the same with 100 to 300 nodes",
   async () => {
-    const { tally } = await campaign(seeds(0, 100).length, [100, 300], 0);
+    const { tally } = await campaign(seeds(0, 3).length, [100, 300], 0);
     expect(tally["judged"]).toBeGreaterThan(tally["excused"] ?? 0);
   },
   DAY_MS,

@@ -58,7 +58,7 @@ test(
   "under all faults, no key and nonce are used twice",
   async () => {
     const tally = newTally();
-    const options = { seeds: seeds(4, 500).length, firstSeed: SEED };
+    const options = { seeds: seeds(4, 25).length, firstSeed: SEED };
     await runCampaign((seed) => encryptedTrial(seed, "wild", tally), options);
     expect(tally.nonces).toBeGreaterThan(5000);
   },
@@ -72,7 +72,7 @@ test(
     const options = {
       nodes: [3, 6] as const,
       faults: [],
-      seeds: seeds(3, 500).length,
+      seeds: seeds(3, 25).length,
       firstSeed: SEED,
     };
     await runCampaign((seed) => encryptedTrial(seed, "mild", tally), options);

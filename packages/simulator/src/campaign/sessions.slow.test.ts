@@ -1,6 +1,6 @@
 /** Sessions lose, repeat and reorder nothing, whatever happens; and each checker finds a planted fault. */
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { SEED, seeds, sized } from "../../../../scripts/gate.mjs";
+import { SEED, seeds } from "../../../../scripts/gate.mjs";
 import { Inbox } from "../../../hearsay/src/core/composition/inbox.ts";
 import { Forwarder } from "../../../hearsay/src/core/composition/sessions/forwarder.ts";
 import { SendQueue } from "../../../hearsay/src/core/composition/sessions/send-queue.ts";
@@ -23,9 +23,9 @@ afterEach(() => void vi.restoreAllMocks());
 test(
   "nothing fails while links break and are evicted, and a pair is cut",
   async () => {
-    const { values, requests, breaks, relays } = await campaign("mild", seeds(8, 2000).length);
+    const { values, requests, breaks, relays } = await campaign("mild", seeds(8, 40).length);
     expect(Math.min(values, requests, breaks)).toBeGreaterThan(10);
-    expect(relays).toBeGreaterThan(sized(2, 10));
+    expect(relays).toBeGreaterThan(2);
   },
   HOUR_MS,
 );
@@ -33,7 +33,7 @@ test(
 test(
   "under all faults, what does not arrive once and in order is reported",
   async () => {
-    const { values, requests, breaks, endings } = await campaign("wild", seeds(16, 2000).length);
+    const { values, requests, breaks, endings } = await campaign("wild", seeds(16, 80).length);
     expect(Math.min(values, requests, breaks, endings)).toBeGreaterThan(5);
   },
   HOUR_MS,

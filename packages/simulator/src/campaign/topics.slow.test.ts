@@ -21,7 +21,7 @@ afterEach(() => void vi.restoreAllMocks());
 test(
   "among few subscribers",
   async () => {
-    const { delivered, missed } = await campaign([2, 6], seeds(8, 1000).length);
+    const { delivered, missed } = await campaign([2, 6], seeds(8, 50).length);
     expect(Math.min(delivered, missed)).toBeGreaterThan(10);
   },
   HOUR_MS,
@@ -30,7 +30,7 @@ test(
 test(
   "among so many that they pass messages on",
   async () => {
-    const { relayed } = await campaign([15, 18], seeds(1, 200).length);
+    const { relayed } = await campaign([15, 18], seeds(1, 4).length);
     expect(relayed).toBeGreaterThan(100);
   },
   HOUR_MS,

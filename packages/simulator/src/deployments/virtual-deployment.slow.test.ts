@@ -223,7 +223,8 @@ test("nodes get the option `node`", async () => {
 
 test("a program that throws, or never becomes ready, fails the deployment", async () => {
   await expect(deployed(1, {}, () => Promise.reject(new Error("a bug")))).rejects.toThrow("a bug");
-  await expect(deployed(1, {}, readyAfter("1h"))).rejects.toThrow("app-1 is not ready after");
+  const never = () => new Promise<void>(() => {});
+  await expect(deployed(1, {}, never)).rejects.toThrow("app-1 is not ready after");
 });
 
 test("invalid options and overlapping operations are refused", async () => {

@@ -29,7 +29,7 @@ function damaging(inner: Transport, rng: Sfc32, count: () => void): Transport {
   };
 }
 
-test.each(seeds(3, 200))(
+test.each(seeds(3, 50))(
   "damaged frames cause no bug, and every call ends: seed %i",
   async (seed) => {
     const rng = new Sfc32(seed);

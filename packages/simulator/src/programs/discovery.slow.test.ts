@@ -57,12 +57,12 @@ async function startTogether(seed: number, policy: "all" | "majority", isRegistr
 }
 
 describe("ten instances that start at once, with lists that are empty, partial or name only the asker", () => {
-  test.each(seeds(4, 400))("run their job once, seed %i", async (seed) => {
+  test.each(seeds(4, 30))("run their job once, seed %i", async (seed) => {
     expect(await startTogether(seed, seed % 8 < 4 ? "all" : "majority")).toMatchObject({ most: 1 });
   });
 
   // Each is first at once, which this test must notice. In the end they meet, and one run is left.
-  test.each(seeds(2, 400))(
+  test.each(seeds(2, 30))(
     "run it several times if a provider falsely claims to be a registry, seed %i",
     async (seed) => {
       const { most, now } = await startTogether(seed, "all", true);

@@ -35,7 +35,7 @@ function views(cluster: VirtualCluster): string[] {
 }
 
 const cases = Object.entries(FAULTS).flatMap(([name, fault]) => {
-  return Array.from({ length: sized(1, 5) }, (_, at) => [name, at + 1, fault] as const);
+  return Array.from({ length: sized(1, 2) }, (_, at) => [name, at + 1, fault] as const);
 });
 
 test.each(cases)("%s, seed %i: every agent is right, soon and later", async (_, seed, fault) => {

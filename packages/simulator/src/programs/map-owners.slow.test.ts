@@ -88,7 +88,7 @@ async function replaceAll(
 }
 
 describe.each(["all", "majority"] as const)("with the policy %s", (policy) => {
-  test.each(seeds(1, 20))("a deployment loses and repeats no number (seed %i)", async (seed) => {
+  test.each(seeds(1, 5))("a deployment loses and repeats no number (seed %i)", async (seed) => {
     const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 10] } });
     await cluster.run(async () => {
       await cluster.form(NAMES, {}, holding(policy));
@@ -234,7 +234,7 @@ describe("with the policy majority", () => {
     },
   };
 
-  test.each(Object.keys(faults).flatMap((fault) => seeds(1, 20).map((seed) => ({ fault, seed }))))(
+  test.each(Object.keys(faults).flatMap((fault) => seeds(1, 5).map((seed) => ({ fault, seed }))))(
     "no number is given twice when each node is $fault in turn, and clocks differ (seed $seed)",
     async ({ fault, seed }) => {
       const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 10] } });

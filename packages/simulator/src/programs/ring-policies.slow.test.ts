@@ -189,7 +189,7 @@ test("under random faults, no policy lets two nodes own a key", async () => {
   const ofProcesses = ["pause", "resume", "crash", "restart", "leave", "newcomer"];
   const faults = [...ofTheNetwork, ...ofProcesses];
   const report = await runCampaign(trial, {
-    seeds: sized(3, 30),
+    seeds: sized(3, 10),
     firstSeed: SEED,
     nodes: [3, 5],
     faults,

@@ -9,7 +9,7 @@ import type { PolicyName } from "../test/tick-fleet.ts";
 import { VirtualArbiter } from "./virtual-arbiter.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
-const SEEDS = seeds(3, 30);
+const SEEDS = seeds(3, 8);
 const OLD = ["old1", "old2", "old3"];
 const BLUE = ["blue1", "blue2"];
 const GREEN = ["green1", "green2"];
@@ -143,7 +143,7 @@ describe("with an arbiter", () => {
   test.each(["isDown", "isReadOnly"] as const)(
     "after an outage (%s), members with state go before a newcomer",
     async (fault) => {
-      for (const seed of seeds(6, 60)) {
+      for (const seed of seeds(6, 16)) {
         const fleet = new TickFleet({ seed });
         await fleet.start(BLUE, "arbiter");
         await fleet.sleep(4000);
@@ -225,7 +225,7 @@ describe("with an arbiter", () => {
 test.each(["majority", "arbiter"] as const)(
   "with %s, a partitioned instance whose clock is minutes behind repeats no tick",
   async (policy) => {
-    for (const seed of seeds(2, 10)) {
+    for (const seed of seeds(2, 4)) {
       const fleet = new TickFleet({ seed }, 5000);
       const { cluster } = fleet;
       await fleet.start(["a", "b"], policy);

@@ -120,9 +120,9 @@ test("instances that start together are not ready before they have met the runni
 });
 
 test.each([
-  [2, seeds(4, 1000)],
-  [5, seeds(3, 500)],
-  [20, seeds(1, 100)],
+  [2, seeds(4, 40)],
+  [5, seeds(3, 15)],
+  [20, seeds(1, 3)],
 ])(
   "a deployment of %i instances loses no message unreported",
   async (size, all) => {

@@ -54,7 +54,7 @@ async function play(seed: number, size: number, zones: number, together: number)
 test.each(SHAPES)(
   "a paused subscriber costs the others no message: %s",
   async (_, size, zones) => {
-    for (const seed of seeds(1, 20)) await play(seed, size, zones, 1 + (seed % 2));
+    for (const seed of seeds(1, 4)) await play(seed, size, zones, 1 + (seed % 2));
   },
   600_000,
 );

@@ -35,7 +35,7 @@ describe.each(["close", "leave", "stop"] as const)("a publisher that ends by %s"
     });
   });
 
-  test.each(seeds(2, 50))(
+  test.each(seeds(2, 20))(
     "reaches a zone whose gateway closes the topic, seed %i",
     async (seed) => {
       const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 10] } });

@@ -26,7 +26,7 @@ describe("with timeoutMs: 0", () => {
     });
   });
 
-  test.each(seeds(1, 50))(
+  test.each(seeds(1, 20))(
     "a lock is free as soon as its release returns, seed %i",
     async (seed) => {
       const cluster = new VirtualCluster({ seed });

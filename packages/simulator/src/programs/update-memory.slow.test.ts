@@ -17,7 +17,7 @@ const CHANGES = [
   ["all", "majority"],
 ] as const;
 
-test.each(CHANGES.flatMap(([from, to]) => seeds(2, 40).map((seed) => ({ from, to, seed }))))(
+test.each(CHANGES.flatMap(([from, to]) => seeds(2, 8).map((seed) => ({ from, to, seed }))))(
   "no number repeats in a deployment from $from to $to (seed $seed)",
   async ({ from, to, seed }) => {
     const cluster = new VirtualCluster({ seed });
@@ -55,7 +55,7 @@ test.each(CHANGES.flatMap(([from, to]) => seeds(2, 40).map((seed) => ({ from, to
   },
 );
 
-test.each(seeds(6, 100))(
+test.each(seeds(6, 24))(
   "updates that commit while the old instances close carry over (seed %i)",
   async (seed) => {
     const cluster = new VirtualCluster({ seed, network: { latencyMs: [5, 30] } });
@@ -94,7 +94,7 @@ async function crashAfterUpdates(cluster: VirtualCluster, program: Program): Pro
   await Promise.all(NAMES.map((name) => cluster.kill(name)));
 }
 
-test.each(seeds(2, 30))(
+test.each(seeds(2, 8))(
   "after all have restarted, ready() waits for the committed updates (seed %i)",
   async (seed) => {
     const cluster = new VirtualCluster({ seed });

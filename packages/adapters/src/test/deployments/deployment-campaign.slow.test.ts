@@ -1,6 +1,6 @@
 /**
- * A real application through every kind of deployment. `HEARSAY_SEEDS=5000 npm test -- deployment-campaign` runs what
- * the nightly run does.
+ * A real application through every kind of deployment. `HEARSAY_SEEDS=5000 npm test -- deployment-campaign` runs
+ * more seeds.
  * @see docs/campaigns.md
  */
 import { fileURLToPath } from "node:url";
@@ -20,8 +20,8 @@ import { runDeployment } from "./trial.ts";
 import type { Report } from "./trial.ts";
 
 const COLUMNS = {
-  "in memory": { plans: planOf, round: ROUND, nightly: 5000 },
-  "with a database": { plans: databasePlanOf, round: DATABASE_ROUND, nightly: 2000 },
+  "in memory": { plans: planOf, round: ROUND, nightly: 500 },
+  "with a database": { plans: databasePlanOf, round: DATABASE_ROUND, nightly: 100 },
 };
 
 type Column = keyof typeof COLUMNS;

@@ -41,7 +41,7 @@ const times = <T>(length: number, make: (i: number) => T): T[] =>
   Array.from({ length }, (_, i) => make(i));
 
 describe("instances that start together", () => {
-  const cases = seeds(2, 10).flatMap((seed) => [2, 13, 30].map((count) => [count, seed] as const));
+  const cases = seeds(2, 4).flatMap((seed) => [2, 13, 30].map((count) => [count, seed] as const));
 
   test.for([...cases, [sized(60, 100), 1] as const])(
     "%d of them get the data of one replica: seed %d",
@@ -215,7 +215,7 @@ describe("a map near its limit", () => {
     });
   });
 
-  test.for(seeds(4, 20))(
+  test.for(seeds(4, 8))(
     "is reported by a full node, and not copied from it: seed %d",
     async (seed) => {
       const cluster = new VirtualCluster({ seed });

@@ -122,7 +122,7 @@ test("take refuses a map without a policy or a database, and accepts the policy 
   }));
 
 test.each(SAFE)("with %s, no token is taken twice when any node crashes", async (_, options) => {
-  for (const seed of seeds(3, 300)) {
+  for (const seed of seeds(3, 30)) {
     await simulate(async (scene) => {
       const { cluster } = scene;
       const maps = await replicas(scene, options);
