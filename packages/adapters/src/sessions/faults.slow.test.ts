@@ -10,6 +10,8 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
   const cluster = new VirtualCluster({ seed, network: { latencyMs: 1 } });
   /** The instances that get traffic, the oldest first. */
   const serving = new Map<string, Sessions>();
+  /** The instances that have had their pause. */
+  const paused = new Set<string>();
   const seen = { reads: 0, wrong: [] as string[], errors: [] as string[] };
   /** By id: whether it is logged in. A session whose last call has failed is left out. */
   const users = new Map<string, boolean>();
@@ -25,10 +27,13 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
   /** `undefined` if the call has failed. */
   const call = async <T>(work: (store: Sessions) => Promise<T>) => {
     const [name, store] = pick(serving);
+    const wasPaused = paused.has(name);
     try {
       return { value: await work(store) };
     } catch (error) {
-      if (serving.has(name)) seen.errors.push(`${cluster.now()} ${name}: ${String(error)}`);
+      // A pause of the caller itself is longer than the timeout of its call.
+      const hasServed = serving.has(name) && paused.has(name) === wasPaused;
+      if (hasServed) seen.errors.push(`${cluster.now()} ${name}: ${String(error)}`);
       return undefined;
     }
   };
@@ -65,6 +70,7 @@ async function runFaults(seed: number, size: number, policy: "majority" | "all")
     paceMs = 3000;
     for (const [name, store] of [...serving].slice(0, 3)) {
       serving.delete(name);
+      paused.add(name);
       cluster.pause(name, "12s");
       await cluster.sleep("12s");
       serving.set(name, store);
