@@ -14,7 +14,7 @@ import { consultArbiter } from "./arbiter-calls.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { awaitsLostLease, onLeaseHolderStatus } from "./read-lease.ts";
-import { onRivalStatus } from "./record-watch.ts";
+import { isAboutToTakeOver, onRivalStatus } from "./record-watch.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
@@ -256,6 +256,7 @@ function yieldToCandidate(step: RingStep, from: string, { position }: VoteReques
     step.notify({ type: "ringChanged" });
   }
   if (ring.election !== undefined && !isBetter && from > step.self) return;
+  if (!isBetter && isAboutToTakeOver(step)) return;
   // A node without a ledger may only be looking for the coordinator, and is then no rival.
   if (position.lineage === 0 && ring.failures === 0) return;
   if (now >= later(ring.campaignedAt, (rankOf(step) + 1) * timing.leaseMs)) return;

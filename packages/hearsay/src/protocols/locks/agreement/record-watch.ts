@@ -68,6 +68,17 @@ export function defersTakeOver(step: RingStep): boolean {
 }
 
 /**
+ * Whether this candidate has seen that the record is no longer renewed, and is only waiting for the
+ * leases to end. A rival that began to read later would have to wait longer.
+ */
+export function isAboutToTakeOver({ ring, now, timing }: RingStep): boolean {
+  const { leader, seenAt } = ring.arbitration;
+  if (ring.rule !== "arbiter" || leader === undefined) return false;
+  const silentAt = later(seenAt, timing.silenceMs);
+  return ring.campaignedAt >= silentAt && now < later(silentAt, timing.graceMs);
+}
+
+/**
  * Whether a leader that finds its record missing may create it again. No candidate takes over within
  * `silenceMs` of a write, by a clock that may be a fifth faster.
  */
