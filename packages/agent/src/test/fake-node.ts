@@ -47,7 +47,7 @@ export const FAKE_HALT: ReportedHalt = {
   kind: "ring",
   name: "orders",
   why: "minority",
-  words: "this node sees 1 of 3 agreed members, without c, d",
+  words: "this node sees 1 of 3 voters, without c, d",
   cure: "Bring them back",
   missing: ["c", "d"],
   forMs: 90_000,

@@ -171,7 +171,7 @@ test("the smaller side of a cut network stops before the greater one takes over 
     await cluster.until(() => KEYS.every((key) => rings.slice(0, 2).some((r) => r.isMine(key))));
     expect([...stopped]).toEqual(["a,b,c"]);
     expect(KEYS.some((key) => c.ring("jobs").isMine(key))).toBe(false);
-    expect(() => c.ring("jobs").owner("x")).toThrow("1 of 3 agreed members, without a, b");
+    expect(() => c.ring("jobs").owner("x")).toThrow("1 of 3 voters, without a, b");
   });
 });
 

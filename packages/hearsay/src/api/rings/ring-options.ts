@@ -58,7 +58,7 @@ export interface RingOptions {
   readonly weightTag?: string;
   /**
    * Which sides of a partition continue to assign owners and run work. With `"all"`, every side
-   * continues; with `"majority"`, the side with a majority of the last agreed members; with
+   * continues; with `"majority"`, the side with a majority of the voters; with
    * `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`, each
    * side with at least three members; and with `{ arbiter }`, the side that the arbiter chooses.
    * See docs/run-it-once.md.

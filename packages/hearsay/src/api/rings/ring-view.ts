@@ -27,7 +27,7 @@ export interface RingView {
   readonly name: string;
   /**
    * The ring's policy as a string, such as `all`, `majority`, `oldest`, `none`, `arbiter` or
-   * `quorum 3`.
+   * `quorum 3`. The policy `listed-majority` appears as `majority`.
    */
   readonly policy: string;
   /**

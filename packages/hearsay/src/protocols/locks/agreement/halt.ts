@@ -69,7 +69,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
   const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
   if (missing.length > 0) {
-    const seen = `${voters.filter(isSeen).length} of ${voters.length} agreed members`;
+    const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
     return { why: whyOf(rule), words, cure: REMOVE, missing };
   }
@@ -83,7 +83,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
     return { why: "noQuorum", words, cure: "Start more members", missing };
   }
   if (awaited !== undefined && isLeased(rule)) {
-    const words = "the agreed members that this node sees have no quorum";
+    const words = "the voters that this node sees have no quorum";
     return {
       why: whyOf(rule),
       words,

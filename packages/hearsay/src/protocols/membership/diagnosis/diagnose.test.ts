@@ -259,7 +259,7 @@ describe("halts", () => {
     kind: "ring",
     name: "orders",
     why: "minority",
-    words: "this node sees 2 of 5 agreed members, without x, y, z's",
+    words: "this node sees 2 of 5 voters, without x, y, z's",
     cure: "Bring them back",
     missing: ["x", "y", "z's"],
     forMs: 120_000,
@@ -274,7 +274,7 @@ describe("halts", () => {
     expect(more).toEqual([]);
     expect(only).toMatchObject({ code: "ring-halted", about: ["a", "b", "c"] });
     expect(only?.sentence).toBe(
-      "The rings mail, orders have been halted at a, b, c, for 2 minutes: a sees 2 of 5 agreed members, without x, y, z's.",
+      "The rings mail, orders have been halted at a, b, c, for 2 minutes: a sees 2 of 5 voters, without x, y, z's.",
     );
     expect(only?.cure).toContain("may be acting on their side");
     expect(only?.cure).toContain(String.raw`hearsay force-leave x y 'z'\''s'`);
