@@ -4,6 +4,7 @@
  *     start ──▶ the program resolves: ready ──▶ stop ──▶ exit
  *       └────────────────────────────────────────▲
  *
+ * `cluster.kill` is an exit too, and `cluster.restart` gives the instance a new process.
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -13,7 +14,7 @@ import type { DeploymentSettings } from "./deployment-options.ts";
 
 /**
  * The lifetime of one process in a deployment. Times are values of `cluster.now()`, and are
- * `Infinity` until the event happens.
+ * `Infinity` until the event happens. `cluster.restart` resets all fields after `startedAt`.
  */
 export interface VirtualInstance {
   /** The name of its node. */
@@ -22,7 +23,7 @@ export interface VirtualInstance {
   readonly startedAt: number;
   /** When its program resolved. */
   readonly readyAt: number;
-  /** When the deployment began to stop the process. */
+  /** When the deployment began to stop the process, or the test killed it. */
   readonly stoppingAt: number;
   readonly exitedAt: number;
   /** Whether it was killed before its node had closed. */
@@ -43,11 +44,26 @@ export class Instance implements VirtualInstance {
   readonly #cluster: VirtualCluster;
   #platform: VirtualPlatform | undefined;
   #onReady: (() => void) | undefined;
+  #onKilled: (() => void) | undefined;
+  /** When each earlier process exited, by its description. */
+  readonly #earlierExits = new Map<string, number>();
 
   constructor(cluster: VirtualCluster, name: string) {
     this.#cluster = cluster;
     this.name = name;
     this.startedAt = cluster.now();
+    cluster.watch(name, { killed: () => this.#killed(), restarting: () => this.#restarting() });
+  }
+
+  /** Describes the latest process to discovery providers. */
+  get process(): string {
+    const restarts = this.#earlierExits.size;
+    return restarts === 0 ? this.name : `${this.name}, restart ${restarts}`;
+  }
+
+  /** When the described process exited, or `undefined` if it belongs to another instance. */
+  exitOf(description: string): number | undefined {
+    return description === this.process ? this.exitedAt : this.#earlierExits.get(description);
   }
 
   /** Resolves when the node has started and the program has begun. */
@@ -61,7 +77,7 @@ export class Instance implements VirtualInstance {
         // A node that closes during start-up rejects whatever the program waits for.
         if (this.stoppingAt === Infinity) throw error;
       }
-      if (this.stoppingAt !== Infinity) return;
+      if (this.stoppingAt !== Infinity || this.#platform !== platform) return;
       this.readyAt = this.#cluster.now();
       this.#onReady?.();
     });
@@ -76,28 +92,55 @@ export class Instance implements VirtualInstance {
   /** @throws HearsayError `ERR_TIMEOUT` */
   async ready(): Promise<void> {
     if (await this.isReadyWithin(READY_WITHIN_MS)) return;
-    const message = `instance ${this.name} is not ready after ${READY_WITHIN_MS} ms. Its program must resolve when the instance can serve; do not await endless loops in it`;
+    const advice = this.wasKilled
+      ? "The test killed it during start-up; call cluster.restart() to let the deployment continue"
+      : "Its program must resolve when the instance can serve; do not await endless loops in it";
+    const message = `instance ${this.name} is not ready after ${READY_WITHIN_MS} ms. ${advice}`;
     throw new HearsayError("ERR_TIMEOUT", message);
   }
 
   /** Resolves when the process has exited. */
   async stop({ end, grace }: DeploymentSettings): Promise<void> {
+    if (this.exitedAt !== Infinity) return;
     this.stoppingAt = this.#cluster.now();
+    const description = this.process;
+    const platform = this.#platform;
     let isClosed = false;
-    if (end !== "sigkill") {
+    // A process whose program has not begun has no signal handler.
+    if (end !== "sigkill" && platform !== undefined) {
       await this.#within(end === "sigterm" ? grace : Infinity, (done, fail) => {
+        this.#onKilled = done;
         // A signal reaches a process through its event loop, so a paused process gets it late.
-        this.#platform?.setTimeout(() => {
+        platform.setTimeout(() => {
           const closed = this.#cluster.node(this.name).close();
           closed.then(() => (isClosed = true)).then(done, fail);
         }, 0);
       });
     }
-    this.wasKilled = !isClosed;
-    this.exitedAt = this.#cluster.now();
-    this.#platform = undefined;
+    if (this.exitOf(description) !== Infinity) return;
+    this.#exit(!isClosed);
     // The process exits with its node, so the program's timers end too.
     await this.#cluster.kill(this.name);
+  }
+
+  #exit(wasKilled: boolean): void {
+    this.wasKilled = wasKilled;
+    this.exitedAt = this.#cluster.now();
+    this.stoppingAt = Math.min(this.stoppingAt, this.exitedAt);
+    this.#platform = undefined;
+  }
+
+  #killed(): void {
+    if (this.exitedAt !== Infinity) return;
+    this.#exit(true);
+    this.#onKilled?.();
+  }
+
+  #restarting(): void {
+    this.#killed();
+    this.#earlierExits.set(this.process, this.exitedAt);
+    this.readyAt = this.stoppingAt = this.exitedAt = Infinity;
+    this.wasKilled = false;
   }
 
   #within(ms: number, wait: (done: () => void, fail: (error: unknown) => void) => void) {

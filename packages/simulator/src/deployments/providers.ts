@@ -5,7 +5,7 @@
 import type { Discovery } from "../../../hearsay/src/core/kernel/index.ts";
 import type { VirtualCluster } from "../programs/index.ts";
 import type { DeploymentSettings } from "./deployment-options.ts";
-import type { VirtualInstance } from "./instance.ts";
+import type { Instance } from "./instance.ts";
 
 /** Just under the 5 s that a node allows for the lag of a provider. */
 const LAG_MS = 4000;
@@ -16,8 +16,8 @@ const OUTAGE_MS = 10_000;
 /** The provider that `asker` uses. `instances` are all that have started so far. */
 export function providerFor(
   { discovery: kind, reportsExits }: DeploymentSettings,
-  asker: VirtualInstance,
-  instances: readonly VirtualInstance[],
+  asker: Instance,
+  instances: readonly Instance[],
   cluster: Pick<VirtualCluster, "now" | "random" | "links">,
 ): Discovery {
   const list = (addedAfterMs: number, removedAfterMs: number): string[] => {
@@ -46,12 +46,14 @@ export function providerFor(
   if (!reportsExits) return listing;
   return {
     ...listing,
-    describeProcess: () => asker.name,
-    hasExited: (name) => {
+    describeProcess: () => asker.process,
+    hasExited: (description) => {
       if (kind === "failing" && cluster.now() < asker.startedAt + OUTAGE_MS) return fail();
       const lagMs = kind === "late" ? LAG_MS : 0;
-      const exitedAt = instances.find((instance) => instance.name === name)?.exitedAt ?? Infinity;
-      return exitedAt + lagMs <= cluster.now() && cluster.links.connects(asker.name, name);
+      return instances.some((instance) => {
+        const hasExited = (instance.exitOf(description) ?? Infinity) + lagMs <= cluster.now();
+        return hasExited && cluster.links.connects(asker.name, instance.name);
+      });
     },
   };
 }

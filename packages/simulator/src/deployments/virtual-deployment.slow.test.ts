@@ -19,7 +19,7 @@ async function deployed(count: number, options?: DeploymentOptions, program = re
   const app = new VirtualDeployment(cluster, program, options);
   await app.scale(count);
   const listedTo = (name: string) => providers.get(name)!.find({} as DiscoveryQuery);
-  return { cluster, app, listedTo };
+  return { cluster, app, listedTo, providers };
 }
 
 const MARKS = { startedAt: "+", readyAt: "r", stoppingAt: "-", exitedAt: "x" } as const;
@@ -213,6 +213,53 @@ describe("discovery", () => {
     expect(troubles.join()).toContain("the provider is unavailable");
     expect(troubles.join()).toContain("got none");
     expect(await listedTo("app-1")).toHaveLength(3);
+  });
+});
+
+describe("an instance that the test kills through the cluster", () => {
+  test("has exited for the load balancer, for discovery and for later operations", async () => {
+    const { app, cluster, listedTo } = await deployed(3);
+    await cluster.kill("app-2");
+    const at = cluster.now();
+    expect(app.instances[1]).toMatchObject({ stoppingAt: at, exitedAt: at, wasKilled: true });
+    expect(names(app)).toEqual(["app-1", "app-3"]);
+    expect(await listedTo("app-1")).toEqual(app.nodes.map(({ address }) => address));
+    await app.scale(3);
+    expect(names(app)).toEqual(["app-1", "app-3", "app-4"]);
+  });
+
+  test("is back after a restart, and only its earlier process is reported as exited", async () => {
+    const { app, cluster, listedTo, providers } = await deployed(2);
+    const { describeProcess } = providers.get("app-2")!;
+    const earlier = await describeProcess!();
+    await cluster.restart("app-2");
+    expect(names(app)).toEqual(["app-1"]);
+    await cluster.until(() => app.nodes.length === 2);
+    expect(await listedTo("app-1")).toHaveLength(2);
+    const { hasExited } = providers.get("app-1")!;
+    expect(await hasExited!(earlier!, {} as never)).toBe(true);
+    expect(await hasExited!((await describeProcess!())!, {} as never)).toBe(false);
+    await app.roll();
+    expect(cluster.nodes.map(({ name }) => name)).toEqual(["app-3", "app-4"]);
+  });
+
+  test("does not block a deployment that is stopping it, or has yet to stop it", async () => {
+    const { app, cluster } = await deployed(2);
+    cluster.pause("app-1");
+    await cluster.run(async () => {
+      const rolled = app.roll({ surge: false });
+      await cluster.sleep("1s");
+      await Promise.all([cluster.kill("app-1"), cluster.kill("app-2")]);
+      await rolled;
+    });
+    expect(app.instances.map(({ wasKilled }) => wasKilled)).toEqual([true, true, false, false]);
+    expect(names(app)).toEqual(["app-3", "app-4"]);
+  });
+
+  test("fails a deployment that waits for it to become ready", async () => {
+    const { app, cluster } = await deployed(0);
+    cluster.setTimeout(() => void cluster.kill("app-1"), 500);
+    await expect(app.scale(1)).rejects.toThrow("The test killed it during start-up");
   });
 });
 

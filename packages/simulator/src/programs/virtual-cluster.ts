@@ -111,6 +111,12 @@ type Launch =
   | { readonly options: NodeOptions; readonly program?: Program | undefined }
   | { readonly main: () => unknown };
 
+/** Learns when a machine's process is killed or restarted. @internal */
+export interface ProcessWatcher {
+  killed(): void;
+  restarting(): void;
+}
+
 /** Longer than any timeout of a node, and over soon if a test hangs. */
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
@@ -129,6 +135,7 @@ export class VirtualCluster {
   readonly #rng: Rng;
   readonly #hosted = new Map<string, HostedProgram>();
   readonly #launches = new Map<string, Launch>();
+  readonly #watchers = new Map<string, ProcessWatcher>();
   readonly #story: Story;
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
@@ -337,6 +344,7 @@ export class VirtualCluster {
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);
     this.#story.log("test", `kill ${hosted.host.name}`);
+    this.#watchers.get(hosted.host.name)?.killed();
     this.#kill(hosted);
   }
 
@@ -351,6 +359,7 @@ export class VirtualCluster {
     const launch = this.#launches.get(name) as Launch;
     if (alive) await this.kill(name);
     this.#story.log("test", `restart ${name}`);
+    this.#watchers.get(name)?.restarting();
     if ("options" in launch) return this.launch(launch.options, launch.program);
     this.spawn(name, launch.main);
     await this.until(() => hosted.latest !== undefined);
@@ -451,6 +460,11 @@ export class VirtualCluster {
   /** @internal Makes each node with this `database` use the client of its machine. */
   adopt(database: Database, clientOf: (machine: string) => Database): void {
     this.#clients.set(database, clientOf);
+  }
+
+  /** @internal Reports each `kill` and `restart` on this machine. */
+  watch(machine: string, watcher: ProcessWatcher): void {
+    this.#watchers.set(machine, watcher);
   }
 
   /** @internal The event loop of a machine's latest process, or without a machine, of the test. */
