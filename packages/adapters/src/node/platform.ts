@@ -1,7 +1,10 @@
 /**
- * Clock and timers of the process. Tests bring those of the simulator.
+ * The clocks and timers of the process in which a node runs.
  * @module
  */
+
+/** The simulator sets this property on its nodes. */
+const PLATFORM = Symbol.for("hearsay.platform");
 
 export interface Platform {
   /** Monotonic ms. */
@@ -23,3 +26,8 @@ export const PROCESS: Platform = {
     return () => clearTimeout(timer);
   },
 };
+
+/** An adapter on a virtual node uses the node's time, even if a test calls the adapter from outside the simulated process. */
+export function platformOf(node: object): Platform {
+  return (Reflect.get(node, PLATFORM) as Platform | undefined) ?? PROCESS;
+}

@@ -4,7 +4,7 @@
  */
 import { createNode, HearsayNode, sharedNode } from "hearsay";
 import type { NodeOptions } from "hearsay";
-import { PROCESS } from "./platform.ts";
+import { platformOf } from "./platform.ts";
 import type { Platform } from "./platform.ts";
 
 /** A node that you start, or options for a node that the adapter starts. `undefined` selects `sharedNode()`. */
@@ -24,7 +24,8 @@ export function programNode(given: NodeOrOptions): ProgramNode {
   if (given === undefined) return sharedProgramNode(sharedNode());
   const isOwn = !isNode(given);
   const node = isOwn ? createNode(given) : given;
-  return { node, platform: PROCESS, isOwn, started: isOwn ? node.start() : Promise.resolve() };
+  const started = isOwn ? node.start() : Promise.resolve();
+  return { node, platform: platformOf(node), isOwn, started };
 }
 
 function sharedProgramNode(node: HearsayNode): ProgramNode {
@@ -33,7 +34,7 @@ function sharedProgramNode(node: HearsayNode): ProgramNode {
     if (node.members().length > 0) resolve();
     else node.once("join", () => resolve());
   });
-  return { node, platform: PROCESS, isOwn: false, started };
+  return { node, platform: platformOf(node), isOwn: false, started };
 }
 
 /**

@@ -3,29 +3,18 @@ import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import type { NetworkOptions } from "hearsay/sim";
-import { vi } from "vitest";
 import { SEED } from "../../../../scripts/gate.mjs";
-import { PROCESS } from "../node/platform.ts";
 import type { Platform } from "../node/platform.ts";
 import { programNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 
-/** Runs a program in a virtual cluster. Adapters that it makes use the cluster's clock and timers. */
-export async function inVirtualTime<T>(
+/** Runs a program in a virtual cluster. */
+export function inVirtualTime<T>(
   program: (cluster: VirtualCluster) => Promise<T>,
   network: NetworkOptions = { latencyMs: 1 },
 ): Promise<T> {
   const cluster = new VirtualCluster({ seed: SEED, network });
-  const spies = [
-    vi.spyOn(PROCESS, "now").mockImplementation(() => cluster.now()),
-    vi.spyOn(PROCESS, "wallMs").mockImplementation(() => cluster.wallMs()),
-    vi.spyOn(PROCESS, "setTimeout").mockImplementation((...all) => cluster.setTimeout(...all)),
-  ];
-  try {
-    return await cluster.run(() => program(cluster));
-  } finally {
-    for (const spy of spies) spy.mockRestore();
-  }
+  return cluster.run(() => program(cluster));
 }
 
 /** The same with three nodes that know each other. */

@@ -117,6 +117,8 @@ export interface ProcessWatcher {
   restarting(): void;
 }
 
+/** The property of a virtual node from which `@hearsay/adapters` takes its clocks and timers. */
+const PLATFORM = Symbol.for("hearsay.platform");
 /** Longer than any timeout of a node, and over soon if a test hangs. */
 const RUN_WITHIN = "10m";
 const UNTIL_WITHIN = "1m";
@@ -550,6 +552,8 @@ export class VirtualCluster {
       unheard: ({ cause }) => this.#runs.fail(cause),
     };
     const node = this.#construct(globals, options, resolved, ports);
+    // Adapters use no random numbers, so sharing the generator does not change a run.
+    Object.defineProperty(node, PLATFORM, { value: new VirtualPlatform(host.loop, ports.rng) });
     const latest = new LatestNode(
       node,
       () => new HearsayNode(this.#resolve(options, host.name), ports),
