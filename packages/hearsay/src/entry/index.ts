@@ -209,7 +209,8 @@ export function createNode<Metadata = unknown>(
 /**
  * Returns the default node of this process, which adapters use unless you pass them a node. It is
  * the first node that your program created with `discovery` or a `database`. If there is no such
- * node, `sharedNode` creates one with `createNode({ closeOnSignals: true })` and starts it.
+ * node, `sharedNode` creates one with `createNode({ closeOnSignals: true })` and starts it. At a
+ * signal that your program handles, that node first waits up to 5 s for your HTTP servers to close.
  * @throws HearsayError as `createNode` does
  */
 export function sharedNode(): HearsayNode {

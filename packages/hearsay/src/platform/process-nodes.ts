@@ -3,6 +3,7 @@
  * @module
  */
 import { HearsayError } from "../core/kernel/index.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS } from "../api/index.ts";
 import type { HearsayNode, NodeOptions, Ports, SimulatedNodes } from "../api/index.ts";
 import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
@@ -56,9 +57,11 @@ export function sharedProcessNode(construct: Construct): HearsayNode {
 }
 
 function startSharedNode(construct: Construct): HearsayNode {
-  const node = newNode({ discovery: "auto", closeOnSignals: true }, (options, ports) =>
-    construct(options, { ...ports, onSignal: closeSharedNodeOnSignals }),
-  );
+  const node = newNode({ discovery: "auto", closeOnSignals: true }, (options, ports) => {
+    const { closeTimeoutMs = DEFAULT_CLOSE_TIMEOUT_MS } = options;
+    const onSignal: Ports["onSignal"] = (close) => closeSharedNodeOnSignals(close, closeTimeoutMs);
+    return construct(options, { ...ports, onSignal });
+  });
   stopAfterTestFile(node);
   void node.start().catch((error: unknown) => {
     // `ERR_STATE` means that the program has closed the node meanwhile.

@@ -2,7 +2,8 @@
  * Handles `process.exit()` after a signal that the program handles itself, while nodes are still open.
  *
  * Hocuspocus, moleculer, Next.js and Nitro end their own signal handlers with `process.exit()`, and some of them offer no hook before
- * it. If an adapter has announced such a framework, the exit waits until the nodes have closed. Any other program gets a warning.
+ * it. If an adapter has announced such a framework, or the shared node has waited for HTTP servers, the exit waits until the nodes have
+ * closed. Any other program gets a warning.
  * @see docs/decisions/0082-adapters-observe-their-frameworks.md
  * @module
  */
@@ -29,6 +30,7 @@ export function hasDrainingFramework(): boolean {
 export class ProgramExit {
   readonly #nodes: OpenNodes;
   #isExpected = false;
+  #hasReplacedExit = false;
   #postponed: (() => void) | undefined;
 
   constructor(nodes: OpenNodes) {
@@ -44,7 +46,7 @@ export class ProgramExit {
     if (this.#isExpected) return;
     this.#isExpected = true;
     process.once("exit", () => this.#warnOfOpenNodes());
-    if (Reflect.get(globalThis, FRAMEWORK_EXITS) === true) this.#postponeExit();
+    if (Reflect.get(globalThis, FRAMEWORK_EXITS) === true) this.postpone();
   }
 
   /** Called when the last node has closed. */
@@ -53,7 +55,10 @@ export class ProgramExit {
     if (this.#postponed !== undefined) setImmediate(this.#postponed);
   }
 
-  #postponeExit(): void {
+  /** From now on, an orderly `process.exit()` closes the nodes first. */
+  postpone(): void {
+    if (this.#hasReplacedExit) return;
+    this.#hasReplacedExit = true;
     const exit = process.exit.bind(process);
     const postpone = (code?: number | string | null): void => {
       const status = code ?? process.exitCode ?? 0;

@@ -2,6 +2,7 @@
  * Closes the nodes of this process at SIGTERM and SIGINT, and then lets the signal terminate the process.
  *
  *     signal ─┬─ the program has a listener ──▶ only nodes with `closeOnSignals: true` close; the program decides when to exit
+ *             │                                 (the shared node first waits for the program's HTTP servers)
  *             └─ it has none ──▶ all nodes close ──▶ the signal is raised again, without our listener
  *                                      └─ a second signal terminates the process at once
  *
@@ -10,6 +11,7 @@
  * @module
  */
 import { hasDrainingFramework, ProgramExit } from "./program-exit.ts";
+import { ServerDrain } from "./server-drain.ts";
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
@@ -29,6 +31,8 @@ interface ListeningNode {
   readonly close: () => void;
   /** Whether the node stays open at a signal for which the program has a listener. */
   readonly isByDefault: boolean;
+  /** Only the shared node has one. */
+  readonly drain: ServerDrain | undefined;
   isClosing: boolean;
 }
 
@@ -48,9 +52,17 @@ export function closeOnSignals(close: () => void, isByDefault = false): () => vo
   return processSignals().add(close, isByDefault);
 }
 
-/** For the node of `sharedNode()`. It closes at every signal, unless a framework first finishes its requests. */
-export function closeSharedNodeOnSignals(close: () => void): () => void {
-  return processSignals().add(close, false, true);
+/** For the node of `sharedNode()`. It closes at every signal, after a framework or the program's listener has finished its requests. */
+export function closeSharedNodeOnSignals(
+  close: (timeoutMs: number) => void,
+  closeTimeoutMs: number,
+): () => void {
+  const drain = new ServerDrain(closeTimeoutMs);
+  const remove = processSignals().add(() => close(drain.leftMs), false, drain);
+  return () => {
+    drain.end();
+    remove();
+  };
 }
 
 function processSignals(): Pick<Signals, "add"> {
@@ -71,13 +83,14 @@ class Signals {
   #termination: Termination | undefined;
 
   /** A copy of version 0.3 passes only `close`. */
-  add(close: () => void, isByDefault = false, isShared = false): () => void {
+  add(close: () => void, isByDefault = false, drain?: ServerDrain): () => void {
     const node = {
       close,
+      drain,
       isClosing: false,
       // An adapter may announce its framework after the node has started.
       get isByDefault(): boolean {
-        return isByDefault || (isShared && hasDrainingFramework());
+        return isByDefault || (drain !== undefined && hasDrainingFramework());
       },
     };
     const isLate = !node.isByDefault && [...this.#nodes].some(({ isClosing }) => isClosing);
@@ -101,7 +114,12 @@ class Signals {
   #leaveToProgram(signal: Signal): void {
     this.#handled = signal;
     this.#exit.expect();
-    for (const node of this.#nodes) if (!node.isByDefault) closeOnce(node);
+    for (const node of this.#nodes) {
+      if (node.isByDefault) continue;
+      // A program usually exits as soon as its server has closed, which would leave the node no time to close.
+      if (node.drain?.wait(() => closeOnce(node)) === true) this.#exit.postpone();
+      else closeOnce(node);
+    }
     // Some libraries terminate the process only if theirs is the only listener, so ours is absent while they run.
     if (process.listenerCount(signal) === 1) return;
     process.off(signal, this.#onSignal);

@@ -102,7 +102,7 @@ export interface Ports {
    * Calls `close` at a termination signal, until the returned function is called. With `isByDefault`, it does not if the program
    * handles the signal. @default there are no signals
    */
-  readonly onSignal?: (close: () => void, isByDefault: boolean) => () => void;
+  readonly onSignal?: (close: (timeoutMs?: number) => void, isByDefault: boolean) => () => void;
   /** Describes the process of a node that announces `address`. `bound` is `undefined` for a transport of the program. @internal */
   readonly process?: (address: Address, bound: Address | undefined) => HostProcess;
   /** Calls `last` just before the process exits, until the returned function is called. @internal */

@@ -249,9 +249,9 @@ export class Lifecycle implements ShutdownNode {
   #closeOnSignals(): void {
     const { name, logger, closeOnSignals, closeTimeoutMs, discovery } = this.#options;
     if (!(closeOnSignals ?? discovery !== undefined)) return;
-    const close = (): void => {
+    const close = (timeoutMs = closeTimeoutMs): void => {
       logger.info({ name }, "node closes at a signal");
-      this.shutdown.close(closeTimeoutMs).catch((error: Error) => this.trouble(error));
+      this.shutdown.close(timeoutMs).catch((error: Error) => this.trouble(error));
     };
     this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined);
   }
