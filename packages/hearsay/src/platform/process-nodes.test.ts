@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import * as whole from "../entry/index.ts";
 import * as deferred from "../entry/loading/deferred.ts";
@@ -119,6 +119,33 @@ test("under Jest, a node that a test file leaves open is stopped after the file'
   await emit("teardown");
   expect(node.members()).toEqual([]);
 });
+
+test.each([
+  ["sharedNode", whole.sharedNode],
+  ["createNode", whole.createNode],
+] as const)(
+  "without Vitest's isolation, %s() warns once of a shared node that an earlier file left open",
+  async (_, call) => {
+    const worker = Reflect.get(globalThis, "__vitest_worker__") as { filepath: string };
+    const { filepath } = worker;
+    expect(filepath).toMatch(/process-nodes\.test\.ts$/u);
+    onTestFinished(() => void (worker.filepath = filepath));
+    await whole.createNode().stop();
+    worker.filepath = "a.test.ts";
+    kept(whole.sharedNode());
+    kept(call());
+    expect(warnings).toEqual([]);
+    worker.filepath = "b.test.ts";
+    kept(call());
+    kept(call());
+    expect(warnings).toEqual([
+      [
+        expect.stringMatching(/a\.test\.ts has left the shared node open.* b\.test\.ts gets/u),
+        { type: "HearsayWarning", code: "ERR_STATE" },
+      ],
+    ]);
+  },
+);
 
 test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
   const first = kept(whole.createNode({ ...LOOPBACK, name: "first" }));

@@ -13,6 +13,7 @@ import { ifTaken } from "./if-taken.ts";
 import { nodePorts } from "./ports.ts";
 import { closeSharedNodeOnSignals } from "./signals.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
+import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "./weak-secret.ts";
 
 /** The entry of the package decides when the protocols are loaded. @internal */
@@ -48,6 +49,7 @@ export function makeProcessNode<Metadata>(
 export function sharedProcessNode(construct: Construct): HearsayNode {
   const simulated = globals[SIMULATED]?.sharedNode();
   if (simulated !== undefined) return simulated;
+  warnOfEarlierTestFile(globals[SHARED]);
   const development = reloads();
   const start = (): HearsayNode => startSharedNode(construct);
   const node = globals[SHARED] ?? development?.outside(start) ?? start();
@@ -92,12 +94,14 @@ function newNode(
   };
   const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
   warnOfWeakSecret(options);
+  warnOfEarlierTestFile(globals[SHARED]);
   if (globals[SHARED] === undefined || globals[SHARED] === replaced) share(node);
   return node;
 }
 
 function share(node: HearsayNode): void {
   globals[SHARED] = node;
+  noteTestFile(node);
   node.onClose("the shared node", () => {
     if (globals[SHARED] === node) globals[SHARED] = undefined;
   });
