@@ -255,7 +255,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
       });
       const own = await (await fetch(`http://${a.http}/v1/members/a/explain`)).json();
       // A busy machine may have it refute a suspicion, but never a claim that it is alive.
-      expect(JSON.stringify(own)).not.toContain("corrected news about its incarnation");
+      expect(JSON.stringify(own)).not.toContain("corrected outdated gossip about itself");
       expect(serf?.alarms ?? []).toEqual([]);
     } finally {
       serf?.kill();
