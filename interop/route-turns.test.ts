@@ -16,9 +16,11 @@ import { DENSE_VALUE, FullAgent, KEY } from "./test/full-agent.ts";
 import { lacksSerf } from "./test/serf.ts";
 import { until } from "./test/until.ts";
 
+// A new node merges a list of up to 1,024 members in one iteration on purpose (`NEWCOMER_MERGE_ROWS`), and that exceeds the bound.
+// The nightly cluster is larger, so the tests of a new agent measure the merge in steps.
 const SIZES = sized(
   { heapMiB: 64, members: 12, largeValues: 262, elements: 100, maps: 5 },
-  { heapMiB: 300, members: 1000, largeValues: 1000, elements: 5000, maps: 100 },
+  { heapMiB: 300, members: 1100, largeValues: 1000, elements: 5000, maps: 100 },
 );
 const BOUND_MS = 20;
 /** The first copy of all maps is the work of no request. */
