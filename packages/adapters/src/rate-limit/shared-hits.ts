@@ -66,6 +66,7 @@ export class SharedHits {
     });
     this.#copies = new WindowCopies(program, adapter, this.#table);
     this.close = endWithNode(program, adapter, async () => {
+      this.#copies.stopWaiting();
       await Promise.allSettled(this.#inFlight);
       await this.#copies.close();
       unhandle();
@@ -125,7 +126,7 @@ export class SharedHits {
 
   /** Calls begin in their order, and `close` waits for them. */
   async #whenReady<T>(call: () => Promise<T>): Promise<T> {
-    const result = this.#copies.ready.then(call);
+    const result = this.#copies.ready().then(call);
     this.#inFlight.add(result);
     try {
       return await result;
@@ -136,6 +137,11 @@ export class SharedHits {
 
   async #apply(key: string, step: Step, mayEstimate = true): Promise<Hits | undefined> {
     const { node } = this.#program;
+    if (this.#copies.isIncomplete) {
+      const text =
+        "this instance has not reached all other instances yet, and counts without them: call node.start(), and check the seeds or discovery";
+      this.#report("ERR_TIMEOUT", text);
+    }
     const request = { key, step, run: this.#run, known: this.#table.get(key) };
     for (const instance of this.#copies.answering(key)) {
       const outcome =

@@ -3,7 +3,7 @@
  * @module
  */
 import type { HearsayError, ReliableChannel } from "hearsay";
-import { RESPONSE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -20,17 +20,21 @@ type Notice = readonly Copy[] | "reset all";
  * not wait long.
  */
 export const REQUEST_TIMEOUT_MS: number = RESPONSE_MS;
+/** How long the first requests wait for the node to find its cluster. Discovery needs half of it when all instances start together. */
+const JOIN_TIMEOUT_MS = 2 * CONVERGENCE_MS;
 /** Windows in one value of the channel. Parsing one value must not block the event loop. */
 const COPIES_AT_ONCE = 500;
 
 export class WindowCopies {
-  /** Resolves when the others have handed over what this instance counts, or after a second. */
-  readonly ready: Promise<void>;
   readonly #program: ProgramNode;
   readonly #table: WindowTable;
   readonly #channel: ReliableChannel<Notice>;
   readonly #unsent: (error: unknown) => void;
   readonly #unresponsive = new Set<string>();
+  /** Resolves when the other instances have handed over what this instance counts, or the channel closes. */
+  readonly #handedOver: Promise<void>;
+  readonly #closing = new AbortController();
+  #ready: Promise<void> | undefined;
   /** This one and all others. */
   #instances: readonly string[];
   #knowsAll = false;
@@ -53,13 +57,27 @@ export class WindowCopies {
         else for (const [key, window] of notice) table.merge(key, window);
       },
     });
-    this.ready = this.#within(async () => {
-      await this.#channel.ready();
-      this.#knowsAll = true;
-      // Each of the others has begun its handover when it confirms this.
-      await this.#channel.publish([]);
-      await this.#channel.flush();
-    });
+    this.#handedOver = this.#awaitHandOver().catch(() => {});
+  }
+
+  /** Whether there may be other instances that this instance has not met yet. */
+  get isIncomplete(): boolean {
+    return !this.#knowsAll && !this.#isClosed;
+  }
+
+  /** Resolves when this instance can count, or has waited too long. The timeouts start with the first call. */
+  ready(): Promise<void> {
+    const { node, platform } = this.#program;
+    const ready = async (): Promise<void> =>
+      void (await node.ready({ signal: this.#closing.signal }));
+    return (this.#ready ??= readyWithin({ ready }, JOIN_TIMEOUT_MS, platform).then(() =>
+      node.readyBy === undefined ? undefined : this.#within(() => this.#handedOver),
+    ));
+  }
+
+  /** Ends the wait for the cluster, so that a shutdown is not delayed. */
+  stopWaiting(): void {
+    this.#closing.abort();
   }
 
   /** How many instances count together. */
@@ -115,6 +133,14 @@ export class WindowCopies {
     if (this.#knowsAll) await this.#handOver(before, this.#channel.members());
     else await this.#send(undefined, this.#table.keys());
     await this.#channel.close();
+  }
+
+  async #awaitHandOver(): Promise<void> {
+    await this.#channel.ready();
+    this.#knowsAll = true;
+    // Each of the others has begun its handover when it confirms this.
+    await this.#channel.publish([]);
+    await this.#channel.flush();
   }
 
   #rebalance(): void {
