@@ -87,9 +87,7 @@ export class Triggers {
     const { node, platform } = this.#program;
     const ready = async (): Promise<void> => {
       await node.ready();
-      // A topic is never ready on a lone node. Members without channels are not of hearsay.
-      const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
-      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready();
+      await this.#subscribed.get(trigger)?.topic.ready();
     };
     return readyWithin({ ready }, READY_TIMEOUT_MS, platform);
   }

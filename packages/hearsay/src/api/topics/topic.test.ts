@@ -31,3 +31,41 @@ test("a lost message is a trouble for a subscriber without onMissed", async () =
     expect.stringMatching(/^ERR_MISSED: 1 messages of a on topic "news" are lost.*Pass onMissed/u),
   ]);
 });
+
+test.each([
+  [{}, "tree"],
+  [{}, "flood"],
+  [{ discovery: "auto" }, "tree"],
+  [{ seeds: ["10.9.9.9:7946"] }, "tree"],
+] as const)(
+  "a lone node with %j is ready for a %s topic when its search has ended",
+  async (options, delivery) => {
+    const cluster = new VirtualCluster();
+    await cluster.run(
+      async () => {
+        const node = await cluster.launch({ name: "a", ...options });
+        troublesOf(node);
+        await node.topic("news", { delivery }).ready();
+        expect(node.readyBy).toBeDefined();
+      },
+      { within: "40s" },
+    );
+  },
+);
+
+test("a subscriber that was ready alone is told what it has missed before it met the publisher", async () => {
+  const cluster = new VirtualCluster();
+  await cluster.run(async () => {
+    const [a, b] = [await cluster.launch({ name: "a" }), await cluster.launch({ name: "b" })];
+    const news = a.topic("news", { delivery: "mail" });
+    let missed = 0;
+    news.subscribe(() => {}, { onMissed: ({ count }) => void (missed += count) });
+    await news.ready();
+    await cluster.sleep("5s");
+    await b.topic("news", { delivery: "mail" }).publish("lost");
+    await cluster.sleep(100);
+    await b.join([a.address]);
+    await cluster.until(() => missed > 0);
+    expect(missed).toBe(1);
+  });
+});

@@ -57,8 +57,9 @@ export class Topics implements Subsystem, TopicOwner {
   readonly buffer: EventBuffer;
   readonly undecodable: TopicOwner["undecodable"];
   readonly #defaultOrder: "none" | "sender";
+  readonly #readiness: Readiness;
   /** With discovery, the first members that a node meets may be other newcomers only. */
-  readonly #readiness: Readiness | undefined;
+  readonly #hasDiscovery: boolean;
   readonly #open = new Map<string, OpenTopic>();
   /** Counts of received messages on topics that are not open here. */
   readonly #unopenedCounts = new LazyMap<string, number>();
@@ -87,7 +88,8 @@ export class Topics implements Subsystem, TopicOwner {
     this.buffer = eventBuffer;
     this.undecodable = undecodable;
     this.#defaultOrder = topics?.order ?? "none";
-    this.#readiness = discovery === undefined ? undefined : readiness;
+    this.#readiness = readiness;
+    this.#hasDiscovery = discovery !== undefined;
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -129,7 +131,7 @@ export class Topics implements Subsystem, TopicOwner {
 
   start(): void {
     for (const topic of this.#open.values()) this.#begin(topic);
-    this.#readiness?.ready({}).then(() => this.#resolveReady(), noop);
+    this.#readiness.ready({}).then(() => this.#resolveReady(), noop);
   }
 
   deliver(event: NodeEvent): boolean {
@@ -159,6 +161,11 @@ export class Topics implements Subsystem, TopicOwner {
         this.publications.release();
         this.#resolveReady();
         return event.type === "overlayStarted";
+      case "fail":
+      case "leave":
+        // This node may be alone now.
+        this.#resolveReady();
+        return false;
       default:
         return false;
     }
@@ -193,8 +200,8 @@ export class Topics implements Subsystem, TopicOwner {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const waiters = this.#unready.get(name) ?? new Waiters();
     const ready = waiters.wait(options);
-    if (this.#isReady(name)) waiters.resolve();
-    else this.#unready.set(name, waiters);
+    this.#resolveIfReady(name, waiters);
+    if (waiters.size > 0) this.#unready.set(name, waiters);
     return ready;
   }
 
@@ -223,8 +230,8 @@ export class Topics implements Subsystem, TopicOwner {
     const handOn = (): Promise<void> => this.publications.handOn(name);
     const readiness = this.#readiness;
     const isSearching =
-      readiness?.by === undefined && this.host.running?.directory.hasOthers === false;
-    if (readiness === undefined || !isSearching || !this.publications.hasPublished) return handOn();
+      readiness.by === undefined && this.host.running?.directory.hasOthers === false;
+    if (!this.#hasDiscovery || !isSearching || !this.publications.hasPublished) return handOn();
     return readiness.ready({}).then(handOn, noop);
   }
 
@@ -271,15 +278,25 @@ export class Topics implements Subsystem, TopicOwner {
 
   #isReady(name: string): boolean {
     const node = this.host.running as TopicNode | undefined;
-    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
-    if (this.#readiness !== undefined && this.#readiness.by === undefined) return false;
+    if (node === undefined || this.#undeclared.has(name)) return false;
+    const isSearching = this.#readiness.by === undefined;
+    if (!node.directory.hasOthers) return !isSearching;
+    if (this.#hasDiscovery && isSearching) return false;
     const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
 
+  #resolveIfReady(topic: string, waiters: Waiters): void {
+    if (!this.#isReady(topic)) return;
+    if (this.host.running?.directory.hasOthers === false) {
+      this.publications.command({ type: "readyAlone", topic });
+    }
+    waiters.resolve();
+  }
+
   #resolveReady(): void {
     for (const [name, waiters] of this.#unready) {
-      if (this.#isReady(name)) waiters.resolve();
+      this.#resolveIfReady(name, waiters);
       if (waiters.size === 0) this.#unready.delete(name);
     }
   }
