@@ -47,6 +47,8 @@ export interface RequestStats {
   readonly received: number;
 }
 
+type Attempts = Pick<RequestFailed, "member" | "mayHaveRun">;
+
 export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
   /** The name of this node. */
   readonly self: string;
@@ -58,6 +60,8 @@ export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before
   checksOwner(name: string): boolean;
   /** See `Requests.endsLine`. */
   endsLine(name: string, member: string, rank: number): boolean;
+  /** See `Requests.attemptsOf`. */
+  attemptsOf(id: number): Attempts;
   /** The ring whose owners get the requests of a name. */
   ring(name: string): Ring;
   /** @throws HearsayError `ERR_STATE` while the node does not run */
@@ -301,7 +305,7 @@ export class NodeRequests implements Subsystem {
       if (command.isOwned === true) Object.assign(command, this.#firstRoute(command, ownerOf));
       this.#ports.command(command);
     } catch (error) {
-      this.#end(id)?.fail(error);
+      this.#end(id)?.fail(withAttempts(error, { member: undefined, mayHaveRun: false }));
     }
   }
 
@@ -320,7 +324,8 @@ export class NodeRequests implements Subsystem {
     try {
       this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command, open.ownerOf) });
     } catch (error) {
-      this.#cancel(id)?.fail(error);
+      const failure = withAttempts(error, this.#ports.attemptsOf(id));
+      this.#cancel(id)?.fail(failure);
     }
   }
 
@@ -397,6 +402,12 @@ function passesKeysOn(ring: Ring): boolean {
 
 function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefined {
   return typeof open?.answer === "function" ? undefined : open?.answer;
+}
+
+/** Turns the `ERR_NO_OWNER` of a ring into a `RequestError`. */
+function withAttempts(error: unknown, { member, mayHaveRun }: Attempts): unknown {
+  if (!(error instanceof HearsayError) || error.code !== "ERR_NO_OWNER") return error;
+  return new RequestError(error.code, error.message, member, mayHaveRun, undefined, error.received);
 }
 
 function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): RequestError {

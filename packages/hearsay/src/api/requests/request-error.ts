@@ -27,8 +27,9 @@ export class RequestError extends HearsayError {
     member: string | undefined,
     mayHaveRun: boolean,
     cause?: unknown,
+    received?: unknown,
   ) {
-    super(code, message, { cause });
+    super(code, message, { cause, received });
     this.member = member;
     this.mayHaveRun = mayHaveRun;
   }

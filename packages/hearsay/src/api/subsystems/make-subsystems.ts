@@ -115,6 +115,7 @@ function makeRequests(
     isLargeCluster: () => isLargeCluster(host.need().membership),
     isRunning: () => host.running !== undefined,
     checksOwner: (name) => name === UPDATE_REQUESTS,
+    attemptsOf: (id) => machine().attemptsOf(id),
     endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
     command: (command) => host.need().driver.post(machine().name, command),
     ring: (name) => rings.followed(name),

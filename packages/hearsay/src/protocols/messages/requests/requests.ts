@@ -46,7 +46,13 @@ import { sessionFailure, timeoutFailure, UNABLE, unknownMember } from "./call.ts
 import type { AttemptFailure, PendingCall, Rejection } from "./call.ts";
 import { resolveRequestsConfig, SHARES } from "./config.ts";
 import type { RequestsConfig } from "./config.ts";
-import type { RequestCommand, RequestRoute, RequestsCommand, RequestsEvent } from "./events.ts";
+import type {
+  RequestFailed,
+  RequestCommand,
+  RequestRoute,
+  RequestsCommand,
+  RequestsEvent,
+} from "./events.ts";
 import { KeyServers } from "./key-servers.ts";
 import { Partners, SELF } from "./partners.ts";
 import type { Effects } from "./partners.ts";
@@ -134,6 +140,12 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
   /** Whether the line of a key in a command may end at this member. The owner has rank 0. */
   endsLine(handler: string, member: string, rank: number): boolean {
     return this.servers.endsLine(handler, member, rank);
+  }
+
+  /** For a request that waits for its owner: the last member that was asked, and whether an earlier attempt may have run. */
+  attemptsOf(id: number): Pick<RequestFailed, "member" | "mayHaveRun"> {
+    const call = this.calls.get(id);
+    return { member: call?.to || undefined, mayHaveRun: call?.isRetry === true };
   }
 
   handle(
