@@ -90,3 +90,13 @@ test("a Date reads back as a string, unless the schema of the doc comments reviv
     expect(await node.requestTo("a", due, "k")).toEqual(AT);
   });
 });
+
+test("two definitions with one schema object open the same map or topic, and another schema is refused", async () => {
+  const node = await new VirtualCluster().launch({ name: "a" });
+  const schema = z.number();
+  expect(node.map(defineMap("m", schema))).toBe(node.map(defineMap("m", schema)));
+  expect(node.topic(defineTopic("t", schema))).toBe(node.topic(defineTopic("t", schema)));
+  const refusal = expect.objectContaining({ code: "ERR_OPTION", option: "encoding" });
+  expect(() => node.map(defineMap("m", z.string()))).toThrow(refusal);
+  expect(() => node.topic(defineTopic("t", z.string()))).toThrow(refusal);
+});

@@ -25,9 +25,12 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
   /** Marks the class, because `instanceof` fails for a definition from another copy of the library. */
   readonly "~hearsay" = "schema";
   readonly takesViews = true;
+  /** The program's schema object. */
+  readonly source: object;
   readonly #validator: Validator<T>;
 
   constructor(validator: Validator<T>) {
+    this.source = validator.schema;
     this.#validator = validator;
   }
 
@@ -96,6 +99,14 @@ export class SchemaEncoding<T> implements TopicEncoding<T> {
 export function schemaOf<T>(encoding: TopicEncoding<T> | undefined): SchemaEncoding<T> | undefined {
   const candidate = encoding as SchemaEncoding<T> | undefined;
   return candidate?.["~hearsay"] === "schema" ? candidate : undefined;
+}
+
+/** Each definition has its own encoding, so two encodings are also the same if they have one schema. */
+export function isSameEncoding<T>(
+  a: TopicEncoding<T> | undefined,
+  b: TopicEncoding<T> | undefined,
+): boolean {
+  return (schemaOf(a)?.source ?? a) === (schemaOf(b)?.source ?? b);
 }
 
 export function parseJson(bytes: Uint8Array): Validated<unknown> {

@@ -24,8 +24,8 @@ const DATE_HINT =
 export class Validator<T> {
   /** Names the definition in errors, such as `map "flags"`. */
   readonly of: string;
+  readonly schema: Schema<T>;
   readonly #root: string;
-  readonly #schema: Schema<T>;
   readonly #standard: Schema<T>["~standard"];
 
   /**
@@ -40,7 +40,7 @@ export class Validator<T> {
     }
     this.of = of;
     this.#root = root;
-    this.#schema = schema;
+    this.schema = schema;
     this.#standard = standard;
   }
 
@@ -66,7 +66,7 @@ export class Validator<T> {
     const validation = this.validate(value);
     if (!(validation instanceof Promise)) return validation;
     // zod also returns a promise when a synchronous schema throws. Only its own method tells the two apart.
-    const zod = this.#schema as { safeParse?(value: unknown, options: object): unknown };
+    const zod = this.schema as { safeParse?(value: unknown, options: object): unknown };
     try {
       // zod's compiled parser throws a TypeError for an asynchronous transform.
       if ((this.#standard as { vendor?: string }).vendor === "zod")

@@ -11,7 +11,7 @@
 import { abortable, checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
-import { parseJson, schemaOf } from "../definitions/schema-encoding.ts";
+import { parseJson, isSameEncoding, schemaOf } from "../definitions/schema-encoding.ts";
 import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
 import type { Written } from "../definitions/schema.ts";
 import { valueOf } from "../definitions/validator.ts";
@@ -373,7 +373,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
     const known = this.#form;
-    if (known.encoding !== undefined && encoding !== known.encoding) {
+    if (known.encoding !== undefined && !isSameEncoding(encoding, known.encoding)) {
       throw optionError("encoding", "the value that the map was opened with", "another");
     }
     if (known.merge !== undefined && merge !== known.merge) {

@@ -12,6 +12,7 @@ import {
   callOptionTable,
   checkOptions,
 } from "../../core/kernel/index.ts";
+import { isSameEncoding } from "../definitions/schema-encoding.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import type { Delivery } from "./delivery-options.ts";
 import { jsonEncoding } from "./topic-encoding.ts";
@@ -99,6 +100,7 @@ export function checkSameOptions<T>(
   checkNames(asked, TOPIC_OPTIONS.rows, "topic");
   for (const name of Object.keys(TOPIC_OPTIONS.rows) as (keyof TopicOptions<T>)[]) {
     if (asked[name] === undefined || asked[name] === open[name]) continue;
+    if (name === "encoding" && isSameEncoding(asked.encoding, open.encoding)) continue;
     const shown = (value: unknown): string => (typeof value === "object" ? "another" : `${value}`);
     const message =
       `topic ${topic} is already open with a different ${name}: ` +
