@@ -17,6 +17,19 @@ test("a channel whose last value is not confirmed", async () => {
   expect(troubles).toContainEqual(cutShort('channel "jobs"'));
 });
 
+test("a channel whose receiver is stuck, after the flush deadline of close()", async () => {
+  const cluster = new VirtualCluster();
+  const [a, b] = await cluster.form(["a", "b"]);
+  const troubles = troublesOf(a);
+  b.channel("jobs", { message: () => new Promise(() => {}) });
+  await cluster.run(() => a.channel("jobs").send("b", 1));
+  const before = cluster.now();
+  await cluster.run(() => a.close());
+  expect(cluster.now() - before).toBeGreaterThan(6000);
+  expect(cluster.now() - before).toBeLessThan(8000);
+  expect(troubles).toContainEqual(cutShort('channel "jobs"'));
+});
+
 test("publications that wait for the first join, which reject", async () => {
   const cluster = new VirtualCluster();
   cluster.pause(await cluster.launch({ name: "b" }));
