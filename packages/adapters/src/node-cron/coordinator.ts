@@ -53,6 +53,8 @@ export class Coordinator {
 
   constructor(program: ProgramNode, { key = "node-cron", ...options }: CoordinatorOptions) {
     const ring = program.node.ring(`node-cron/${key}`, options);
+    // A coordinator that shares the ring may already have taken locks.
+    if (!ring.allowsLocks) ring.group.isOnlyForTicks = true;
     ring.allowsLocks = true;
     this.#program = program;
     this.#ring = ring;
@@ -95,6 +97,7 @@ export class Coordinator {
     timeMs: number,
     isChosen: Promise<boolean>,
   ): Promise<boolean> {
+    this.#ring.group.isOnlyForTicks = false;
     let lock: HeldLock | undefined;
     let isOver = false;
     const end = (): void => {

@@ -1,4 +1,6 @@
 /** The real node-cron on simulated machines whose nodes have the option `database`. */
+import type { HearsayError } from "hearsay";
+import { createNode } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import cron from "node-cron";
 import { expect, onTestFinished, test } from "vitest";
@@ -17,6 +19,7 @@ async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
     for (const task of cron.getTasks().values()) await task.destroy();
   });
   const slots: number[] = [];
+  const codes = new Set<string>();
   let [running, most] = [0, 0];
   const run = async ({ date }: { date: Date }): Promise<void> => {
     slots.push(+date);
@@ -27,7 +30,10 @@ async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
   };
   for (const name of ["ann", "bob", "cem"]) {
     cluster.spawn(name, () => {
-      const runCoordinator = createCoordinator({ database }, options);
+      const node = createNode({ database });
+      node.on("trouble", ({ error }) => void codes.add((error as HearsayError).code));
+      void node.start();
+      const runCoordinator = createCoordinator(node, options);
       const task = { name: "report", distributed: true, logger: SILENT, runCoordinator, noOverlap };
       cron.schedule("*/2 * * * * *", run, task);
     });
@@ -38,18 +44,20 @@ async function simulate(options: CoordinatorOptions, noOverlap: boolean) {
   await cluster.sleep("40s");
   cluster.repair();
   await cluster.sleep("30s");
-  return { runs: slots.length, repeats: slots.length - new Set(slots).size, mostBefore };
+  return { runs: slots.length, repeats: slots.length - new Set(slots).size, mostBefore, codes };
 }
 
 test("by default, no time runs twice through a partition", async () => {
-  const { runs, repeats, mostBefore } = await simulate({}, false);
+  const { runs, repeats, mostBefore, codes } = await simulate({}, false);
+  expect(codes).not.toContain("ERR_HALTED");
   expect(repeats).toBe(0);
   expect(runs).toBeGreaterThan(35);
   expect(mostBefore).toBeGreaterThan(1);
 });
 
 test("noOverlap holds under the default policy", async () => {
-  const { runs, repeats, mostBefore } = await simulate({}, true);
+  const { runs, repeats, mostBefore, codes } = await simulate({}, true);
+  expect(codes).toContain("ERR_HALTED");
   expect({ repeats, mostBefore }).toEqual({ repeats: 0, mostBefore: 1 });
   expect(runs).toBeGreaterThan(8);
 });
@@ -67,5 +75,25 @@ test("a time does not run again after a crash of all instances", async () => {
     await cluster.kill("a");
     const [b] = await cluster.form(["b"], { database });
     expect(await createCoordinator(b).shouldRun(slot)).toBe(false);
+  });
+});
+
+test("a slow database is no trouble for ticks, and an outage is reported as ERR_DATABASE", async () => {
+  await inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const [a] = await cluster.form(["a"], { database });
+    const troubles: string[] = [];
+    a.on("trouble", ({ error }) => {
+      if (error.message.includes("node-cron")) troubles.push((error as HearsayError).code);
+    });
+    const coordinator = createCoordinator(a);
+    database.delayMs = 700;
+    await cluster.sleep("30s");
+    expect(await coordinator.shouldRun("first")).toBe(true);
+    expect(troubles).toEqual([]);
+    database.isDown = true;
+    await cluster.sleep("40s");
+    expect(troubles).toEqual(["ERR_DATABASE"]);
+    expect(await a.halts()).toEqual([]);
   });
 });

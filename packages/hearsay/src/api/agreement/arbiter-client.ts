@@ -29,6 +29,7 @@ export class ArbiterClient {
   readonly #clock: Clock;
   readonly #leaseMs: number;
   readonly #trouble: (error: Error) => void;
+  readonly #needsLeader: () => boolean;
   #reportedAt = -Infinity;
   #hasRecord = false;
   /** Aborts the call that is in flight. */
@@ -40,12 +41,14 @@ export class ArbiterClient {
     clock: Clock,
     leaseMs: number,
     trouble: (error: Error) => void,
+    needsLeader: () => boolean,
   ) {
     this.#ring = ring;
     this.#arbiter = arbiter;
     this.#clock = clock;
     this.#leaseMs = leaseMs;
     this.#trouble = trouble;
+    this.#needsLeader = needsLeader;
   }
 
   /** Does not call back after `end`. */
@@ -65,16 +68,10 @@ export class ArbiterClient {
       this.#controller = undefined;
       const tookMs = Math.round(clock.now() - calledAt);
       const slowMs = this.#leaseMs / 5;
-      if (failure !== undefined) {
-        const detail = describeThrown(failure.error).message;
-        this.#report(
-          `has failed: ${detail}. No lease is renewed until the arbiter works again`,
-          failure.error,
-        );
-      } else if (tookMs > slowMs) {
-        this.#report(
-          `took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`,
-        );
+      if (failure !== undefined) this.#reportFailure(failure.error);
+      else if (tookMs > slowMs && this.#needsLeader()) {
+        const message = `the arbiter of ring ${this.#ring} took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`;
+        this.#report("ERR_ARBITER", message);
       }
       if (failure === undefined && (record !== undefined || request.value === undefined)) {
         this.#noteRecord(record !== undefined);
@@ -109,12 +106,28 @@ export class ArbiterClient {
     this.#trouble(new HearsayError("ERR_ARBITER", message));
   }
 
-  #report(what: string, cause?: unknown): void {
+  #reportFailure(cause: unknown): void {
+    const failed = `of ring ${this.#ring} has failed: ${describeThrown(cause).message}`;
+    if (this.#needsLeader()) {
+      this.#report(
+        "ERR_ARBITER",
+        `the arbiter ${failed}. No lease is renewed until the arbiter works again`,
+        cause,
+      );
+    } else {
+      this.#report(
+        "ERR_DATABASE",
+        `the database ${failed}. Ticks wait until the database answers`,
+        cause,
+      );
+    }
+  }
+
+  #report(code: "ERR_ARBITER" | "ERR_DATABASE", message: string, cause?: unknown): void {
     const now = this.#clock.now();
     if (now - this.#reportedAt < REPORT_INTERVAL_MS) return;
     this.#reportedAt = now;
-    const message = `the arbiter of ring ${this.#ring} ${what}`;
-    this.#trouble(new HearsayError("ERR_ARBITER", message, { cause }));
+    this.#trouble(new HearsayError(code, message, { cause }));
   }
 }
 

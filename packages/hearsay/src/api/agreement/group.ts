@@ -30,6 +30,8 @@ export interface ClaimOptions {
   readonly isTry?: boolean;
   /** Whether the claim and its release share a write with others. See `Groups.post`. */
   readonly isBatched?: boolean;
+  /** Whether no caller waits for the grant. */
+  readonly isOptional?: boolean;
   /** A granted claim that passes its grant to this one, and is released. */
   readonly replaces?: ClaimHandle | undefined;
   granted(token: number): void;
@@ -66,6 +68,8 @@ export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
   readonly skipped: SkippedTicks;
+  /** Set by a user of the ring that needs nothing but `ring.once`. */
+  isOnlyForTicks = false;
   readonly #groups: GroupContext;
   /** `undefined` if its votes are kept in memory only. */
   readonly #file: VoterFile | undefined;
@@ -143,6 +147,12 @@ export class Group {
     if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
     if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
     return state?.coordinator === undefined && this.isEligible;
+  }
+
+  /** False while the ring serves only ticks that are rows. A missing leader or lease is then no reason for a `trouble` event. */
+  get needsLeader(): boolean {
+    if (!this.isOnlyForTicks || this.options.claimsRows !== true || this.isBlocked) return true;
+    return [...this.#claims.values()].some(({ options }) => options.isOptional !== true);
   }
 
   /** Why it may not act, or has no coordinator. */

@@ -126,8 +126,11 @@ export class Groups implements Subsystem {
     const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const given = arbiterOf(policy);
+    const needsLeader = (): boolean => this.#entries.get(name)?.group.needsLeader !== false;
     const arbiter =
-      given && (before?.arbiter ?? new ArbiterClient(name, given, clock, this.#leaseMs, trouble));
+      given &&
+      (before?.arbiter ??
+        new ArbiterClient(name, given, clock, this.#leaseMs, trouble, needsLeader));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();

@@ -169,7 +169,7 @@ export class RowTicks {
    */
   #tellRing({ group, name, ttlMs }: Call): void {
     if (!group.mayAct || group.isFull) return;
-    group.claim({ key: tickKey(name), ttlMs, granted: noop, ended: noop });
+    group.claim({ key: tickKey(name), ttlMs, isOptional: true, granted: noop, ended: noop });
   }
 
   /** Repeats a call of the database until it succeeds, or the call of `once` ends. */

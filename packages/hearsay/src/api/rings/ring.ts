@@ -313,7 +313,8 @@ export class Ring {
   }
 
   get #halt(): Halt | undefined {
-    return this.#group?.isHalted === true ? this.#group.halt : undefined;
+    const group = this.#group;
+    return group?.isHalted === true && group.needsLeader ? group.halt : undefined;
   }
 
   #report(forMs: number): void {
