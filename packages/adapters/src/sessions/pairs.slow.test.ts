@@ -59,3 +59,13 @@ test.each([0, 1, 3, 50])("an outdated instance has returned %i ms before", (gapM
     expect([null, "ERR_NO_OWNER"]).toContain(await b.get("id").catch(({ code }) => code));
   }),
 );
+
+test("a write that is retried after the loss of the leader still fails within its timeout", () =>
+  pair(LISTED, async (cluster, _, b) => {
+    const before = cluster.now();
+    cluster.partition(["a"], ["b"]);
+    await expect(b.destroy("id")).rejects.toThrow("cannot confirm the session");
+    // The first attempt ends when the leader is declared dead.
+    expect(cluster.now() - before).toBeGreaterThan(5000);
+    expect(cluster.now() - before).toBeLessThanOrEqual(10_000);
+  }));
