@@ -272,7 +272,10 @@ async function section({ title, intro, from, defaults, without = [] }: Group): P
   const options = all.filter(({ name }) => !without.includes(name));
   const rows = options.map(({ name, meaning, byDefault = "", accepts = "" }) => {
     expect(meaning, `${title}.${name} needs a comment`).not.toBe("");
-    const value = defaultOf(name, meaning, defaults) ?? byDefault;
+    const used = defaultOf(name, meaning, defaults);
+    // After a semicolon, a comment gives the default that applies with another option.
+    const value =
+      used === undefined ? byDefault : [used, ...byDefault.split("; ").slice(1)].join("; ");
     return `| \`${name}\` | ${cell(value)} | ${cell(accepts)} | ${cell(meaning)} |`;
   });
   const table = [
@@ -306,6 +309,8 @@ All options of \`createNode({ name, membership: { … }, … })\`, each group wi
 
 ${(await Promise.all(GROUPS.map(section))).join("\n\n")}
 `;
+  const { failMs } = resolveDetectionConfig({ detector: "gems" });
+  expect(page).toContain(`; ${failMs.toLocaleString("en-US")} with \`gems\``);
   const file = fileURLToPath(new URL("../../../../docs/options.md", import.meta.url));
   await expect(page).toMatchFileSnapshot(file);
 });
