@@ -117,10 +117,11 @@ test.each(["stays", "ends"])("hits of an instance that joins late count, if it %
     const [server] = await cluster.form(["server"]);
     const store = createExpressStore(server);
     await hitAll(store);
-    cluster.pause(server, "2500ms");
-    const node = await cluster.launch({ name: "late", seeds: ["server"] });
+    const node = cluster.createNode({ name: "late", seeds: ["server"] });
     const late = createExpressStore(node);
     expect([await hitAll(late), await hitAll(late)]).toEqual([all(1), all(2)]);
+    cluster.pause(server, "1500ms");
+    await node.start();
     if (end === "ends") await node.close();
     await cluster.sleep("5s");
     expect(await hitAll(store)).toEqual(all(4));

@@ -73,16 +73,17 @@ test("ready() resolves behind a broken link, with a relay that has no topics", a
   });
 });
 
-test("ready() does not resolve before the node has found another", async () => {
+test("ready() does not resolve while the node searches for its seeds", async () => {
   const cluster = new VirtualCluster();
-  const a = await cluster.launch({ name: "a" });
+  cluster.pause(await cluster.launch({ name: "b" }));
+  const a = await cluster.launch({ name: "a", seeds: ["b"] });
   let isReady = false;
   await cluster.run(async () => {
     const ready = a.topic("t").ready();
     void ready.then(() => (isReady = true));
     await cluster.sleep("10s");
     expect(isReady).toBe(false);
-    await cluster.launch({ name: "b", seeds: ["a"] });
+    cluster.resume("b");
     await ready;
   });
 });
