@@ -196,12 +196,16 @@ describe("with zones", () => {
   test("a write, and the contents for newcomers, cross into each other zone once", () =>
     story(NODES, true, async ({ cluster, nodes, meter }) => {
       const value = "x".repeat(60_000);
+      // The first name of a node starts its directory, which the opening of `empty` does not repeat.
+      await open(nodes, "earlier");
+      await cluster.sleep("10s");
       const first = nodes.slice(0, 1);
       await open(first);
       await first[0]?.map("m").set("first", value);
       const opening = await meter.during(() => open(nodes));
       const idle = await meter.during(() => open(nodes, "empty"));
       const crossings = (opening.crossingBytes - idle.crossingBytes) / value.length;
+      expect(crossings / (ZONES - 1)).toBeGreaterThan(0.8);
       expect(crossings / (ZONES - 1)).toBeLessThan(1.2);
       for (const copies of [0, 1, "all"] as const) {
         const { crossingBytes } = await meter.during(async () => {
