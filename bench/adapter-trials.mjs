@@ -12,7 +12,7 @@
  * - `hasFloor`, if `open` also accepts `floor`, the store of `write-floor.mjs`.
  * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
  *
- * Latency is that of an exchange in the calm. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
+ * Latency is that of an exchange in steady state. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
  * on during each fault, among the other instances.
  * @module
  */
@@ -160,7 +160,7 @@ try {
       reportGoal(`${name}, ${what}, ms`, median("hearsay", key), goal);
     }
     const faults = hasFaults ? [...Object.keys(FAULTS), "lost"] : [];
-    const head = [name, "p50, ms", "p99, ms", "CPU, ms", "calm", ...faults];
+    const head = [name, "p50, ms", "p99, ms", "CPU, ms", "steady state", ...faults];
     table(
       head,
       rows.map((row) => head.map((_, column) => row[column] ?? "")),

@@ -1,10 +1,10 @@
 /**
- * What one agent process costs, and what its HTTP API serves beside a node whose probes stay on time.
+ * What one agent process costs, and what its HTTP API serves while the probes of its node stay on time.
  *
  *     npm run build && node bench/agent.mjs [starts=9] [--idle SECONDS=60] [--reads SECONDS=10]
  *
  * - Start: from `hearsay agent` to the line that says it is up, and to its first ping at a peer that it joins.
- * - At rest: an agent of the preset `lan` among three, resident memory and CPU as Linux counts them for its process,
+ * - Idle: an agent of the preset `lan` among three, resident memory and CPU as Linux counts them for its process,
  *   after 10 s of settling; and the same after its API has served for a while.
  * - Reads: 32 connections, one request at a time each, from a process of their own, which takes a core of its own where
  *   there are two. Meanwhile: timers of the node that came late, and what its peers suspected.
@@ -47,7 +47,7 @@ async function measure() {
   const row = (name, wanted, got) => rows.push([name, wanted, got]);
   const begun = [];
   for (let i = 0; i < starts; i++) begun.push(await startOnce());
-  row("start until it is up, ms", "", spread(begun.map(({ upMs }) => upMs)));
+  row("start until ready, ms", "", spread(begun.map(({ upMs }) => upMs)));
   row("start until its first ping, ms", "≤ 300", spread(begun.map(({ pingMs }) => pingMs)));
 
   const first = await startAgent("a");
@@ -55,19 +55,19 @@ async function measure() {
   try {
     await sleep(10_000);
     const atRest = await cpuOver(first.pid, idleSeconds);
-    row("at rest: resident memory, MB", "≤ 60", digits(residentMb(first.pid)));
-    row("at rest: CPU, % of a core", "≤ 0.2", digits(atRest));
+    row("idle: resident memory, MB", "≤ 60", digits(residentMb(first.pid)));
+    row("idle: CPU, % of a core", "≤ 0.2", digits(atRest));
     for (const path of PATHS) await readRow(path, first, others, row);
     const after = await cpuOver(first.pid, 10);
-    row("after that: resident memory, MB", "", digits(residentMb(first.pid)));
-    row("after that: CPU, % of a core", "", digits(after));
+    row("after the reads: resident memory, MB", "", digits(residentMb(first.pid)));
+    row("after the reads: CPU, % of a core", "", digits(after));
   } finally {
     for (const { child } of [first, ...others]) {
       child.kill("SIGTERM");
       await once(child, "exit");
     }
   }
-  table(["one agent", "wanted", "got"], rows);
+  table(["one agent", "goal", "measured"], rows);
 }
 
 async function readRow(path, first, others, row) {

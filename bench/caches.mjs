@@ -1,5 +1,5 @@
 /**
- * The bus for bentocache beside its Redis bus: three instances with a cache each, in processes of their own.
+ * The bus for bentocache, compared with its Redis bus: three instances with a cache each, in processes of their own.
  *
  *     npm run build && npm install --no-save ioredis bentocache && node bench/caches.mjs [rate=200] [seconds=5] [--rounds 3]
  *

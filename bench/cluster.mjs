@@ -1,5 +1,5 @@
 /**
- * A cluster of N nodes with the preset `lan` in one process, on sockets of 127.0.0.1, beside Go's
+ * A cluster of N nodes with the preset `lan` in one process, on sockets of 127.0.0.1, compared with Go's
  * memberlist.
  *
  *     npm run build && node bench/cluster.mjs [sizes=100] [rounds=1] [--go FILE] [--peer NAME=FILE] [--rest SECONDS] [--gap MS]
@@ -76,7 +76,7 @@ async function compare() {
   printMachine();
   for (const size of sizes) {
     const systems = [["hearsay", runOurs, []]];
-    if (go !== undefined) systems.push(["Go's memberlist", runGo, []]);
+    if (go !== undefined) systems.push(["memberlist", runGo, []]);
     if (peer !== undefined) systems.push([peer[0], runPeer, []]);
     for (let round = 0; round < rounds; round++) {
       const runs = systems.map(
@@ -110,19 +110,19 @@ function reportGoals(ours, theirs) {
 
 const ROWS = [
   ["join, until all agree, s", (run) => [run.joinS]],
-  ["at rest: CPU, µs per node and s", (run) => [run.cpuUs]],
-  ["at rest: packets per node and s", (run) => [run.packets]],
-  ["at rest: bytes per node and s", (run) => [run.bytes]],
+  ["idle: CPU, µs per node and s", (run) => [run.cpuUs]],
+  ["idle: packets per node and s", (run) => [run.packets]],
+  ["idle: bytes per node and s", (run) => [run.bytes]],
   ["memory: RSS, KB a node", (run) => [run.rssKb]],
   ["memory: heap, KB a node", (run) => [run.heapKb]],
-  ["crash: the first knows, s", (run) => run.kills.map(([first]) => first)],
-  ["crash: all know, s", (run) => run.kills.map(([, all]) => all)],
-  ["leave: the first knows, s", (run) => run.leaves.map(([first]) => first)],
-  ["leave: all know, s", (run) => run.leaves.map(([, all]) => all)],
+  ["crash: first detection, s", (run) => run.kills.map(([first]) => first)],
+  ["crash: last detection, s", (run) => run.kills.map(([, all]) => all)],
+  ["leave: first detection, s", (run) => run.leaves.map(([first]) => first)],
+  ["leave: last detection, s", (run) => run.leaves.map(([, all]) => all)],
   ["broadcast: delivered, %", (run) => [run.delivered]],
   ["broadcast: p50, ms", (run) => [run.p50]],
   ["broadcast: p99, ms", (run) => [run.p99]],
-  ["live nodes taken for dead", (run) => [run.falseFails]],
+  ["false positives", (run) => [run.falseFails]],
 ];
 
 /** What a system does not do, or does not tell, is a dash. */

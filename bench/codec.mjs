@@ -1,5 +1,5 @@
 /**
- * The codec of hearsay beside other msgpack libraries and Go's memberlist.
+ * The codec of hearsay, compared with other msgpack libraries and Go's memberlist.
  *
  *     npm run build && node bench/codec.mjs [rounds=5] [--go FILE]
  *

@@ -4,7 +4,7 @@
  * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
  * two minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
  * With `--sessions`, it compares only the session stores, in half a minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
- * @see docs/results/database.md
+ * @see docs/benchmarks.md
  * @module
  */
 import { readFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * The health of an Effect cluster's runners by `@hearsay/adapters` beside Effect's own pings: three runners in processes of their own.
+ * The health of an Effect cluster's runners by `@hearsay/adapters`, compared with Effect's own pings: three runners in processes of their own.
  *
  *     npm run build && npm install --no-save @effect/platform-node && node bench/effect.mjs [hearsay|pings] [--rounds 3]
  *

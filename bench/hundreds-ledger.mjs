@@ -9,7 +9,13 @@ const EXAMPLES = 3;
 
 export class Ledger {
   /** How much was checked. */
-  counts = { deliveries: 0, writes: 0, requests: 0, "job runs": 0, "calls failed by the cut": 0 };
+  counts = {
+    deliveries: 0,
+    writes: 0,
+    requests: 0,
+    "job runs": 0,
+    "calls failed in the partition": 0,
+  };
   /** The time of the entry at hand, and of the first. */
   #now;
   #startedAt;
@@ -71,7 +77,7 @@ export class Ledger {
   }
 
   failed(what, calledAt, message) {
-    if (calledAt <= this.#cutEndsAt) this.counts["calls failed by the cut"]++;
+    if (calledAt <= this.#cutEndsAt) this.counts["calls failed in the partition"]++;
     else this.violate("failed calls", `${what} at ${this.#timeOf(this.#now)}: ${message}`);
   }
 

@@ -6,10 +6,10 @@
  *         [--every 5] [--rest 90] [--replaced 50] [--workers 10] [--plant loss,repeat,write,job]
  *
  * With only one of `--virtual` and `--sockets`, it runs only these sizes. Each size has processes of its own. Each node works
- * once in `--every` seconds. The calm begins `--rest` seconds after the start. `--replaced` nodes
- * are deployed anew, and `--workers` nodes take part in the jobs; both can be `all`. `--plant` puts faults into the application,
+ * once in `--every` seconds. The steady state begins `--rest` seconds after the start. `--replaced` nodes
+ * are replaced, and `--workers` nodes take part in the jobs; both can be `all`. `--plant` puts faults into the application,
  * which the ledger must find.
- * @see docs/results/hundreds.md for the application, the phases and the columns
+ * @see docs/results/hundreds.md for the application, the phases and the checks
  * @module
  */
 import { execFileSync } from "node:child_process";
@@ -30,9 +30,9 @@ const SITE_NODES = 50;
 /** Nodes are replaced in at least so many groups. */
 const WAVES = 10;
 const WAVE_PAUSE_MS = 2000;
-/** The start and the repair go on for this time after all nodes see each other: their gossip is over by then. */
+/** The start and the healing continue for this time after all nodes see each other: their gossip is over by then. */
 const SETTLING_MS = 10_000;
-const CALM_MS = 15_000;
+const STEADY_MS = 15_000;
 const CUT_MS = 30_000;
 /** What has not happened after this time counts as lost. */
 const PATIENCE_MS = 120_000;
@@ -74,10 +74,10 @@ class Trial {
     const phases = {
       start: () => this.#start(),
       rest: () => this.#stage.sleep(this.#restMs),
-      calm: () => this.#stage.sleep(CALM_MS),
+      steady: () => this.#stage.sleep(STEADY_MS),
       deployment: () => this.#deploy(),
       partition: () => this.#cut(),
-      repair: () => this.#repair(),
+      healing: () => this.#repair(),
     };
     const rows = [];
     for (const [name, phase] of Object.entries(phases)) {
@@ -151,7 +151,7 @@ class Trial {
 
   async #repair() {
     await this.#atAll((site) => site.repair());
-    await this.#untilWhole("the repair");
+    await this.#untilWhole("the partition");
     this.#note("whole");
     await this.#stage.sleep(SETTLING_MS);
   }

@@ -1,5 +1,5 @@
 /**
- * An idle agent beside that of commit 0.2 and `serf agent`: a cluster of three of each, all at the same time, with their defaults.
+ * An idle agent, compared with that of hearsay 0.2 and `serf agent`: a cluster of three of each, all at the same time, with their defaults.
  *
  *     npm run build && node bench/idle-agents.mjs [seconds=120]
  *

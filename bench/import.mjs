@@ -70,7 +70,7 @@ try {
         cost,
       ];
     });
-    table([`${what} time, ms`, "empty", "with hearsay", "wanted", "cost / empty"], rows);
+    table([`${what} time, ms`, "empty", "with hearsay", "goal", "cost / empty"], rows);
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -1,8 +1,9 @@
 /**
- * `node.lock` beside `pg_advisory_lock` and a Redis lock: the time until a waiter gets the lock of a holder that was killed or frozen,
+ * `node.lock` compared with `pg_advisory_lock` and a Redis lock: the time until a waiter gets the lock of a holder that was killed or paused,
  * the load on the database while locks are held, and locks a second. All on loopback, with the preset `lan`.
  *
  *     node bench/locks.mjs [ROUNDS]                      needs PostgreSQL and redis-server
+ *     node bench/locks.mjs failover [ROUNDS]             only the failover times
  *     node bench/locks.mjs rates [ROUNDS] [--ms 1500]    only locks a second, compared with Redis and with `lock-floor.mjs`
  *
  * @module
@@ -36,7 +37,8 @@ const rateMs = Number(option(args, "ms", 1500));
 
 if (isChild()) serveLocks();
 else if (args[0] === "rates") await compareRates(Number(args[1] ?? 3));
-else await compare(Number(args[0] ?? 6));
+else if (args[0] === "failover") await compare(Number(args[1] ?? 6), { onlyFailover: true });
+else await compare(Number(args[0] ?? 6), { onlyFailover: false });
 
 function serveLocks() {
   const clients = [];
@@ -74,7 +76,7 @@ function serveLocks() {
   });
 }
 
-async function compare(rounds) {
+async function compare(rounds, { onlyFailover }) {
   printMachine();
   const postgres = await PostgresServer.create({ fsync: "on", max_connections: "300" });
   const redis = await startRedis();
@@ -88,10 +90,11 @@ async function compare(rounds) {
   try {
     for (const [signal, fate] of [
       ["SIGKILL", "killed"],
-      ["SIGSTOP", "frozen"],
+      ["SIGSTOP", "paused"],
     ]) {
       await addRow(`failover, holder ${fate}`, (kind) => failovers(kind, servers, signal, rounds));
     }
+    if (onlyFailover) return table(["", ...kinds], rows);
     for (const { nodes, locks } of LOADS) {
       await addRow(`statements/s, nodes: ${nodes}, locks: ${locks}`, (kind) => {
         return withCluster(kind, servers, nodes, (children) => load(children, nodes, locks));
@@ -157,7 +160,7 @@ async function withCluster(kind, servers, nodes, measure) {
   }
 }
 
-/** Each process is the holder in turn: a node of hearsay may be the coordinator too, or not. */
+/** Each process is the holder in turn: a node of hearsay may be the leader too, or not. */
 async function failovers(kind, servers, signal, rounds) {
   const seconds = [];
   for (let round = 0; round < rounds; round++) {

@@ -1,5 +1,5 @@
 /**
- * A shared map beside Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
+ * A shared map compared with Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
  *
  *     npm run build && npm install --no-save ioredis && node bench/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 50000]
  *         [--holders 3] [--replicas holders−1]
@@ -36,7 +36,7 @@ const CALLS = [
   [`writes, ${AT_ONCE} at a time`, "set", AT_ONCE],
   ["acknowledged writes, one at a time", "keep", 1],
   [`acknowledged writes, ${AT_ONCE} at a time`, "keep", AT_ONCE],
-  ["writes that all holders acknowledge, one at a time", "share", 1],
+  ["writes that all replicas acknowledge", "share", 1],
 ];
 
 const SEEN = "ms until another process sees a write";

@@ -124,6 +124,6 @@ export function printMachine() {
   const load = loadavg()[0].toFixed(1);
   console.log(
     `${new Date().toISOString().slice(0, 16)}Z, Node ${process.versions.node}, ${cpus().length} cores ` +
-      `(${cpu.model}), load before it ${load}\n`,
+      `(${cpu.model}), load average ${load}\n`,
   );
 }

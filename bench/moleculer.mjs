@@ -1,5 +1,5 @@
 /**
- * The transporter of moleculer beside its Redis transporter: a broker calls a service of two others, each in a process of its own.
+ * The transporter of moleculer, compared with its Redis transporter: a broker calls a service of two others, each in a process of its own.
  *
  *     npm run build && npm install --no-save ioredis moleculer && node bench/moleculer.mjs [rate=200] [seconds=5] [--rounds 3]
  *

@@ -1,5 +1,5 @@
 /**
- * The cache handler for Next.js beside one that keeps values and tags in Redis: three instances in processes of their own.
+ * The cache handler for Next.js, compared with one that keeps values and tags in Redis: three instances in processes of their own.
  *
  *     npm run build && npm install --no-save ioredis next && node bench/next.mjs [--rounds 3]
  *

@@ -30,7 +30,7 @@ export const POLICIES = ["all", "quorum", "majority", "oldest", "arbiter", "none
 
 /** @type {Readonly<Record<string, (scene: Scene) => unknown>>} */
 export const FAULTS = {
-  "the network is cut": ({ cluster, most, rest }) => cluster.partition(most, rest),
+  "a partition": ({ cluster, most, rest }) => cluster.partition(most, rest),
   "two fifths can only receive": ({ cluster, most, rest }) => cluster.links.cut(way(rest, most)),
   "two fifths can only send": ({ cluster, most, rest }) => cluster.links.cut(way(most, rest)),
   "a process is paused": ({ cluster, one }) => cluster.pause(one, FAULT_MS),

@@ -1,27 +1,25 @@
 /**
  * How long two nodes act for the same key, and how long none does, for each fault and each policy of a ring: median and worst of
- * simulated clusters of 5 and of 150 nodes.
+ * simulated clusters.
  *
- *     npm run build && node bench/ownership.mjs [SEEDS_OF_5 [SEEDS_OF_150]] [--only=WORD] [--write]
+ *     npm run build && node bench/ownership.mjs [seeds=3] [nodes=5] [--write]
  *
- * `--write` renews what was measured in docs/results/data/ownership.csv and in the table of docs/internals/rings.md. With 150 nodes a fault
- * takes minutes, so `--only` measures those with this word in their name.
+ * It prints CSV. `--write` also replaces the table in docs/internals/rings.md. The number of nodes must be a multiple of 5; with 150
+ * nodes, each fault takes minutes.
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { FAULTS, measure, POLICIES } from "./ownership-trials.mjs";
 import { quantile } from "./measure.mjs";
 
-const CSV = new URL("../docs/results/data/ownership.csv", import.meta.url);
 const PAGE = new URL("../docs/internals/rings.md", import.meta.url);
-const SIZES = [5, 150];
 const HEAD =
   "nodes,fault,policy,two_acted_median_s,two_acted_worst_s,none_acted_median_s,none_acted_worst_s";
 /** Policies of one column, which differ little. */
 const COLUMNS = [["all"], ["quorum", "majority", "oldest"], ["arbiter"], ["none"]];
 
 /**
- * The lines of the CSV file for one fault.
+ * The CSV lines for one fault.
  * @param {string} fault
  * @param {number} size
  * @param {number} seeds
@@ -41,14 +39,14 @@ async function measureFault(fault, size, seeds) {
 const spread = (ms) => [0.5, 1].map((q) => (quantile(ms, q) / 1000).toFixed(1));
 
 /**
- * The table of docs/internals/rings.md: the worst run at each size.
+ * The table of docs/internals/rings.md: the worst run of each fault.
  * @param {readonly string[]} csv
  */
 function tableOf(csv) {
   const rows = csv.map((line) => line.split(","));
   const names = COLUMNS.map((policies) => policies.map((policy) => `\`${policy}\``).join(", "));
   const heads = ["two act: `all`", "two act: others", ...names.map((name) => `none acts: ${name}`)];
-  const lines = [[`seconds, ${SIZES.join(" / ")} nodes`, ...heads]];
+  const lines = [["seconds", ...heads]];
   lines.push(["---", ...heads.map(() => "--:")]);
   for (const fault of Object.keys(FAULTS)) {
     const two = [["all"], POLICIES.slice(1)].map((policies) => worstOf(rows, fault, policies, 4));
@@ -61,7 +59,7 @@ function tableOf(csv) {
 }
 
 /**
- * The greatest value of some policies, at each size.
+ * The greatest value of some policies.
  * @param {readonly (readonly string[])[]} rows
  * @param {string} fault
  * @param {readonly string[]} policies
@@ -69,32 +67,19 @@ function tableOf(csv) {
  */
 function worstOf(rows, fault, policies, column) {
   const some = rows.filter(([, of, policy = ""]) => of === fault && policies.includes(policy));
-  return SIZES.map((size) => {
-    const values = some.filter(([nodes]) => Number(nodes) === size).map((row) => row[column]);
-    return values.length === 0 ? "·" : Math.max(...values.map(Number)).toFixed(1);
-  }).join(" / ");
+  return Math.max(...some.map((row) => Number(row[column]))).toFixed(1);
 }
 
 const args = process.argv.slice(2);
-const counts = args.filter((each) => !each.startsWith("--")).map(Number);
-const only = args.find((each) => each.startsWith("--only="))?.slice("--only=".length) ?? "";
-const before = readFileSync(CSV, "utf8").split("\n");
-const csv = [HEAD];
+const [runs = 3, clusterSize = 5] = args.filter((each) => !each.startsWith("--")).map(Number);
+const measured = [];
 console.log(HEAD);
-for (const [i, size] of SIZES.entries()) {
-  const seeds = counts[i] ?? (i === 0 ? 5 : 1);
-  for (const fault of Object.keys(FAULTS)) {
-    const isKept = seeds === 0 || !fault.includes(only);
-    const lines = isKept
-      ? before.filter((line) => line.startsWith(`${size},${fault},`))
-      : await measureFault(fault, size, seeds);
-    if (!isKept) console.log(lines.join("\n"));
-    csv.push(...lines);
-  }
+for (const fault of Object.keys(FAULTS)) {
+  const lines = await measureFault(fault, clusterSize, runs);
+  console.log(lines.join("\n"));
+  measured.push(...lines);
 }
 if (args.includes("--write")) {
-  const table = tableOf(csv);
-  writeFileSync(CSV, `${csv.join("\n")}\n`);
   const page = readFileSync(PAGE, "utf8");
-  writeFileSync(PAGE, page.replace(/(?<=\n)\| seconds(?:.*\n\|)*.*\n/u, table));
+  writeFileSync(PAGE, page.replace(/(?<=\n)\| seconds(?:.*\n\|)*.*\n/u, tableOf(measured)));
 }

@@ -1,5 +1,5 @@
 /**
- * What the dashboard costs an agent that nobody looks at, beside the same agent without it.
+ * What the dashboard costs an agent that nobody looks at, compared with the same agent without it.
  *
  *     npm run build && node bench/page.mjs [rounds=15]
  *

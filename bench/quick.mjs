@@ -1,11 +1,11 @@
 /**
  * Runs benchmarks one after another, with few rounds each.
  *
- *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about five minutes
+ *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about six minutes
  *     npm run bench -- name…            some of them, or: core codec broadcast seal formation sim rumor transport
  *
  * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `cluster.mjs` describes.
- * @see docs/results/performance.md
+ * @see docs/benchmarks.md
  * @module
  */
 import { spawnSync } from "node:child_process";

@@ -1,5 +1,5 @@
 /**
- * How many requests a shared rate limit lets through, beside its Redis store: instances in processes of their own, all asked by one client
+ * How many requests a shared rate limit lets through, compared with its Redis store: instances in processes of their own, all asked by one client
  * at once.
  *
  *     npm run build && npm install --no-save ioredis rate-limit-redis && node bench/rate-limit.mjs [limit=100] [rate=400] [--rounds 3]

@@ -1,9 +1,9 @@
 /**
- * Requests between two processes, beside NATS (Debian's nats-server) and HTTP on connections that stay open.
+ * Requests between two processes, compared with NATS (Debian's nats-server) and HTTP on connections that stay open.
  *
- *     npm run build && node bench/requests.mjs [seconds=3] [--rounds 3] [--under-way 1,64,1000]
+ *     npm run build && node bench/requests.mjs [seconds=3] [--rounds 3] [--in-flight 1,64,1000]
  *
- * One process asks, the other answers; both parse and write JSON. `under way` requests are open at any time: when one is
+ * One process asks, the other answers; both parse and write JSON. `--in-flight` requests are open at any time: when one is
  * answered, the next is sent. The rounds of all ways alternate. CPU is user and system time for each request, of both processes and
  * of NATS's server.
  * @module
@@ -31,15 +31,15 @@ async function lead(args) {
     return args.includes(name) ? args.splice(args.indexOf(name), 2)[1] : otherwise;
   };
   const rounds = Number(flag("--rounds", 3));
-  const loads = flag("--under-way", "1,64,1000").split(",").map(Number);
+  const loads = flag("--in-flight", "1,64,1000").split(",").map(Number);
   const [seconds = 3] = args.map(Number);
   printMachine();
   const runs = new Map();
   for (let i = 0; i < rounds; i++) {
-    for (const underWay of loads) {
+    for (const inFlight of loads) {
       for (const way of ["hearsay", "nats", "http"]) {
-        const key = `${underWay} ${way}`;
-        runs.set(key, [...(runs.get(key) ?? []), await round(way, underWay, seconds)]);
+        const key = `${inFlight} ${way}`;
+        runs.set(key, [...(runs.get(key) ?? []), await round(way, inFlight, seconds)]);
       }
     }
   }
@@ -47,15 +47,15 @@ async function lead(args) {
   const rows = [...runs].map(([key, all]) => {
     return key.split(" ").concat(columns.map((name) => spread(all.map((run) => run[name]))));
   });
-  table(["under way", "", "requests/s", "p50 ms", "p99 ms", "CPU µs"], rows);
+  table(["in flight", "system", "requests/s", "p50 ms", "p99 ms", "CPU µs"], rows);
 }
 
-async function round(way, underWay, seconds) {
+async function round(way, inFlight, seconds) {
   const broker =
     way === "nats" ? await startBroker("nats-server", ["--addr", "127.0.0.1"]) : NO_BROKER;
   const answerer = fork(fileURLToPath(import.meta.url), ["answer", way, broker.port]);
   const [{ at }] = await next(answerer);
-  const asker = fork(fileURLToPath(import.meta.url), ["ask", way, at, underWay, seconds]);
+  const asker = fork(fileURLToPath(import.meta.url), ["ask", way, at, inFlight, seconds]);
   await next(asker);
   const before = (await cpuOf(answerer)) + broker.cpu();
   asker.send("go");
@@ -102,12 +102,12 @@ async function answerAll(way, port) {
   }).listen(0, "127.0.0.1", () => process.send({ at: String(server.address().port) }));
 }
 
-async function askAll(way, at, underWay, seconds) {
-  const ask = await { hearsay: askHearsay, nats: askNats, http: askHttp }[way](at, underWay);
-  await measure(ask, underWay, WARM_UP_SECONDS);
+async function askAll(way, at, inFlight, seconds) {
+  const ask = await { hearsay: askHearsay, nats: askNats, http: askHttp }[way](at, inFlight);
+  await measure(ask, inFlight, WARM_UP_SECONDS);
   process.send("ready");
   await new Promise((resolve) => process.once("message", resolve));
-  process.send(await measure(ask, underWay, seconds));
+  process.send(await measure(ask, inFlight, seconds));
 }
 
 async function askHearsay(at) {
@@ -123,8 +123,8 @@ async function askNats(port) {
   return async () => (await client.request("price", JSON.stringify(question), options)).json();
 }
 
-function askHttp(port, underWay) {
-  const agent = new Agent({ keepAlive: true, maxSockets: underWay });
+function askHttp(port, inFlight) {
+  const agent = new Agent({ keepAlive: true, maxSockets: inFlight });
   return () =>
     new Promise((resolve, reject) => {
       const body = JSON.stringify(question);
@@ -142,7 +142,7 @@ function askHttp(port, underWay) {
     });
 }
 
-async function measure(ask, underWay, seconds) {
+async function measure(ask, inFlight, seconds) {
   const latencies = [];
   const cpuBefore = process.cpuUsage();
   const began = performance.now();
@@ -156,7 +156,7 @@ async function measure(ask, underWay, seconds) {
       now = answered;
     }
   };
-  await Promise.all(Array.from({ length: underWay }, keepAsking));
+  await Promise.all(Array.from({ length: inFlight }, keepAsking));
   const { user, system } = process.cpuUsage(cpuBefore);
   const elapsed = performance.now() - began;
   const sorted = Float64Array.from(latencies).sort();
@@ -171,7 +171,7 @@ async function measure(ask, underWay, seconds) {
   };
 }
 
-const [role, way, at, underWay, seconds] = process.argv.slice(2);
+const [role, way, at, inFlight, seconds] = process.argv.slice(2);
 if (role === "answer") await answerAll(way, at);
-else if (role === "ask") await askAll(way, at, Number(underWay), Number(seconds));
+else if (role === "ask") await askAll(way, at, Number(inFlight), Number(seconds));
 else await lead(process.argv.slice(2));

@@ -1,5 +1,5 @@
 /**
- * What encryption costs beside the cipher itself, in one process, for a datagram of 1,400 bytes.
+ * What encryption costs, compared with the cipher itself, in one process, for a datagram of 1,400 bytes.
  *
  *     npm run build && node bench/seal.mjs [rounds]        200 rounds unless told
  *

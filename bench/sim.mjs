@@ -67,7 +67,7 @@ function compare(rounds = "3", ...named) {
     const wanted = whole(VARIANTS[name].wanted);
     return [name, whole(rate(best)), wanted, whole(best.virtualMs / best.ms)];
   });
-  if (rows.length > 0) table(["at rest", "events/s", "wanted", "x real time"], rows);
+  if (rows.length > 0) table(["idle cluster", "events/s", "goal", "x real time"], rows);
   const grown = names
     .filter((name) => name.startsWith("grow"))
     .map((name) => {

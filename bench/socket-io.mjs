@@ -1,5 +1,5 @@
 /**
- * The socket.io adapter beside socket.io's own Redis adapter: three servers, each in a process of its own with one client.
+ * The socket.io adapter, compared with socket.io's own Redis adapter: three servers, each in a process of its own with one client.
  *
  *     npm run build && npm install --no-save ioredis @socket.io/redis-adapter && node bench/socket-io.mjs [rate=1000] [seconds=5]
  *         [--rounds 3]

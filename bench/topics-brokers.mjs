@@ -1,5 +1,5 @@
 /**
- * A topic beside NATS and Redis: one publisher and three subscribers, each in a process of its own.
+ * A topic compared with NATS and Redis: one publisher and three subscribers, each in a process of its own.
  *
  *     npm run build && node bench/topics-brokers.mjs [rates=1000,10000,50000] [seconds=5] [--bytes 100] [--rounds 3]
  *         [--systems hearsay,nats,redis,sockets]
@@ -56,7 +56,10 @@ async function lead(args) {
       rows.push([String(rate), `hearsay / ${peer}`, "", ...ratios.map((one) => one.toFixed(2))]);
     }
   }
-  table(["a second", "", "lost", "p50 ms", "p99 ms", "max ms", "CPU µs", "busiest µs"], rows);
+  table(
+    ["messages/s", "system", "lost", "p50 ms", "p99 ms", "max ms", "CPU µs", "busiest µs"],
+    rows,
+  );
 }
 
 const brokers = {

@@ -1,5 +1,5 @@
 /**
- * bentocache with both layers and a bus, beside the same with Redis, with the exchanges of Keyv.
+ * bentocache with both layers and a bus, compared with the same with Redis, with the exchanges of Keyv.
  * @module
  */
 export { exchange, verify } from "./keyv.mjs";

@@ -1,5 +1,5 @@
 /**
- * Sessions beside connect-redis. An exchange is a login at one instance and a request at another; each second one also logs out.
+ * Sessions, compared with connect-redis. An exchange is a login at one instance and a request at another; each second one also logs out.
  * @module
  */
 import { promisify } from "node:util";

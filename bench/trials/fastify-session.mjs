@@ -1,5 +1,5 @@
 /**
- * The store of `@fastify/session` beside connect-redis, with the exchanges of express-session. Fastify saves at each request.
+ * The store of `@fastify/session`, compared with connect-redis, with the exchanges of express-session. Fastify saves at each request.
  * @module
  */
 import { openSessions } from "./express-session.mjs";

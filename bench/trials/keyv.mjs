@@ -1,5 +1,5 @@
 /**
- * Keyv beside `@keyv/redis`. An exchange sets a key and reads it at another instance, and does the same with a deletion.
+ * Keyv, compared with `@keyv/redis`. An exchange sets a key and reads it at another instance, and does the same with a deletion.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * unstorage beside its driver for Redis, with the exchanges of Keyv.
+ * unstorage, compared with its driver for Redis, with the exchanges of Keyv.
  * @module
  */
 export { exchange, verify } from "./keyv.mjs";

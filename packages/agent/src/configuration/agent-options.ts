@@ -5,7 +5,7 @@
 import { DEFAULT_HTTP, TOKEN_OPTIONS } from "./options.ts";
 import type { OptionSpec } from "./options.ts";
 
-/** Requests a second that the API lets in. About what one core serves: see docs/results/performance.md. */
+/** Requests per second that the API accepts: about what one core serves (docs/benchmarks.md). */
 export const DEFAULT_HTTP_RATE = 20_000;
 
 /** Serf's agent lets scripts run for any time, and a deployment can take long. An hour. */
