@@ -43,7 +43,8 @@ describe("a message of 1 kB", () => {
       // Those that only publish get nothing either.
       for (const node of nodes.slice(-3)) await node.topic("t").publish("first");
       await allReady(subscribers, "t");
-      await cluster.sleep("3s");
+      // Nodes exchange their whole member lists once more about 5 s after they have joined.
+      await cluster.sleep("6s");
       const bytes = meter();
       for (let i = 0; i < 50; i++) {
         await nodes[0]!.topic("t").publish(text);
