@@ -87,7 +87,9 @@ export class Triggers {
     const { node, platform } = this.#program;
     const ready = async (): Promise<void> => {
       await node.ready();
-      await this.#subscribed.get(trigger)?.topic.ready();
+      // A topic is never ready on a lone node. Members without channels are not of hearsay.
+      const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
+      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready();
     };
     return readyWithin({ ready }, READY_TIMEOUT_MS, platform);
   }

@@ -205,8 +205,7 @@ test("a topic that is closed is silent, and frees its place", async () => {
 test("a node that stops tells those who wait for its first link", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    cluster.pause(await cluster.launch({ name: "seed" }));
-    const alone = await cluster.launch({ name: "alone", seeds: ["seed"] });
+    const [alone] = await cluster.form(["alone"]);
     const ready = alone.topic("t").ready();
     const outcome = ready.catch((error: unknown) => error);
     await alone.stop();

@@ -168,6 +168,11 @@ export class Lifecycle implements ShutdownNode {
     this.#troubles.report(error);
   }
 
+  warn(error: HearsayError): void {
+    this.#troubles.report(error);
+    this.#troubles.warnIfUnheard(() => error, error.code);
+  }
+
   threw(what: string, error: unknown): void {
     this.#troubles.threw(what, error);
   }

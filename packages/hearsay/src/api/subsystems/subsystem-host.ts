@@ -2,7 +2,7 @@
  * What subsystems need of their node, also before it runs.
  * @module
  */
-import type { Command } from "../../core/kernel/index.ts";
+import type { Command, HearsayError } from "../../core/kernel/index.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
 import type { NodeWire } from "../lifecycle/node-wire.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
@@ -27,6 +27,8 @@ export interface SubsystemHost {
   /** Resolves when the first attempt to join has ended; `undefined` if it is not under way. */
   firstJoin(): Promise<void> | undefined;
   trouble(error: Error): void;
+  /** A trouble that also becomes a process warning if the program has no listener. */
+  warn(error: HearsayError): void;
   /** A function of the application's has thrown; `what` names it. */
   threw(what: string, error: unknown): void;
   /** Hands an event to the application. */

@@ -32,40 +32,19 @@ test("a lost message is a trouble for a subscriber without onMissed", async () =
   ]);
 });
 
-test.each([
-  [{}, "tree"],
-  [{}, "flood"],
-  [{ discovery: "auto" }, "tree"],
-  [{ seeds: ["10.9.9.9:7946"] }, "tree"],
-] as const)(
-  "a lone node with %j is ready for a %s topic when its search has ended",
-  async (options, delivery) => {
-    const cluster = new VirtualCluster();
-    await cluster.run(
-      async () => {
-        const node = await cluster.launch({ name: "a", ...options });
-        troublesOf(node);
-        await node.topic("news", { delivery }).ready();
-        expect(node.readyBy).toBeDefined();
-      },
-      { within: "40s" },
-    );
-  },
-);
-
-test("a subscriber that was ready alone is told what it has missed before it met the publisher", async () => {
+test("a lone node says why ready() waits, and ready() resolves with a second node", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {
-    const [a, b] = [await cluster.launch({ name: "a" }), await cluster.launch({ name: "b" })];
-    const news = a.topic("news", { delivery: "mail" });
-    let missed = 0;
-    news.subscribe(() => {}, { onMissed: ({ count }) => void (missed += count) });
-    await news.ready();
-    await cluster.sleep("5s");
-    await b.topic("news", { delivery: "mail" }).publish("lost");
-    await cluster.sleep(100);
-    await b.join([a.address]);
-    await cluster.until(() => missed > 0);
-    expect(missed).toBe(1);
+    let ready: Promise<void> | undefined;
+    const a = await cluster.launch({ name: "a" }, (node) => {
+      ready = node.topic("news").ready();
+    });
+    const troubles = troublesOf(a);
+    await cluster.sleep("30s");
+    await cluster.launch({ name: "b", seeds: ["a"] });
+    await ready;
+    await a.topic("sport").ready();
+    await cluster.sleep("30s");
+    expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT: ready\(\) of topic "news"/u)]);
   });
 });

@@ -171,8 +171,7 @@ export class Topic<T = unknown, Input = any> {
   /**
    * Resolves when this node has found its cluster and all members know that it has opened the
    * topic. From then on, this node's subscribers receive every message or are told that they missed
-   * it. With `delivery: "flood"`, the call also waits for a link in the overlay. On a node without
-   * other members, the call resolves when `node.ready()` does.
+   * it. With `delivery: "flood"`, the call also waits for a link in the overlay.
    * @throws HearsayError `ERR_STATE` if the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {

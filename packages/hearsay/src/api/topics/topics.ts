@@ -44,6 +44,9 @@ const MAX_TOPICS = 131_072;
  */
 const MAX_LISTED_TOPICS = 1024;
 
+/** How long `ready()` waits on a lone node before the node says why. */
+const LONE_WARNING_MS = 10_000;
+
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
@@ -57,9 +60,8 @@ export class Topics implements Subsystem, TopicOwner {
   readonly buffer: EventBuffer;
   readonly undecodable: TopicOwner["undecodable"];
   readonly #defaultOrder: "none" | "sender";
-  readonly #readiness: Readiness;
   /** With discovery, the first members that a node meets may be other newcomers only. */
-  readonly #hasDiscovery: boolean;
+  readonly #readiness: Readiness | undefined;
   readonly #open = new Map<string, OpenTopic>();
   /** Counts of received messages on topics that are not open here. */
   readonly #unopenedCounts = new LazyMap<string, number>();
@@ -71,6 +73,7 @@ export class Topics implements Subsystem, TopicOwner {
   readonly #closing = new LazySet<OpenTopic>();
   /** Why nothing more can be opened: the node was stopped. */
   #ended: Error | undefined;
+  #cancelLoneWarning: (() => void) | undefined;
 
   constructor(
     { name, eventBuffer, topics, discovery }: Options,
@@ -88,8 +91,7 @@ export class Topics implements Subsystem, TopicOwner {
     this.buffer = eventBuffer;
     this.undecodable = undecodable;
     this.#defaultOrder = topics?.order ?? "none";
-    this.#readiness = readiness;
-    this.#hasDiscovery = discovery !== undefined;
+    this.#readiness = discovery === undefined ? undefined : readiness;
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -131,7 +133,8 @@ export class Topics implements Subsystem, TopicOwner {
 
   start(): void {
     for (const topic of this.#open.values()) this.#begin(topic);
-    this.#readiness.ready({}).then(() => this.#resolveReady(), noop);
+    this.#readiness?.ready({}).then(() => this.#resolveReady(), noop);
+    if (this.#unready.size > 0) this.#warnIfAlone();
   }
 
   deliver(event: NodeEvent): boolean {
@@ -161,11 +164,6 @@ export class Topics implements Subsystem, TopicOwner {
         this.publications.release();
         this.#resolveReady();
         return event.type === "overlayStarted";
-      case "fail":
-      case "leave":
-        // This node may be alone now.
-        this.#resolveReady();
-        return false;
       default:
         return false;
     }
@@ -191,6 +189,7 @@ export class Topics implements Subsystem, TopicOwner {
 
   close(error: Error): void {
     this.#ended = error;
+    this.#cancelLoneWarning?.();
     this.publications.close(error);
     for (const waiters of this.#unready.values()) waiters.reject(error);
     for (const topic of this.#open.values()) topic.end(error.message);
@@ -200,9 +199,24 @@ export class Topics implements Subsystem, TopicOwner {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const waiters = this.#unready.get(name) ?? new Waiters();
     const ready = waiters.wait(options);
-    this.#resolveIfReady(name, waiters);
-    if (waiters.size > 0) this.#unready.set(name, waiters);
+    if (this.#isReady(name)) waiters.resolve();
+    else {
+      this.#unready.set(name, waiters);
+      this.#warnIfAlone();
+    }
     return ready;
+  }
+
+  /** Programs may use `ready()` to wait for a second instance, so a lone node only explains the wait. */
+  #warnIfAlone(): void {
+    if (this.host.running === undefined) return;
+    this.#cancelLoneWarning ??= this.after(LONE_WARNING_MS, () => {
+      this.#cancelLoneWarning = undefined;
+      const [name] = [...this.#unready].find(([, { size }]) => size > 0) ?? [];
+      if (name === undefined || this.host.running?.directory.hasOthers !== false) return;
+      const message = `ready() of topic ${JSON.stringify(name)} is waiting for a second instance, because this node is the only member. If your program can run alone, do not await ready(), or pass it a signal`;
+      this.host.warn(new HearsayError("ERR_TIMEOUT", message));
+    });
   }
 
   reconsider(name: string): void {
@@ -230,8 +244,8 @@ export class Topics implements Subsystem, TopicOwner {
     const handOn = (): Promise<void> => this.publications.handOn(name);
     const readiness = this.#readiness;
     const isSearching =
-      readiness.by === undefined && this.host.running?.directory.hasOthers === false;
-    if (!this.#hasDiscovery || !isSearching || !this.publications.hasPublished) return handOn();
+      readiness?.by === undefined && this.host.running?.directory.hasOthers === false;
+    if (readiness === undefined || !isSearching || !this.publications.hasPublished) return handOn();
     return readiness.ready({}).then(handOn, noop);
   }
 
@@ -278,25 +292,15 @@ export class Topics implements Subsystem, TopicOwner {
 
   #isReady(name: string): boolean {
     const node = this.host.running as TopicNode | undefined;
-    if (node === undefined || this.#undeclared.has(name)) return false;
-    const isSearching = this.#readiness.by === undefined;
-    if (!node.directory.hasOthers) return !isSearching;
-    if (this.#hasDiscovery && isSearching) return false;
+    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    if (this.#readiness !== undefined && this.#readiness.by === undefined) return false;
     const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
     return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
   }
 
-  #resolveIfReady(topic: string, waiters: Waiters): void {
-    if (!this.#isReady(topic)) return;
-    if (this.host.running?.directory.hasOthers === false) {
-      this.publications.command({ type: "readyAlone", topic });
-    }
-    waiters.resolve();
-  }
-
   #resolveReady(): void {
     for (const [name, waiters] of this.#unready) {
-      this.#resolveIfReady(name, waiters);
+      if (this.#isReady(name)) waiters.resolve();
       if (waiters.size === 0) this.#unready.delete(name);
     }
   }

@@ -20,8 +20,6 @@ export interface TopicOrigin {
 
 export type PubSubCommand =
   | { readonly type: "subscribe"; readonly topic: string; readonly isSubscribed: boolean }
-  /** The node has ended its search without finding other members: from now on, a message that does not come is a loss. */
-  | { readonly type: "readyAlone"; readonly topic: string }
   /** Asks the directory for the subscribers, ahead of a first publication. */
   | { readonly type: "wake" }
   | PublishRun

@@ -231,8 +231,6 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       case "subscribe":
         this.#subscribe(command.topic, command.isSubscribed, context);
         return this.handOvers.reviewAll(context);
-      case "readyAlone":
-        return this.#markReady(command.topic, context.now);
       case "wake":
         return context.effects.signalDirectory({ type: "wake" });
       case "arrived":
@@ -587,16 +585,15 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #onSettled({ now, effects }: PubSubContext): void {
+    const { streams } = this;
     const directory = this.#directory;
-    // A node that is alone may still be joining. Only `readyAlone` starts its guarantee of delivery.
+    // A node that is alone has no guarantee of delivery yet.
     for (const name of directory.hasOthers ? this.unsettled : []) {
-      if (directory.isSettled("topic", name)) this.#markReady(name, now);
+      if (!directory.isSettled("topic", name)) continue;
+      this.unsettled.delete(name);
+      (streams.topic(name) as TopicRow).readyAt = now;
     }
     effects.notify<PubSubProgress>({ type: "subscriptionsSettled" });
-  }
-
-  #markReady(name: string, now: Instant): void {
-    if (this.unsettled.delete(name)) (this.streams.topic(name) as TopicRow).readyAt = now;
   }
 
   #reshapeTopic(
