@@ -276,7 +276,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (now >= this.waveAt) {
       this.waveAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
-      const changes = this.own.beginWave(this.ring.hasRelays);
+      // Before a repeat, the keys are declared already, so a wave without them would protect nothing.
+      const changes = this.own.beginWave(this.ring.hasRelays && !this.newcomers.isRepeating);
       this.newcomers.beginWave(changes);
       this.waves.finish(this.waves.begin(source, changes, context), [], context);
     }

@@ -28,7 +28,8 @@ export class Newcomers {
   /** Newcomers that the echo has named, and that are not members here yet. */
   private readonly unknown = new LazySet<string>();
   private hasMissed = false;
-  private isRepeating = false;
+  /** Whether the current or next wave of this node repeats one that has missed a newcomer. */
+  isRepeating = false;
 
   constructor(ring: MemberRing) {
     this.#ring = ring;
@@ -87,7 +88,7 @@ export class Newcomers {
   /** Returns whether the wave has missed a newcomer, so that the survey must be repeated. */
   endWave(): boolean {
     const { hasMissed } = this;
-    if (this.joined !== undefined) this.isRepeating = hasMissed;
+    this.isRepeating = hasMissed;
     this.hasMissed = false;
     this.joined = undefined;
     this.deadline = NEVER;

@@ -52,8 +52,8 @@ export class OwnRow {
 
   /** The version of this row that the origin of these changes must have before they count as settled; 0 if it needs none. */
   versionFor({ base, keys }: RowChanges, hasRelays: boolean): number {
-    if (base !== 0) return keys.some((key) => this.keys.has(key)) ? this.version : 0;
-    if (this.keys.size === 0) return 0;
+    if (keys.some((key) => this.keys.has(key))) return this.version;
+    if (base !== 0 || this.keys.size === 0) return 0;
     if (!hasRelays) return this.version;
     // Keys that were in no wave yet will reach the origin in their own. Otherwise nodes that start
     // together would all ask each other.
@@ -68,7 +68,7 @@ export class OwnRow {
     this.restartSurvey();
   }
 
-  /** The next wave is a survey, and the one after it has the whole row. */
+  /** The next wave is a survey, and the whole row is declared again. */
   restartSurvey(): void {
     this.base = 0;
     this.isComplete = false;
@@ -83,10 +83,11 @@ export class OwnRow {
     this.version++;
   }
 
-  beginWave(hasRelays: boolean): RowChanges {
+  /** With `hidesKeys`, a survey has no keys, and the whole row follows in a second wave. */
+  beginWave(hidesKeys: boolean): RowChanges {
     const { member, version } = this;
     const [base, run] = [this.base, this.run];
-    if (base === 0 && hasRelays) {
+    if (base === 0 && hidesKeys) {
       this.underWay = new Set();
       this.base = run;
       return { member, version: run, run, keys: [], base, closed: [] };
