@@ -11,14 +11,14 @@ import { nextTick } from "node:process";
 import { setImmediate } from "node:timers";
 
 /**
- * Ms of one turn of the event loop after which no further step for a client begins. Longer serves
- * more requests, and delays probes.
+ * Milliseconds of an event-loop iteration after which no further step for a client begins. A longer
+ * time would serve more requests, but would delay probes.
  */
 const MAX_SLICE_MS = 2;
 
 /**
- * Waiting steps that go on in one turn of the event loop. Further ones wait for the next. It bounds
- * a turn of steps that are too short for the clock.
+ * Waiting steps that run in one event-loop iteration. Further steps wait for the next iteration.
+ * The limit applies when steps are too short for the clock to measure.
  */
 export const MAX_STEPS_PER_TURN = 128;
 

@@ -12,7 +12,7 @@ import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 /** Time until a summary. Shorter fills the log, and longer delays the news. */
 const PERIOD_MS = REPORT_INTERVAL_MS;
 
-/** Events and queries with a line of their own in each minute. One a second on average. */
+/** Serf events and queries per minute that get their own line in the log. */
 const MAX_LINES = 60;
 
 export class EventLog {

@@ -22,8 +22,7 @@ import {
 import type { RecordingSink } from "hearsay/recording";
 
 /**
- * Characters of a recording that wait to be written. With more, the file is written at once. Few
- * writes, and little memory.
+ * Characters of a recording that wait to be written. With more, the file is written immediately.
  */
 const MAX_WAITING_CHARS = 1 << 20;
 

@@ -5,7 +5,10 @@
 import { readLines } from "@hearsay/terminal/lines";
 import type { AgentAnswer } from "./request.ts";
 
-/** Characters of one event. The longest is the list of all members. As `MAX_ANSWER_BYTES`. */
+/**
+ * Characters of one event. The longest event is the list of all members. The limit equals
+ * `MAX_ANSWER_BYTES`.
+ */
 const MAX_LINE_CHARS = 64 * 1024 * 1024;
 
 /** A stream that has ended is opened again after this time. Quick for people, and no load. */

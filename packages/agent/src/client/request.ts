@@ -6,8 +6,8 @@ import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 
 /**
- * Bytes of one answer. The longest is the list of all members. Room for some 10,000 members with
- * full tags.
+ * Bytes of one answer. The longest is the list of all members. The limit leaves room for some
+ * 10,000 members with full tags.
  */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 

@@ -113,7 +113,7 @@ describe("input", () => {
       failure("ERR_HEX", 'expected hex digits, got "z" as digit 1'),
       PING_DECODED,
       failure("ERR_HEX", "expected two hex digits per byte, got 3 digits"),
-      failure("ERR_DECODE", "unknownType: no message has the type 255"),
+      failure("ERR_DECODE", "unknownType: unknown message type 255"),
       failure("ERR_DECODE", expect.stringMatching(/^badChecksum: /u)),
     ]);
   });

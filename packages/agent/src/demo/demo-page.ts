@@ -31,7 +31,7 @@ export const demoSchema = z.object({
 
 export type DemoJson = z.output<typeof demoSchema>;
 
-/** Bytes of the body of a request to the demo. As for a value of a map. */
+/** Bytes of the body of a request to the demo. Values of maps have the same limit. */
 const MAX_BODY_BYTES = 64 * 1024;
 
 export interface DemoPageNeeds {

@@ -70,7 +70,7 @@ export interface Observation {
   readonly at: number;
 }
 
-/** Changes that the demo remembers. More than a screen shows. */
+/** Changes that the demo remembers, which is more than a screen shows. */
 const MAX_CHANGES = 100;
 /**
  * Observers see one change within this time; later, it is another change. Well above a suspicion of

@@ -8,7 +8,7 @@ import type { StateChangeJson } from "../http/state-routes.ts";
 /** The key of each agent's state: the id of its process. */
 export const DEMO_KEY = "pid";
 
-/** Members that are listed by name. More are only counted. One line. */
+/** Members that the demo lists by name on one line. Further members are only counted. */
 const MAX_NAMED = 5;
 
 /** Running processes by name, and ended ones; paused ones are neither. */

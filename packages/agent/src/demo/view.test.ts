@@ -23,7 +23,7 @@ function troubled() {
       observer,
       member("n3", "dead", 4000, "suspected by n1, not refuted within 3.0 s"),
     );
-    model.observe(observer, member("n4", "left", 6000, "it left the cluster (news from n4)"));
+    model.observe(observer, member("n4", "left", 6000, "it left the cluster (gossip from n4)"));
     const why = "no answer to probe, nor through n5 and others that have a long name";
     model.observe(observer, member("n2", "suspect", 8000, why));
   }

@@ -14,8 +14,8 @@ const GROUP = 0o070;
 const OTHERS = 0o007;
 
 /**
- * Largest configuration, key or token file. A command that is given a larger one ends with status
- * 2. Far above real files, and it stops a wrong path such as a log.
+ * Bytes of a configuration, key or token file. A command that is given a larger file exits with
+ * status 2. The limit catches a wrong path, such as that of a log.
  */
 const MAX_FILE_BYTES = 64 * 1024;
 

@@ -15,9 +15,15 @@ export { observeMetrics, registerMetrics } from "./metric-bridges.ts";
 
 /** Options of `createHandler`. */
 export interface HandlerOptions {
-  /** The path at which it is mounted, such as `/hearsay`. Express needs none. @default "" */
+  /**
+   * The path at which the handler is mounted, such as `/hearsay`. With Express, you can omit it.
+   * @default ""
+   */
   readonly base?: string;
-  /** Whether it shows the values of maps, and the payloads of `send` and `broadcast`. @default false */
+  /**
+   * Whether the dashboard shows the values of maps, and the payloads of `send` and `broadcast`.
+   * @default false
+   */
   readonly showValues?: boolean;
 }
 
@@ -25,13 +31,14 @@ export interface HandlerOptions {
 export interface Handler {
   /** @param request an `IncomingMessage` @param response its `ServerResponse` */
   (request: object, response: object): void;
-  /** The same for Hono, Next.js, Bun and Deno. */
+  /** The handler in the style of the Fetch API, for Hono, Next.js, Bun and Deno. */
   fetch(request: Request): Promise<Response>;
 }
 
 /**
- * Serves `/ready`, `/health`, `/metrics`, and the dashboard at `/`. It changes nothing, and asks for no password: put your own
- * authentication in front of it. Make it before the node starts, so that the dashboard has the whole history.
+ * Creates a handler that serves `/ready`, `/health`, `/metrics`, and the dashboard at `/`. The
+ * handler is read-only and has no authentication, so put your own authentication in front of it.
+ * Create the handler before the node starts, so that the dashboard has the whole history.
  * @throws HearsayError `ERR_OPTION`
  */
 export function createHandler(node: HearsayNode, options: HandlerOptions = {}): Handler {

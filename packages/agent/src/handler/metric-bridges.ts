@@ -64,8 +64,9 @@ export function registerMetrics(node: HearsayNode, client: PromClient, registry?
 }
 
 /**
- * Makes an instrument of OpenTelemetry for each of the node's metrics. Counters lose `_total`, which exporters to Prometheus add.
- * @example observeMetrics(node, metrics.getMeter("hearsay"));
+ * Creates an OpenTelemetry instrument for each of the node's metrics. The names of counters omit
+ * `_total`, because Prometheus exporters add that suffix. @example observeMetrics(node,
+ * metrics.getMeter("hearsay"));
  */
 export function observeMetrics(node: HearsayNode, meter: Meter): void {
   const isMeter = typeof meter?.createObservableGauge === "function";

@@ -22,7 +22,7 @@ const READING =
   /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /** Schemas quote the values that they refuse. */
 const UNQUOTED = "a value does not match its schema; the program's trouble event has the details";
-/** Entries of a map that the handler shows. Enough to look at. */
+/** Entries of a map that `createHandler` shows. */
 const MAX_SHOWN_ENTRIES = 1000;
 
 export function readOnlyApi(

@@ -94,8 +94,8 @@ export interface Api {
 }
 
 /**
- * Event streams open at the same time. More are refused with `ERR_TOO_MANY_STREAMS`. Each has a
- * buffer, and each event wakes all.
+ * Open event streams. More are refused with `ERR_TOO_MANY_STREAMS`. Each stream has a buffer, and
+ * each event wakes all streams.
  */
 export const MAX_EVENT_STREAMS = 64;
 

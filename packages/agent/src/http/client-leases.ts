@@ -16,8 +16,8 @@ import { failureSchema } from "./feed.ts";
 import type { Feed } from "./feed.ts";
 
 /**
- * Longest time in ms that one renewal promises to the holder of a job or lock. A node that ends
- * waits for it. Below the 5 s of a lease of `lan`.
+ * Longest time in ms that one renewal guarantees to the holder of a job or lock. A node that shuts
+ * down waits for this time. It is below the 5 s of a lease with the preset `lan`.
  */
 const MAX_PROMISE_MS = 4000;
 /** The library assumes the same of clocks: none is more than a fifth faster than another. */

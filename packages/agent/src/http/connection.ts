@@ -14,7 +14,10 @@ import { errorAnswer } from "./errors.ts";
 import type { ApiError } from "./errors.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
-/** Bytes that the parser gets in one step. It gets less if a head ends earlier. As `MAX_HEAD_BYTES`. */
+/**
+ * Bytes that the HTTP parser gets in one step, or fewer if the headers end earlier. The limit
+ * equals `MAX_HEAD_BYTES`.
+ */
 const MAX_STEP_BYTES = 8192;
 /**
  * A body may be full of what looks like the end of a head. A step then has a few requests at most.

@@ -14,7 +14,7 @@ import { KeyPage, nextSchema, pageQuery } from "./key-pages.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
-/** Keys of one page of the dashboard's browser for maps. This limit and the next fit a screen. */
+/** Keys on one page of the dashboard's map browser. */
 const MAX_BROWSED_KEYS = 12;
 /** Characters of a value that the dashboard shows. */
 const MAX_BROWSED_VALUE = 4000;

@@ -13,8 +13,8 @@ import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
 /**
- * Events and queries of Serf that the dashboard shows: the latest.
- * With the next limit, they take about 30 kB.
+ * The latest Serf events and queries that the dashboard shows. With `MAX_SHOWN_PAYLOAD`, they take
+ * about 30 kB.
  */
 const MAX_SHOWN_EVENTS = 100;
 /** Characters of a payload that the dashboard shows. */

@@ -12,13 +12,14 @@ import { EventStream, frame } from "./event-stream.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 /**
- * Streams by which clients hold jobs, locks, rings, handlers and entries of presence. More are
- * refused with `ERR_TOO_MANY_STREAMS`. Each takes a socket and a buffer.
+ * Streams with which clients hold jobs, locks, rings, handlers and presence entries. More are
+ * refused with `ERR_TOO_MANY_STREAMS`. Each stream takes a socket and a buffer.
  */
 export const MAX_HELD_STREAMS = 256;
 /**
- * Characters of events that wait for a client that holds something, or follows Serf or a room.
- * Beyond them, it is too slow. More survives longer stalls, and takes more memory for each stream.
+ * Characters of events that wait for a client that holds such a stream, or follows Serf's events or
+ * a presence room. Beyond the limit, the client counts as too slow. A higher limit would tolerate
+ * longer stalls, but would take more memory for each stream.
  */
 const MAX_FEED_CHARS = 1024 * 1024;
 

@@ -26,8 +26,9 @@ export type Listed<T> = {
 };
 
 /**
- * Characters of an answer that are made in one step, and the rest of the last item. Longer answers
- * are streamed. Larger pieces need fewer writes, and make a step longer.
+ * Characters of a response that are generated in one step, plus the rest of the last item. Longer
+ * responses are streamed. Larger pieces would need fewer writes, but would block the event loop for
+ * longer.
  */
 const MAX_PIECE_CHARS = 16_384;
 /**

@@ -7,8 +7,8 @@ import { inexactNumber } from "../files/exact-numbers.ts";
 import { ApiError } from "./errors.ts";
 
 /**
- * Levels of lists and objects in a body. Deeper ones are refused with `ERR_BODY`: their readers
- * would run out of stack. Far above real data.
+ * Levels of arrays and objects in a request body. Deeper bodies are refused with `ERR_BODY`,
+ * because their readers would overflow the stack.
  */
 const MAX_JSON_DEPTH = 512;
 

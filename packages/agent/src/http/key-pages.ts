@@ -16,8 +16,8 @@ import { Listing } from "./json-pieces.ts";
  */
 const MAX_PAGE_KEYS = 10_000;
 /**
- * Keys that a listing holds at a time, divided by the number of listings under way. A larger map
- * takes several passes. 1 MB of references.
+ * Keys that all concurrent listings together hold in memory, which is 1 MB of references. Listing a
+ * larger map takes several passes.
  */
 const MAX_BATCH_KEYS = 131_072;
 /** `MAX_BATCH_KEYS` divided by `MAX_CONNECTIONS`. */

@@ -14,7 +14,10 @@ export const keysSchema = z.object({
 
 export type KeysJson = z.output<typeof keysSchema>;
 
-/** Characters of a key in base64, or of a fingerprint. All keys are shorter. The longest, of 32 bytes, has 44. */
+/**
+ * Characters of a key in base64, or of a fingerprint. The longest key, of 32 bytes, has 44
+ * characters.
+ */
 const MAX_KEY_CHARS = 64;
 
 const installBody = z.strictObject({ key: z.string().max(MAX_KEY_CHARS) });

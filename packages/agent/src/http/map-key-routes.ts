@@ -42,14 +42,16 @@ import type { Route } from "./route.ts";
 import { isTurnOver, laterTurn, nextTurn } from "../turns.ts";
 
 /**
- * Bytes of one value of a map, in JSON. A write of this size takes half of a turn
- * (docs/internals/agent.md).
+ * Bytes of one value of a map, in JSON. A write of this size takes half of the time budget of an
+ * event-loop iteration (docs/internals/agent.md).
  */
 const MAX_VALUE_BYTES = 65_536;
 
 /**
- * Bytes of the old and of the new value in a conditional write, and of one that is read with `latest`. Larger ones are refused with `ERR_VALUE_TOO_LARGE`: their way to the owner would delay probes.
- * This size takes most of the 20 ms that a turn may have (docs/internals/agent.md).
+ * Bytes of the old and of the new value in a conditional write, and of a value that is read with
+ * `latest`. Larger values are refused with `ERR_VALUE_TOO_LARGE`, because sending them to the map's
+ * owner would delay probes. This size takes most of the 20 ms that an event-loop iteration may last
+ * (docs/internals/agent.md).
  */
 const MAX_COMPARED_BYTES = 8 * 1024;
 

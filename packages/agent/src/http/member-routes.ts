@@ -42,9 +42,7 @@ export type MemberNode = Pick<
 
 type InfoLogger = Partial<Pick<Logger, "info">>;
 
-/**
- * Addresses of one join over HTTP. More are refused with `ERR_BODY`. One that answers is enough.
- */
+/** Addresses in one join over HTTP. More are refused with `ERR_BODY`. */
 const MAX_ADDRESSES = 64;
 
 export const membersSchema = z.object({ members: z.array(memberSchema) });

@@ -26,8 +26,8 @@ import { withBody } from "./with-body.ts";
 export type PresenceNode = Pick<HearsayNode, "presence">;
 
 /**
- * Keys of a room in one answer. The next page has further ones.
- * With `PAGE_CHARS`, a page is made in one event-loop iteration.
+ * Keys of a presence room in one response. Further keys are on the next page. Together with
+ * `PAGE_CHARS`, the limit lets one event-loop iteration generate a page.
  */
 const MAX_PRESENT_KEYS = 1000;
 /** A page takes no further key beyond so many characters. */

@@ -22,8 +22,8 @@ import type { Role } from "./roles.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
 /**
- * Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. It is parsed and
- * checked in one turn.
+ * Bytes of the body of a request. More are refused with `ERR_BODY_TOO_LARGE`. A body is parsed and
+ * validated in one event-loop iteration.
  */
 export const MAX_BODY_BYTES = 16 * 1024;
 

@@ -18,8 +18,8 @@ import type { SerfNode } from "./serf-routes.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 /**
- * Queries of Serf that clients of the API can answer at a time. Beyond them, the oldest are given up.
- * As for a client of the RPC.
+ * Pending Serf queries that clients of the API can answer. Beyond the limit, the oldest queries are
+ * dropped. A client of the RPC port has the same limit.
  */
 const MAX_OPEN_QUERIES = 1024;
 

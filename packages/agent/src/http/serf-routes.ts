@@ -18,8 +18,8 @@ import type { Route } from "./route.ts";
 export type SerfNode = Pick<HearsayNode, "serf" | "name">;
 
 /**
- * Bytes of the body of an event. The node refuses events beyond `maxEventBytes` itself. The next
- * power of two above Serf's limit of 9,216.
+ * Bytes of the body of an event: the next power of two above Serf's limit of 9,216. The node itself
+ * refuses events beyond `maxEventBytes`.
  */
 const MAX_EVENT_BODY_BYTES = 16 * 1024;
 

@@ -25,14 +25,14 @@ export interface HttpServer {
 }
 
 /**
- * Connections to the API at the same time. As many more are refused with
- * `ERR_TOO_MANY_CONNECTIONS`, and further ones are closed. Half of the usual limit of 1,024 open
- * files.
+ * Concurrent connections to the API, which is half of the usual limit of 1,024 open files. Up to
+ * this many additional connections are refused with `ERR_TOO_MANY_CONNECTIONS`, and any further
+ * connections are closed.
  */
 export const MAX_CONNECTIONS = 512;
 /**
- * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. Half
- * of Node's default.
+ * Bytes of the URL and the headers of a request. More are refused with `ERR_HEAD_TOO_LARGE`. The
+ * limit is half of Node's default.
  */
 export const MAX_HEAD_BYTES = 8 * 1024;
 /**

@@ -26,7 +26,7 @@ import { isTurnOver, nextTurn } from "../turns.ts";
 /** What the state needs of a node. */
 export type StateNode = Pick<HearsayNode, "state" | "name">;
 
-/** Bytes of one value of `node.state`, in JSON. The same as for a value of a map. */
+/** Bytes of one value of `node.state`, in JSON. The limit is the same as for a value of a map. */
 const MAX_STATE_VALUE_BYTES = 65_536;
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;

@@ -37,8 +37,8 @@ const MULTICAST = { address: "224.0.0.251", port: 5353 } as const;
 const MAX_LABEL_BYTES = 63;
 
 /**
- * Addresses that wait to be joined. Further ones are dropped. More agents than one link usually
- * has.
+ * Discovered addresses that wait to be joined. Further addresses are dropped. A local network
+ * usually has fewer agents.
  */
 const MAX_FOUND = 1024;
 

@@ -54,13 +54,13 @@ interface Run {
   readonly trigger: Trigger;
 }
 
-/**
- * Scripts that wait for their turn. Further ones are not run, and logged. A burst fits, and memory
- * stays small.
- */
+/** Queued scripts of event handlers. Further scripts are skipped, and the log says so. */
 const MAX_WAITING = 1024;
 
-/** Results of event handlers that the agent keeps. Beyond it, the oldest is removed. As many as the dashboard shows. */
+/**
+ * Results of event handlers that the agent keeps. Beyond the limit, the oldest is removed. The
+ * dashboard shows this many.
+ */
 const MAX_RESULTS = 100;
 
 /** After this time the log says that a script holds up the others. Most scripts are quicker. */

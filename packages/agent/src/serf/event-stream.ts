@@ -14,7 +14,7 @@ export interface AskedQuery {
   isAnswered: boolean;
 }
 
-/** Queries that one client can answer at a time. Beyond it, the oldest are given up. */
+/** Pending queries that one client can answer. Beyond the limit, the oldest queries are dropped. */
 const MAX_ASKED = 1024;
 
 /** The queries that a client may answer, by the numbers under which it has got them. */

@@ -7,7 +7,7 @@
  */
 import type { LogLine } from "./log-line.ts";
 
-/** Log lines that a new monitor gets first. As in Serf's agent. */
+/** Log lines that a new monitor gets first. The limit is the same as in Serf's agent. */
 const MAX_LINES = 512;
 
 /** Serf's names of levels, by the least number that pino gives them. */

@@ -9,14 +9,18 @@ import { classesOf, excessOf, MAX_PATTERN_PARTS } from "./pattern-cost.ts";
 
 /**
  * Expressions that stay compiled, because each member of a list is compared with the same few.
- * Beyond it, the oldest is removed.
+ * Beyond the limit, the oldest is removed.
  */
 const MAX_COMPILED = 16;
 
 /** Instructions of a compiled expression. Most have fewer than fifty. A larger one is refused. */
 const MAX_INSTRUCTIONS = MAX_PATTERN_PARTS;
 
-/** Instructions of an expression times the letters of the text that it is compared with: 1 ms, and ten times as long before the engine has optimized the code. More are refused. */
+/**
+ * Instructions of a regular expression, times the characters of the string that it is matched
+ * against. More are refused. This much work takes 1 ms, or 10 ms before the engine has optimized
+ * the code.
+ */
 const MAX_MATCH_WORK = 30_000;
 
 /** Never matches. Before an expression, it keeps re2js from an optimization of anchored ones that takes quadratic time. */

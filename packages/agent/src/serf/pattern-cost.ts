@@ -7,12 +7,15 @@
  */
 
 /**
- * Bytes of the regular expressions of one request. More are refused. This limit and the next three leave room for
- * filters that people write, in one short step.
+ * Bytes of the regular expressions of one request. More are refused. The limits on regular
+ * expressions allow handwritten filters, and keep their compilation short.
  */
 const MAX_PATTERN_TEXT_BYTES = 1024;
 
-/** Letters and operators in the regular expressions of one request, with repeats written out. More are refused. */
+/**
+ * Characters and operators in the regular expressions of one request, with repetitions expanded.
+ * More are refused.
+ */
 export const MAX_PATTERN_PARTS = 1000;
 
 /** Classes such as `\pL` in the regular expressions of one request. More are refused. */

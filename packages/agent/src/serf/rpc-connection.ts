@@ -19,8 +19,7 @@ import { RpcOutbox } from "./rpc-outbox.ts";
 import { RPC_FIELDS, rpcStruct, valuesOf } from "./rpc-values.ts";
 
 /**
- * Streams and monitors of all clients of the RPC together. A further one is refused. Two for each
- * of the most clients.
+ * Streams and monitors of all RPC clients together, which is twice `MAX_CLIENTS`. More are refused.
  */
 const MAX_RPC_STREAMS = 512;
 

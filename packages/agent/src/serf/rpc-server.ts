@@ -16,8 +16,8 @@ import { RpcConnection } from "./rpc-connection.ts";
 import type { RpcHost } from "./rpc-call.ts";
 
 /**
- * Clients at the same time. A further one takes the place of one that keeps silent. A quarter of
- * the usual limit of 1,024 open files.
+ * Concurrent RPC clients, which is a quarter of the usual limit of 1,024 open files. A further
+ * client replaces an idle client.
  */
 const MAX_CLIENTS = 256;
 

@@ -23,14 +23,14 @@ import { DecodeError } from "hearsay/kernel";
 import { nextTurn } from "../turns.ts";
 
 /**
- * Bytes of one value from a client of the RPC. A larger one is refused, and ends the connection.
- * Far above Serf's largest event, and still read in one step.
+ * Bytes of one value from an RPC client. A larger value is refused, and closes the connection. The
+ * limit is far above Serf's largest event, and small enough to be read in one step.
  */
 export const MAX_RPC_VALUE_BYTES = 64 * 1024;
 
 /**
- * Entries of a list or a map from a client of the RPC. More are refused, and end the connection. It
- * bounds the work of one step.
+ * Entries of a list or a map from an RPC client. More are refused, and close the connection. The
+ * limit bounds the work of one step.
  */
 const MAX_RPC_ENTRIES = 4096;
 

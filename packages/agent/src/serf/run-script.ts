@@ -15,7 +15,7 @@ import { within } from "hearsay/kernel";
 import { deadlineIn } from "../timeouts.ts";
 import type { Socket } from "node:net";
 
-/** Bytes of a script's output that are kept, from its end, as in Serf's agent. */
+/** Bytes at the end of a script's output that are kept, as in Serf's agent. */
 const MAX_OUTPUT_BYTES = 8192;
 
 /**

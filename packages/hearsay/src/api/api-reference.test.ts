@@ -154,7 +154,10 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 }
 
 function section({ title, intro, from }: Group): string {
-  const methods = from.flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name));
+  const methods = from
+    .flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name))
+    // A class comes before its base class, so an override hides the inherited method.
+    .filter(({ call }, i, all) => all.findIndex((other) => other.call === call) === i);
   expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
   const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
     const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
@@ -163,7 +166,7 @@ function section({ title, intro, from }: Group): string {
       does.replace(" @advanced", "<br>_Advanced: editors do not suggest it._"),
     ];
   });
-  return [`## ${title}`, intro, table(["call", "does"], rows)].join("\n\n");
+  return [`## ${title}`, intro, table(["call", "description"], rows)].join("\n\n");
 }
 
 function eventRows(): string[][] {
@@ -193,21 +196,21 @@ function errorRows(): string[][] {
 test("docs/api.md is made from the sources", async () => {
   const page = `# Methods, events and errors
 
-The classes that programs use. The site (\`npm run site\`) has every public name with its types under "API". [Options](options.md) have a page of their own. This page is generated: \`npx vitest run reference -u\`.
+This page describes the classes that most programs use. The documentation site (\`npm run site\`) lists every public name with its types under "API". [Options](options.md) are on a separate page. This page is generated: \`npx vitest run reference -u\`.
 
 ${GROUPS.map(section).join("\n\n")}
 
 ## Events
 
-\`node.on(type, listener)\`, or \`for await (const event of node.events())\`. \`reason\` says why, as data; \`explainInWords\` puts it into sentences.
+\`node.on(type, listener)\`, or \`for await (const event of node.events())\`. An event's \`reason\` is its cause as structured data, and \`node.explainInWords(name)\` describes a member's changes in sentences.
 
 ${table(["event", "fields", "when"], eventRows())}
 
 ## Errors
 
-Errors are a \`HearsayError\` with a stable \`code\`. If an option or argument is wrong, \`option\`, \`expected\` and \`received\` name it.
+Every error is a \`HearsayError\` with a stable \`code\`. If an option or argument is invalid, the fields \`option\`, \`expected\` and \`received\` have the details.
 
-${table(["code", "cause and cure"], errorRows())}
+${table(["code", "cause and remedy"], errorRows())}
 `;
   await expect(page).toMatchFileSnapshot(
     fileURLToPath(new URL("../../../../docs/api.md", import.meta.url)),

@@ -61,7 +61,7 @@ test("docs/fixed-limits.md is made from the constants", async () => {
   expect(library.length).toBeGreaterThan(100);
   const page = `# Fixed limits
 
-Limits that no option changes; the others are among the [options](options.md). A name such as \`tooMany\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
+No option changes these limits. Configurable limits are listed with the [options](options.md). A name such as \`tooMany\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
 
 ## Library
 

@@ -23,9 +23,7 @@ const TURN_DATAGRAMS = 32;
 const QUIET_TURNS = 2;
 
 /**
- * Its timers keep the process alive.
- *
- * `afterIo` relies on libuv's order of a turn: timers, then poll (sockets), then check
+ * The clock's timers keep the process alive. `afterIo` relies on the order of libuv's phases: timers, then poll (sockets), then check
  * (immediates). A timer that is late because the loop was blocked runs before the packets that came
  * meanwhile; an immediate that it sets runs after one poll, and that poll does not block.
  */

@@ -22,7 +22,7 @@ export type LockOutcome = "held" | "taken" | "unguarded";
 type State = "choosing" | "held";
 
 const PREFIX = ".lock-";
-/** Bytes of a socket's path. The smallest limit of a system is 104. */
+/** Bytes of a Unix socket's path. The smallest limit among operating systems is 104. */
 const MAX_PATH_BYTES = 100;
 /**
  * A process that does not answer in this time is paused, and keeps its lock. A start waits this
@@ -36,8 +36,9 @@ const ANSWER_MS = RESPONSE_MS;
 const RETRY_MS = 20;
 
 /**
- * Questions to one competitor. If it has not decided by then, it counts as holding the lock, and
- * the caller tries again later. About two seconds.
+ * Queries to one process that competes for a directory's lock, which take about two seconds. If
+ * that process has not decided by then, it counts as the lock's holder, and the caller tries again
+ * later.
  */
 const MAX_QUESTIONS = 100;
 

@@ -22,7 +22,7 @@ import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnusedSecret } from "./unused-secret.ts";
 import { nativeUtf8 } from "./utf8.ts";
 
-/** Everything that a node takes from this machine. */
+/** The platform of a node that runs on Node.js. */
 export function nodePorts(): Ports {
   useNativeUtf8(nativeUtf8());
   return {

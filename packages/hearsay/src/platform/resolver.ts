@@ -11,7 +11,9 @@ import type { Resolver } from "../api/index.ts";
 import { dns } from "./builtins.ts";
 import { systemCode } from "./socket-error.ts";
 
-/** All addresses of a name, as text; rejects with the system's error. */
+/**
+ * Resolves with all addresses of a name as strings, or rejects with the operating system's error.
+ */
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>;
 
 const systemLookup: Lookup = (name) => dns().lookup(name, { all: true, verbatim: true });
@@ -28,7 +30,8 @@ export class DnsResolver implements Resolver {
     const split = splitHostPort(seed);
     const port = split?.port ?? defaultPort;
     if (split === undefined || port === 0) {
-      const expected = "host, host:port, an IPv4 or IPv6 address, or [ipv6]:port, the port not 0";
+      const expected =
+        "host, host:port, an IPv4 or IPv6 address, or [ipv6]:port, with a port other than 0";
       throw new HearsayError("ERR_ADDRESS", `seed ${JSON.stringify(seed)}: expected ${expected}`, {
         option: "seeds",
         expected,

@@ -40,16 +40,21 @@ export interface TcpOptions {
   /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
   readonly ipv6Only?: boolean;
   /**
-   * Accepted streams at a time; beyond, they are reset and counted as `acceptedStreams`.
+   * The maximum number of concurrent accepted streams. Further streams are reset and counted as
+   * `acceptedStreams`.
    * @default 4096
    */
   readonly maxAcceptedStreams?: number;
   /**
-   * Bytes of one stream that were written and not yet taken by the system; beyond, the stream fails
-   * with `overLimit`. Must exceed the largest state that is written in one piece. @default 32 MiB
+   * Bytes of one stream that may wait for the operating system. Beyond the limit, the stream fails
+   * with `overLimit`. The limit must exceed the largest state that is written in one piece.
+   * @default 32 MiB
    */
   readonly maxUnsentBytes?: number;
-  /** How long bytes of a stream that both sides have ended may stand still. @default 10000 */
+  /**
+   * How long the remaining bytes of a stream may stall after both sides have finished.
+   * @default 10000
+   */
   readonly lingerMs?: number;
 }
 
@@ -105,7 +110,7 @@ export class TcpStreams implements StreamTransport {
     return this.#troubles.counts;
   }
 
-  /** Sockets that the system holds for us, dialed and accepted. */
+  /** The number of open sockets, both dialed and accepted. */
   get openStreams(): number {
     return this.#streams.size;
   }

@@ -37,13 +37,16 @@ export interface UdpOptions {
   /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
   readonly ipv6Only?: boolean;
   /**
-   * Datagrams handed to the system and not yet taken by it; beyond, they are lost and counted as
-   * `sendsInFlight`. @default 1024
+   * The maximum number of datagrams that wait for the operating system. Further datagrams are
+   * dropped and counted as `sendsInFlight`.
+   * @default 1024
    */
   readonly maxSendsInFlight?: number;
   /**
-   * Wanted size of the system's receive buffer; halved until the system agrees. The default holds
-   * some 3,600 datagrams of 1,400 bytes, the system's usual one 90. @default 4 MiB
+   * The requested size of the socket's receive buffer, which is halved until the operating system
+   * accepts it. The default holds about 3,600 datagrams of 1,400 bytes, whereas the usual system
+   * default holds 90.
+   * @default 4 MiB
    */
   readonly receiveBufferBytes?: number;
 }
@@ -55,7 +58,10 @@ const MIN_RECEIVE_BUFFER = 64 << 10;
  * of two above the default packet of 1,400 bytes.
  */
 const SLOT_BYTES = 2_048;
-/** Send buffers that a process keeps for reuse after a burst. Further datagrams allocate theirs. */
+/**
+ * Send buffers that a process keeps for reuse after a burst. Further datagrams allocate their own
+ * buffers.
+ */
 const MAX_FREE_SLOTS = 128;
 
 type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only">>;
@@ -102,8 +108,8 @@ export class UdpDatagrams implements DatagramTransport {
   }
 
   /**
-   * The size that the system granted, as it counts (Linux: twice the requested one); 0 before
-   * `bind`.
+   * The buffer size that the operating system reports, or 0 before `bind`. Linux reports twice the
+   * requested size.
    */
   get receiveBufferBytes(): number {
     return this.#receiveBuffer;

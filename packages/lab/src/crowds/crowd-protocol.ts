@@ -7,7 +7,9 @@ import type { PeerId } from "hearsay/kernel";
 import type { Crowd } from "hearsay/sim";
 import type { CrowdTraffic } from "./crowd-traffic.ts";
 
-/** The first three are the states of an epidemic. `alive` is for protocols that spread no news. */
+/**
+ * The first three are the states of an epidemic. `alive` is for protocols that spread no updates.
+ */
 export type NodeState = "susceptible" | "infective" | "removed" | "alive" | "dead";
 
 export interface CrowdLink {

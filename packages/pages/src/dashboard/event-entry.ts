@@ -70,7 +70,7 @@ export function changeEntries(history: ExplanationJson["history"]): TimeLineEntr
 }
 
 function labelOf(type: string, reason: string | undefined): readonly [label: string, tone: Tone] {
-  // The agent corrects news about itself. This is no problem: others may only have had old news.
+  // A refutation is not a problem, because the gossip may only have been outdated.
   if (reason === "refuting") return ["refuted gossip about itself", "calm"];
   return LABELS[type as ShownType] ?? [type, "calm"];
 }

@@ -131,7 +131,7 @@ export class HostedMachine implements Guest, NodeEffects, StreamUser, TimedMachi
     const { fleet } = this.#around;
     if (host.alive) throw this.#stateError("down", "running");
     if (memory !== "none" && this.#spec.remember === undefined) {
-      throw this.#stateError("a node that keeps something", "one without a memory");
+      throw this.#stateError("a node that stores data", "a node that stores nothing");
     }
     fleet.assign(host, address);
     const name = this.#spec.name ?? this.#name;

@@ -151,7 +151,7 @@ test("what an application keeps comes back at a restart with memory, and only th
   world.add("b", TOY);
   world.crash("b");
   expect(() => world.restart("b", undefined, "whole")).toThrow(
-    "node b: expected it to be a node that keeps something, but it is one without a memory",
+    "node b: expected it to be a node that stores data, but it is a node that stores nothing",
   );
 });
 

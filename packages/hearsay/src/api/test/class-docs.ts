@@ -26,7 +26,7 @@ export function methodsOf(path: string, name: string): DocumentedMethod[] {
     ) ?? [];
   if (body === undefined) throw new Error(`${path} has no class ${name}`);
   const members = body.matchAll(
-    /^ {2}\/\*\*(?<comment>(?:(?!\*\/)[^])*)\*\/\n {2}(?!(?:async |readonly |get |\*)*#|private|protected|constructor)(?:async |readonly |abstract |\*)*(?<getter>get )?(?<method>\w+)(?<rest>[^\n]*(?:\n {4}[^\n]*)*)/gm,
+    /^ {2}\/\*\*(?<comment>(?:(?!\*\/)[^])*)\*\/\n {2}(?!(?:async |readonly |get |\*)*#|private|protected|constructor)(?:override |async |readonly |abstract |\*)*(?<getter>get )?(?<method>\w+)(?<rest>[^\n]*(?:\n {4}[^\n]*)*)/gm,
   );
   return Array.from(members, ({ groups = {} }) => {
     const { comment = "", method = "", rest = "", getter } = groups;
@@ -34,11 +34,14 @@ export function methodsOf(path: string, name: string): DocumentedMethod[] {
       /\s*@(?=throws |param |returns |default |example\b|internal)/,
     );
     const isMethod = getter === undefined && /^[(<]/.test(rest);
+    // A text that ends with a colon introduces its example.
+    const example = tags.find((tag) => tag.startsWith("example "))?.slice("example ".length);
+    const whole = text.endsWith(":") && example !== undefined ? `${text} \`${example}\`` : text;
     const throws = tags.filter((tag) => tag.startsWith("throws "));
     return {
       call: isMethod ? `${method}(${parametersOf(rest)})` : method,
       meaning:
-        tags.includes("internal") || tags.some((tag) => tag.startsWith("internal")) ? "" : text,
+        tags.includes("internal") || tags.some((tag) => tag.startsWith("internal")) ? "" : whole,
       throws: throws
         .map((tag) => tag.replace(/^throws (?:HearsayError )?/, "").replaceAll(/\s+/g, " "))
         .join("; "),

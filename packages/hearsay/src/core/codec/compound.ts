@@ -9,8 +9,8 @@ import { invariant } from "../kernel/index.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 /**
- * Messages in one sent compound. The count is a byte, but memberlist before 0.2.4 misreads 128 and
- * more.
+ * Messages in one compound message that this node sends. The count is a byte, but memberlist before
+ * 0.2.4 misreads 128 and more.
  */
 export const MAX_COMPOUND_PARTS = 127;
 

@@ -48,7 +48,7 @@ export function decompress(
   checkAlgorithm(algorithm);
   const plain = decodeLzw(body, 0, body.length, maxBytes);
   // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
-  if (plain.length === 0) throw new DecodeError("empty", "compression of nothing");
+  if (plain.length === 0) throw new DecodeError("empty", "empty compressed payload");
   return plain;
 }
 
@@ -67,5 +67,5 @@ export function compress(plain: Uint8Array): Uint8Array {
 /** @throws DecodeError `unsupported` */
 export function checkAlgorithm(algorithm: number): void {
   if (algorithm === LZW_ALGORITHM) return;
-  throw new DecodeError("unsupported", `compression algorithm ${algorithm}`);
+  throw new DecodeError("unsupported", `unsupported compression algorithm ${algorithm}`);
 }

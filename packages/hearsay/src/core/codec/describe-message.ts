@@ -61,7 +61,7 @@ export function describeStreamMessage(
 ): Description {
   const type = bytes[0];
   const reader = new Reader(bytes, 1);
-  if (type === undefined) throw new DecodeError("empty", "a message of no bytes");
+  if (type === undefined) throw new DecodeError("empty", "empty message");
   if (type === TYPE_BYTE.pushPull) return describePushPull(reader);
   if (type === TYPE_BYTE.user) return describeUserStream(reader);
   if (type === TYPE_BYTE.compress && mayCompress) {
@@ -84,7 +84,7 @@ class PacketDescriber {
   describe(bytes: Uint8Array, depth: number): Description {
     const type = bytes[0];
     const reader = new Reader(bytes, 1);
-    if (type === undefined) throw new DecodeError("empty", "a message of no bytes");
+    if (type === undefined) throw new DecodeError("empty", "empty message");
     if (type === TYPE_BYTE.compound || type === TYPE_BYTE.compress) {
       if (depth >= DEFAULT_LAYER_LIMITS.depth) {
         throw new DecodeError("tooDeep", `more than ${DEFAULT_LAYER_LIMITS.depth} layers`);
@@ -106,7 +106,7 @@ class PacketDescriber {
 
   #describeCompound(reader: Reader, depth: number): Description {
     const count = reader.uint8();
-    if (count === 0) throw new DecodeError("empty", "a compound of no messages");
+    if (count === 0) throw new DecodeError("empty", "empty compound message");
     const lengths = Array.from({ length: count }, () => reader.uint16());
     const parts = lengths.map((length) => this.describe(reader.view(length), depth));
     return { type: "compound", typeByte: TYPE_BYTE.compound, count, lengths, parts };
@@ -151,7 +151,10 @@ function describeCompressed(
   const plain = decodeLzw(body, 0, body.length, maxBytes);
   if (plain.length === 0) {
     // The old peers are those with memberlist up to 0.6.0.
-    throw new DecodeError("empty", "compression of nothing, which crashes old peers");
+    throw new DecodeError(
+      "empty",
+      "empty compressed payload, which crashes old memberlist versions",
+    );
   }
   const layer = {
     type: "compress",
@@ -196,7 +199,9 @@ function describeUserStream(reader: Reader): Description {
 }
 
 function misplaced(type: number, place: string): DecodeError {
-  if (!MISPLACED.has(type))
-    return new DecodeError("unknownType", `no message has the type ${type}`);
-  return new DecodeError("misplacedType", `type ${type} has no place here in ${place}`);
+  if (!MISPLACED.has(type)) return new DecodeError("unknownType", `unknown message type ${type}`);
+  return new DecodeError(
+    "misplacedType",
+    `type ${type} is not allowed at this position in ${place}`,
+  );
 }

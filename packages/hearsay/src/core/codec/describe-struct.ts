@@ -155,7 +155,10 @@ function describeField(
       if (kind === "address") return describeAddress(value);
       if (value.length > 0 && value.length < VERSION_BYTES) {
         // The old peers are those with memberlist 0.2.2.
-        throw new DecodeError("malformed", `Vsn of ${value.length} bytes, which crashes old peers`);
+        throw new DecodeError(
+          "malformed",
+          `Vsn of ${value.length} bytes, which crashes old memberlist versions`,
+        );
       }
       return [...value];
     }

@@ -82,9 +82,9 @@ function describeLabelled(
   const ours = options.label === undefined ? NO_BYTES : labelBytes(options.label);
   if (bytes[0] !== TYPE_BYTE.label) return describeInner(bytes, ours, options);
   const length = bytes[1];
-  if (length === 0) throw new DecodeError("malformed", "a label of no bytes");
+  if (length === 0) throw new DecodeError("malformed", "empty label");
   if (length === undefined || bytes.length < 2 + length) {
-    throw new DecodeError("truncated", "a label cut short");
+    throw new DecodeError("truncated", "truncated label");
   }
   const label = bytes.subarray(2, 2 + length);
   const isOurs = label.length === ours.length && label.every((byte, i) => byte === ours[i]);
@@ -129,7 +129,8 @@ function describeSealedStream(
 ): Description {
   if (bytes[0] !== TYPE_BYTE.encrypt) return describeStreamMessage(bytes, tagsOf);
   const header = bytes.subarray(0, FRAME_HEADER_BYTES);
-  if (header.length < FRAME_HEADER_BYTES) throw new DecodeError("truncated", "a frame cut short");
+  if (header.length < FRAME_HEADER_BYTES)
+    throw new DecodeError("truncated", "truncated frame header");
   const length = readLength(header);
   if (length > MAX_SEALED_STREAM_BYTES) {
     throw new DecodeError(
@@ -139,7 +140,10 @@ function describeSealedStream(
   }
   const payload = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length);
   if (payload.length < length) {
-    throw new DecodeError("truncated", `a frame of ${length} bytes, ${payload.length} are there`);
+    throw new DecodeError(
+      "truncated",
+      `truncated frame: expected ${length} bytes, got ${payload.length}`,
+    );
   }
   const aad = Uint8Array.of(...header, ...label);
   const { plain, aad: aadHex, ...about } = open(payload, keys, aad);
@@ -165,7 +169,7 @@ function open(payload: Uint8Array, keys: readonly DescribeKey[], aad: Uint8Array
   for (const { base64, key } of keys) {
     try {
       const plain = openPayload(payload, 0, payload.length, [key], aad);
-      if (plain.length === 0) throw new DecodeError("empty", "encryption of nothing");
+      if (plain.length === 0) throw new DecodeError("empty", "empty encrypted payload");
       return {
         encryptionVersion: payload[0] as number,
         nonce: hexOf(payload.subarray(1, 1 + NONCE_BYTES)),
@@ -176,7 +180,10 @@ function open(payload: Uint8Array, keys: readonly DescribeKey[], aad: Uint8Array
       };
     } catch (error) {
       if (!(error instanceof DecodeError) || error.reason !== "undecryptable") throw error;
-      refusal = new DecodeError("undecryptable", "no key that was given opens it with this label");
+      refusal = new DecodeError(
+        "undecryptable",
+        "none of the given keys decrypts the data with this label",
+      );
     }
   }
   throw refusal;
@@ -185,13 +192,16 @@ function open(payload: Uint8Array, keys: readonly DescribeKey[], aad: Uint8Array
 /** A packet that may have a checksum. */
 function describeChecked(bytes: Uint8Array, tagsOf: TagsOf | undefined): Description {
   if (bytes[0] !== TYPE_BYTE.crc) return describeMessage(bytes, tagsOf);
-  if (bytes.length < CRC_BYTES) throw new DecodeError("truncated", "a checksum cut short");
-  if (bytes.length === CRC_BYTES) throw new DecodeError("empty", "a checksum of nothing");
+  if (bytes.length < CRC_BYTES) throw new DecodeError("truncated", "truncated checksum");
+  if (bytes.length === CRC_BYTES) throw new DecodeError("empty", "no payload after the checksum");
   const packet = bytes.subarray(CRC_BYTES);
   const claimed = hexOf(bytes.subarray(1, CRC_BYTES));
   const actual = crc32(packet).toString(16).padStart(8, "0");
   if (claimed !== actual) {
-    throw new DecodeError("badChecksum", `the checksum is ${claimed}, that of the bytes ${actual}`);
+    throw new DecodeError(
+      "badChecksum",
+      `checksum mismatch: the packet has ${claimed}, but its bytes give ${actual}`,
+    );
   }
   const inner = describeMessage(packet, tagsOf);
   return { type: "hasCrc", typeByte: TYPE_BYTE.crc, crc32: claimed, inner };

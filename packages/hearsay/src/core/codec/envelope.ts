@@ -51,11 +51,13 @@ export class PlainEnvelope implements Envelope {
   }
 
   open(datagram: Uint8Array): Uint8Array {
-    if (datagram.length === 0) throw new DecodeError("empty", "a datagram of no bytes");
+    if (datagram.length === 0) throw new DecodeError("empty", "empty datagram");
     const first = datagram[0] as number;
-    if (first === TYPE_BYTE.label) throw new DecodeError("unexpectedLabel", "a labelled packet");
+    if (first === TYPE_BYTE.label)
+      throw new DecodeError("unexpectedLabel", "the packet has a label, but this node has none");
     if (first === TYPE_BYTE.crc) return this.#openChecked(datagram);
-    if (looksEncrypted(datagram)) throw new DecodeError("encrypted", "an encrypted packet");
+    if (looksEncrypted(datagram))
+      throw new DecodeError("encrypted", "the packet is encrypted, but this node has no key");
     return datagram;
   }
 
@@ -72,13 +74,13 @@ export class PlainEnvelope implements Envelope {
   }
 
   #openChecked(datagram: Uint8Array): Uint8Array {
-    if (datagram.length < CRC_BYTES) throw new DecodeError("truncated", "a checksum cut short");
-    if (datagram.length === CRC_BYTES) throw new DecodeError("empty", "a checksum of nothing");
+    if (datagram.length < CRC_BYTES) throw new DecodeError("truncated", "truncated checksum");
+    if (datagram.length === CRC_BYTES)
+      throw new DecodeError("empty", "no payload after the checksum");
     const packet = datagram.subarray(CRC_BYTES);
     const [, a, b, c, d] = datagram as unknown as [number, number, number, number, number];
     const claimed = ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
-    if (this.#crc32(packet) !== claimed)
-      throw new DecodeError("badChecksum", "a checksum that differs");
+    if (this.#crc32(packet) !== claimed) throw new DecodeError("badChecksum", "checksum mismatch");
     return packet;
   }
 }

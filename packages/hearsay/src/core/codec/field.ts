@@ -132,7 +132,7 @@ export function fixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
     read: (reader) => {
       const value = maybe.read(reader);
       if (value.length === 0)
-        throw new DecodeError("malformed", "bytes that must be there are not");
+        throw new DecodeError("malformed", "a required byte array is missing");
       return value;
     },
     write: writeBytes,
@@ -155,7 +155,7 @@ export function optionalFixedBytes(...lengths: readonly number[]): Field<Uint8Ar
       if (value.length > 0 && !lengths.includes(value.length)) {
         throw new DecodeError(
           "malformed",
-          `${value.length} bytes where ${lengths.join(" or ")} belong`,
+          `expected ${lengths.join(" or ")} bytes, got ${value.length}`,
         );
       }
       return value;
@@ -300,8 +300,8 @@ function readText(reader: Reader, maxBytes: number): string {
  */
 const RECENT: string[] = /* @__PURE__ */ Array.from({ length: 256 }, () => "");
 /**
- * Bytes of a name or topic that is kept as a string, as the latest 256 are. Longer ones are decoded
- * each time. It covers usual names, and keeps the cache at 16 KiB.
+ * Bytes of a name or topic in the cache of the latest 256 decoded strings. Longer strings are
+ * decoded each time. The limit covers usual names, and keeps the cache at 16 KiB.
  */
 const MAX_RECENT_LENGTH = 64;
 

@@ -6,7 +6,11 @@
 import { addressHost } from "../kernel/index.ts";
 import type { Address } from "../kernel/index.ts";
 
-/** Handshakes from one IP address that were answered and not completed. More are refused (`tooManyHandshakes`). Twice the largest cluster, on one host. */
+/**
+ * Handshakes from one IP address that were answered and not completed. More are refused
+ * (`tooManyHandshakes`). The limit is twice the size of the largest cluster, which may run on one
+ * host.
+ */
 export const MAX_UNFINISHED_HANDSHAKES = 1024;
 
 /** Unfinished handshakes of one IP address that are forgiven each second. Each has cost about 0.3 ms. */

@@ -138,7 +138,7 @@ export class Keyring {
     if (row === undefined) return;
     if (row === this.#rows[0]) {
       const message = "removing the primary key is not allowed: make another key the primary first";
-      throw keyError(message, "a key that is not the primary", "the primary key");
+      throw keyError(message, "a key other than the primary key", "the primary key");
     }
     this.#set(this.#rows.filter((other) => other !== row));
     this.onRemoved?.();
@@ -161,7 +161,7 @@ export class Keyring {
  * @throws HearsayError `ERR_KEY`
  */
 export function parseKey(key: KeyInput, option = "key"): Uint8Array {
-  const expected = "16, 24 or 32 bytes, or base64 of as many";
+  const expected = "16, 24 or 32 bytes, raw or in base64";
   const bytes = typeof key === "string" ? decodeBase64(key) : key;
   if (!(bytes instanceof Uint8Array)) {
     const received = typeof key === "string" ? `a string of ${key.length} characters` : typeof key;

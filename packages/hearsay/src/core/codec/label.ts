@@ -61,13 +61,18 @@ export function checkLabel(bytes: Uint8Array, rule: LabelRule): number | undefin
   if (bytes.length === 0) return undefined;
   if (bytes[0] !== TYPE_BYTE.label) {
     if (label.length === 0 || skipInboundCheck) return 0;
-    throw new DecodeError("missingLabel", "no label, where ours is configured");
+    throw new DecodeError("missingLabel", "the data has no label, but this node has one");
   }
-  if (label.length === 0) throw new DecodeError("unexpectedLabel", "a label, and we have none");
-  if (skipInboundCheck) throw new DecodeError("unexpectedLabel", "a label that is one too many");
+  if (label.length === 0)
+    throw new DecodeError("unexpectedLabel", "the data has a label, but this node has none");
+  if (skipInboundCheck)
+    throw new DecodeError(
+      "unexpectedLabel",
+      "the data still has a label, although skipInboundLabelCheck is set",
+    );
   const length = bytes[1];
   if (length === undefined) return undefined;
-  if (length === 0) throw new DecodeError("malformed", "a label of no bytes");
+  if (length === 0) throw new DecodeError("malformed", "empty label");
   if (bytes.length < HEADER_BYTES + length) return undefined;
   const isOurs =
     length === label.length && label.every((byte, i) => byte === bytes[HEADER_BYTES + i]);
@@ -98,8 +103,8 @@ export class LabelledEnvelope implements Envelope {
   open(datagram: Uint8Array): Uint8Array {
     const end = checkLabel(datagram, this.#rule);
     if (end === undefined) {
-      if (datagram.length === 0) throw new DecodeError("empty", "a datagram of no bytes");
-      throw new DecodeError("truncated", "a label cut short");
+      if (datagram.length === 0) throw new DecodeError("empty", "empty datagram");
+      throw new DecodeError("truncated", "truncated label");
     }
     return this.#inner.open(datagram.subarray(end));
   }

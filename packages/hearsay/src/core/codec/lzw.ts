@@ -98,8 +98,7 @@ export class LzwDecoder {
 
   /** Follows the entry back to its first byte. */
   private expand(code: number): void {
-    if (code > this.next)
-      throw new DecodeError("badCompression", `LZW code ${code} means nothing yet`);
+    if (code > this.next) throw new DecodeError("badCompression", `undefined LZW code ${code}`);
     let at = TABLE_SIZE;
     let entry = code;
     // The entry that is being made: the last one, and its own first byte again.
@@ -168,7 +167,7 @@ export function decodeLzw(
       throw new DecodeError("tooLarge", `more than ${maxBytes} bytes decompressed`);
     if (decoder.finished) return output.subarray(0, length);
     if (length < output.length)
-      throw new DecodeError("badCompression", "LZW data without their end");
+      throw new DecodeError("badCompression", "LZW data without an end code");
     const larger = new Uint8Array(Math.min(maxBytes + 1, 2 * output.length));
     larger.set(output);
     output = larger;

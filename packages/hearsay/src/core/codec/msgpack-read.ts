@@ -207,6 +207,6 @@ function safe(high: number, low: number): number {
 function unexpected(expected: string, head: number): DecodeError {
   return new DecodeError(
     "malformed",
-    `expected ${expected}, got a value that starts 0x${head.toString(16)}`,
+    `expected ${expected}, got a value that starts with 0x${head.toString(16)}`,
   );
 }

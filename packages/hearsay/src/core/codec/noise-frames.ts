@@ -97,10 +97,7 @@ export class NoiseFrames {
     const plain =
       message.length < TAG_BYTES ? undefined : receiving.decrypt(this.#received, NO_BYTES, message);
     if (plain === undefined) {
-      throw new DecodeError(
-        "forged",
-        "a message that was changed, or belongs to another connection",
-      );
+      throw new DecodeError("forged", "the message was modified, or belongs to another connection");
     }
     this.#received++;
     this.#hasEnded = plain.length === 0;

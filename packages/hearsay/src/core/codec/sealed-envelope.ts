@@ -96,11 +96,12 @@ export class SealedEnvelope implements Envelope {
 /** The most helpful reason why a packet could not be decrypted. */
 function refusalOf(datagram: Uint8Array, error: DecodeError): DecodeError {
   const [first = 0, second = 0, third = 0, ...name] = datagram.subarray(0, 7);
-  if (first === TYPE_BYTE.label) return new DecodeError("unexpectedLabel", "a labelled packet");
+  if (first === TYPE_BYTE.label)
+    return new DecodeError("unexpectedLabel", "the packet has a label, but this node has none");
   // Types 0 and 1 look like encryption versions. A plain message goes on with a small map and a
   // field name, which a nonce hardly ever matches.
   const isName = /^[A-Z][A-Za-z]{3}$/u.test(String.fromCharCode(...name));
   const isNamedMap = (second & 0xf0) === 0x80 && (third & 0xe0) === 0xa0 && isName;
   const isPlain = first > 1 ? first <= TYPE_BYTE.err : isNamedMap;
-  return isPlain ? new DecodeError("notEncrypted", "a packet that is not encrypted") : error;
+  return isPlain ? new DecodeError("notEncrypted", "the packet is not encrypted") : error;
 }

@@ -72,7 +72,7 @@ export function openPayload(
   noteUse?: (key: AeadKey) => void,
 ): Uint8Array {
   const size = end - start;
-  if (size === 0) throw new DecodeError("empty", "an encrypted payload of no bytes");
+  if (size === 0) throw new DecodeError("empty", "empty encrypted payload");
   const version = bytes[start] as number;
   if (version > 1)
     throw new DecodeError("unsupported", `Unsupported encryption version ${version}`);
@@ -98,6 +98,6 @@ function unpadded(plain: Uint8Array): Uint8Array {
   const padding = plain[length - 1] ?? 0;
   let isSound = length % BLOCK_BYTES === 0 && padding >= 1 && padding <= BLOCK_BYTES;
   for (let i = length - padding; isSound && i < length; i++) isSound = plain[i] === padding;
-  if (!isSound) throw new DecodeError("badPadding", "a padding that is none");
+  if (!isSound) throw new DecodeError("badPadding", "invalid padding");
   return plain.subarray(0, length - padding);
 }

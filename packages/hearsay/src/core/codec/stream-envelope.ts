@@ -181,7 +181,7 @@ export class WrappedStream {
     // A dialer that has given up during the handshake is no error.
     const hasBegun = this.#role === "dialer" || frames.isConfirmed;
     if (hasBegun && !frames.hasEnded) {
-      throw new DecodeError("truncated", "an encrypted stream was cut off");
+      throw new DecodeError("truncated", "truncated encrypted stream");
     }
   }
 
@@ -236,7 +236,10 @@ export class WrappedStream {
     if (this.#source !== undefined) {
       this.#refund = this.#shared.budget?.charge(this.#source.from, this.#source.now);
       if (this.#refund === undefined) {
-        throw new DecodeError("tooManyHandshakes", "too many unfinished handshakes of one address");
+        throw new DecodeError(
+          "tooManyHandshakes",
+          "too many unfinished handshakes from one address",
+        );
       }
     }
     this.#reply = noise.answer(message);

@@ -33,7 +33,10 @@ export const MAX_INFLATED_STREAM_BYTES: number = 40 * 1024 * 1024;
 
 /** Fields of a compression wrapper. Memberlist sends two. */
 const MAX_WRAPPER_FIELDS = 16;
-/** Bytes of a field of a compression wrapper, except for the body. Memberlist's need under ten. */
+/**
+ * Bytes of a field of a compression wrapper, except for the body. Memberlist's fields need fewer
+ * than ten bytes.
+ */
 const MAX_WRAPPER_FIELD_BYTES = 256;
 
 /** Bytes of plaintext that are passed on at a time. Each stream has a buffer of this size. */
@@ -132,7 +135,8 @@ export class StreamInflater {
     this.position++;
     if (field.bodyBytes === undefined) this.nextField();
     else {
-      if (this.decoder.finished) throw new DecodeError("malformed", "two bodies in one wrapper");
+      if (this.decoder.finished)
+        throw new DecodeError("malformed", "two bodies in one compression wrapper");
       this.bodyLeft = field.bodyBytes;
       this.phase = "body";
     }
@@ -147,7 +151,7 @@ export class StreamInflater {
     if (!this.decoder.finished) this.inflate(part, sink);
     if (this.bodyLeft > 0) return false;
     if (!this.decoder.finished)
-      throw new DecodeError("badCompression", "LZW data without their end");
+      throw new DecodeError("badCompression", "LZW data without an end code");
     this.nextField();
     return true;
   }
@@ -170,7 +174,8 @@ export class StreamInflater {
   private nextField(): void {
     this.phase = this.fieldsLeft > 0 ? "field" : "done";
     // memberlist up to 0.6.0 crashes on this, so honest nodes never send it.
-    if (this.done && this.inflated === 0) throw new DecodeError("empty", "compression of nothing");
+    if (this.done && this.inflated === 0)
+      throw new DecodeError("empty", "empty compressed payload");
   }
 }
 
@@ -198,7 +203,7 @@ function readWrapperField(reader: Reader, position: number | undefined): Wrapper
   if (name === BODY_FIELD) {
     const bodyBytes = readRawLength(reader, reader.uint8());
     if (bodyBytes <= MAX_COMPRESSED_STREAM_BYTES) return { bodyBytes: Math.max(0, bodyBytes) };
-    throw new DecodeError("tooLarge", `a compressed body of ${bodyBytes} bytes`);
+    throw new DecodeError("tooLarge", `the compressed body is too large: ${bodyBytes} bytes`);
   }
   if (name === ALGORITHM_FIELD) {
     checkAlgorithm(readInt(reader, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER));

@@ -34,8 +34,8 @@ export const MAX_SEALED_STREAM_BYTES: number = 20 * 1024 * 1024;
 
 // Three of the largest frames.
 /**
- * Bytes of all streams of a node that wait to be decrypted. Strangers can cause them. Beyond it,
- * the stream ends (`tooLarge` in `stats().envelopeDrops`).
+ * Bytes of all streams of a node that wait to be decrypted, which unauthenticated senders can
+ * cause. Beyond the limit, the stream is closed (`tooLarge` in `stats().envelopeDrops`).
  */
 export const MAX_UNOPENED_BYTES: number = 64 * 1024 * 1024;
 
@@ -109,7 +109,7 @@ export class StreamOpener {
   ended(): void {
     const awaitsSequence = this.#phase === "kind" && this.#sent()?.format === "ownSealed";
     if (this.#phase !== "sequence" && !awaitsSequence) return;
-    throw new DecodeError("truncated", "an encrypted stream was cut off");
+    throw new DecodeError("truncated", "truncated encrypted stream");
   }
 
   /** Called when the stream has closed. */
@@ -164,7 +164,8 @@ export class StreamOpener {
     // After a plain hearsay request, the answer can start with any byte.
     const sent = this.#sent()?.format;
     if (sent === "own") return this.#take("plain", "own");
-    if (first === TYPE_BYTE.label) throw new DecodeError("unexpectedLabel", "a label in an answer");
+    if (first === TYPE_BYTE.label)
+      throw new DecodeError("unexpectedLabel", "unexpected label in a response");
     if (isSealed && sealing === undefined) {
       throw new DecodeError(
         "encrypted",
@@ -207,9 +208,9 @@ export class StreamOpener {
     const plain = aad && this.#openWhole(aad);
     if (plain === undefined) return undefined;
     // memberlist crashes on this, so honest nodes never send it.
-    if (plain.length === 0) throw new DecodeError("empty", "an encrypted frame around nothing");
+    if (plain.length === 0) throw new DecodeError("empty", "empty encrypted frame");
     if (plain[0] === STREAM_OPENER.exchange || plain[0] === STREAM_OPENER.link) {
-      throw new DecodeError("misplacedType", "a stream of ours in a frame of memberlist's");
+      throw new DecodeError("misplacedType", "a hearsay stream inside a memberlist frame");
     }
     this.#phase = "done";
     this.#waiting.takeUpTo(Infinity);
@@ -222,7 +223,7 @@ export class StreamOpener {
     if (header === undefined || this.#waiting.available < readLength(header)) return undefined;
     const kind = header[0] as number;
     if (kind !== MORE_FRAMES && kind !== LAST_FRAME) {
-      throw new DecodeError("malformed", `a frame of kind ${kind}`);
+      throw new DecodeError("malformed", `unexpected frame kind ${kind}`);
     }
     const plain = this.#openWhole((this.#numbers as SequenceNumbers).next(header));
     if (kind === LAST_FRAME) {

@@ -60,7 +60,7 @@ export class StreamReader {
     if (total > this.maxBytes) {
       throw new DecodeError(
         "tooLarge",
-        `${total} bytes of a stream wait, the limit is ${this.maxBytes}`,
+        `${total} bytes of a stream are buffered, the limit is ${this.maxBytes}`,
       );
     }
     this.makeRoom(chunk.length);

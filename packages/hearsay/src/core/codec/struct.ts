@@ -125,7 +125,7 @@ abstract class SlotField<T extends object> implements Field<T> {
       seen = read.isArray(head) ? this.#readArray(reader, values) : this.readMap(reader, values);
     }
     if ((seen & this.#mandatory) !== this.#mandatory) {
-      throw new DecodeError("malformed", "a field that must be there is not");
+      throw new DecodeError("malformed", "a required field is missing");
     }
     return value;
   }
@@ -288,7 +288,7 @@ export class RecordField<T extends object> extends SlotField<T> {
   }
 
   protected readMap(): number {
-    throw new DecodeError("malformed", "expected an array of fields, got something else");
+    throw new DecodeError("malformed", "expected an array of fields");
   }
 }
 

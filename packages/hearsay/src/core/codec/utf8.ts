@@ -141,7 +141,7 @@ function continuationBytes(lead: number): number {
 }
 
 function notUtf8(): DecodeError {
-  return new DecodeError("notUtf8", "text that is not valid UTF-8");
+  return new DecodeError("notUtf8", "a string is not valid UTF-8");
 }
 
 /** The code point of the surrogate pair at `i`. */

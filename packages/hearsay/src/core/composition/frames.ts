@@ -85,8 +85,9 @@ export class FrameReader {
 
   private checkedLength(): number {
     const length = this.length();
-    if (length > this.maxBytes) throw new DecodeError("tooLarge", `a frame of ${length} bytes`);
-    if (length === 0) throw new DecodeError("empty", "a frame of no bytes");
+    if (length > this.maxBytes)
+      throw new DecodeError("tooLarge", `the frame is too large: ${length} bytes`);
+    if (length === 0) throw new DecodeError("empty", "empty frame");
     return length;
   }
 

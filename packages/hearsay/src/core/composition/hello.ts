@@ -56,8 +56,8 @@ interface HelloRecord {
 /** Channels in a hello: the letters from a to z and from A to E. */
 const MAX_CHANNELS = 31;
 /**
- * Bytes of the frame in a hello. Longer ones are invalid (`tooLarge`). Today's frame has 18 bytes;
- * the rest is room to grow.
+ * Bytes of the frame in a hello. Longer frames are invalid (`tooLarge`). The current frame has 18
+ * bytes, and the rest is reserved for later versions.
  */
 const MAX_OPENING_BYTES = 256;
 

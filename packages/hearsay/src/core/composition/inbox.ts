@@ -134,7 +134,7 @@ export class Inbox {
     const { tenant, type } = this.#registry.claim(bytes, 0, bytes.length);
     const wire = this.#tenants[tenant]?.wire;
     if (wire?.channel === undefined && wire?.watchesProcesses !== true) {
-      throw new DecodeError("misplacedType", `${type.type} does not travel on links`);
+      throw new DecodeError("misplacedType", `${type.type} is not allowed on links`);
     }
     const message = type.decode(bytes, type.prefix.length, bytes.length);
     const from = this.#peers.addressOf(peer);

@@ -336,7 +336,7 @@ export class Links implements StreamOwner {
     if (hasHandshake(hello.channels)) {
       this.#call.host.requireHandshake?.(link.stream);
     } else if (this.#expectsHandshake(hello)) {
-      throw new DecodeError("noHandshake", `an outdated hello of ${hello.name}`);
+      throw new DecodeError("noHandshake", `an outdated hello from ${hello.name}`);
     }
     if (link.dialed) this.#onAcceptorHello(link, hello);
     else this.#onDialerHello(link, hello);
@@ -365,7 +365,7 @@ export class Links implements StreamOwner {
     const peer = link.peer as PeerId;
     if (hello.name !== this.#peers.nameOf(peer)) {
       // Another node has this address now; its channels must not be taken for the peer's.
-      throw new DecodeError("malformed", `expected a hello of ${this.#peers.nameOf(peer)}`);
+      throw new DecodeError("malformed", `expected a hello from ${this.#peers.nameOf(peer)}`);
     }
     const spare = this.spares.get(peer);
     if (spare !== undefined) this.#discard(spare);
@@ -375,7 +375,7 @@ export class Links implements StreamOwner {
   /** A hello of a peer that has dialed this node. */
   #onDialerHello(link: Link, hello: Hello): void {
     if (hello.name === this.#self.name)
-      throw new DecodeError("malformed", "a hello with our own name");
+      throw new DecodeError("malformed", "a hello with this node's own name");
     const peer = this.#peers.intern(hello.name, hello.address);
     link.peer = peer;
     const other = this.byPeer.get(peer);

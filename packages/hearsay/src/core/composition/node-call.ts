@@ -16,8 +16,8 @@ import type { NodeEffects } from "./host.ts";
 import type { Drops } from "./stats.ts";
 
 /**
- * Inputs that the protocols of a node cause each other in one step. More means that they signal
- * each other in a circle: the input is lost, and `trouble` reports a bug. Far above any real burst.
+ * Inputs that the protocols of a node send each other in one step. More inputs mean that the
+ * protocols are in an endless loop: the input is dropped, and a `trouble` event reports a bug.
  */
 const MAX_PENDING_INPUTS = 1 << 22;
 
@@ -79,7 +79,10 @@ export class NodeCall {
   /** Delivers the input at once, or queues it while a tenant is running. */
   deliver(tenant: number, input: Input): void {
     if (this.#draining) {
-      invariant(this.#pending.length < MAX_PENDING_INPUTS, "tenants signal each other without end");
+      invariant(
+        this.#pending.length < MAX_PENDING_INPUTS,
+        "tenants signal each other in an endless loop",
+      );
       this.#pending.push({ tenant, input });
       this.#hasPending = true;
       return;

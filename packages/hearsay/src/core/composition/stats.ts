@@ -15,7 +15,10 @@ export interface QueueStats {
 export interface NodeStats {
   readonly packetsSent: number;
   readonly packetsReceived: number;
-  /** Bytes of packets only, also of those that go on links. All counts of bytes leave out envelopes, and the headers of IP, UDP and TCP. */
+  /**
+   * Bytes of packets, including packets that are sent on links. All byte counts exclude envelopes,
+   * and the headers of IP, UDP and TCP.
+   */
   readonly bytesSent: number;
   readonly bytesReceived: number;
   /** Bytes on links and on all other streams, such as state exchanges. */

@@ -373,8 +373,7 @@ export class Streams {
       return this.#startInflating(stream, bytes);
     }
     const tenant = this.#registry.streamOwner(first);
-    if (tenant === undefined)
-      throw new DecodeError("unknownType", `a stream opens with byte ${first}`);
+    if (tenant === undefined) throw new DecodeError("unknownType", `unknown stream type ${first}`);
     this.#assign(stream, tenant);
     this.#onPlain(stream, bytes);
   }

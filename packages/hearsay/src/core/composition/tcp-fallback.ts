@@ -47,8 +47,8 @@ export const TCP_FALLBACK = -1;
  */
 const IDLE_MS = MINUTE_MS;
 /**
- * Packets that wait for one link to open. Later ones are lost (`ferryFull`). Packets may be lost
- * anyway, and old ones are of little use.
+ * Packets that wait for one link to open. Later packets are dropped (`ferryFull`), because
+ * protocols tolerate packet loss and old packets are of little use.
  */
 const MAX_WAITING = 32;
 

@@ -86,7 +86,7 @@ export class WireRegistry {
    * @throws DecodeError `unknownType` or `unclaimed` if no tenant reads it, `truncated`, `empty`
    */
   claim(bytes: Uint8Array, start: number, end: number): Claim {
-    if (start >= end) throw new DecodeError("empty", "a message of no bytes");
+    if (start >= end) throw new DecodeError("empty", "empty message");
     const first = bytes[start] as number;
     const isUser = first === TYPE_BYTE.user;
     if (isUser && end - start < 3)
@@ -149,11 +149,11 @@ function prefixKey(prefix: readonly number[]): number {
   invariant(first !== undefined, "a message type needs a prefix");
   if (first !== TYPE_BYTE.user) return first;
   const letter = prefix[1];
-  invariant(letter !== undefined, "a user message needs more of a prefix");
+  invariant(letter !== undefined, "a user message needs a longer prefix");
   const [, , kind = 0] = prefix;
   invariant(
     prefix.length === (letter < FIRST_LETTER ? 2 : 3),
-    "a channel's message has a prefix of three bytes, an application's one of two",
+    "a channel's message needs a prefix of three bytes, and an application's message a prefix of two bytes",
   );
   return userKey(letter, kind);
 }

@@ -68,8 +68,8 @@ export interface DirectoryOptions {
  */
 const ROUND_MS = 5000;
 /**
- * Bytes of the directory that wait for one peer. It gets further changes when it reads again. A
- * bound on memory, with room for a large table.
+ * Bytes of directory updates that wait for one peer. The peer gets further changes when it reads
+ * again.
  */
 const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
 

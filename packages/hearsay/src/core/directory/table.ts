@@ -12,7 +12,8 @@ import type { MemberRing } from "./member-ring.ts";
 import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
 
 /**
- * Rows of the directory whose members are not known to live. Beyond it, the oldest is forgotten.
+ * Rows of the directory whose members are not known to be alive. Beyond the limit, the oldest row
+ * is removed.
  */
 const MAX_ABSENT_ROWS = 1024;
 /**

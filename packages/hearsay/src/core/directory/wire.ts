@@ -17,18 +17,18 @@ import type { DirectoryEffects, Instant, MessageType, Rng, RouteEffects } from "
 import { EVERY_ZONE } from "../multicast/index.ts";
 
 /**
- * Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). Far above
- * real use.
+ * Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). The limit
+ * is far above real use.
  */
 const MAX_MEMBER_KEYS: number = 1 << 21;
 /**
- * Members in one message of the directory. A message with more is invalid (`tooMany`). Far above
- * any real cluster.
+ * Members in one message of the directory. A message with more is invalid (`tooMany`). The limit is
+ * far above any real cluster.
  */
 const MAX_LISTED_MEMBERS: number = 1 << 16;
 /**
- * Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). Twice the longest name of
- * a topic.
+ * Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). The limit is twice the
+ * longest name of a topic.
  */
 const MAX_DIRECTORY_KEY_BYTES = 256;
 

@@ -56,7 +56,7 @@ export const CHANNEL_REGISTRY: Readonly<Record<RegisteredProtocol, RegisteredCha
   randomLinks: { letter: "k", purpose: "overlay of random links" },
   plumtreeRuns: { letter: "l", purpose: "Plumtree sends and announces several messages at once" },
   messaging: { letter: "m", purpose: "messages to one member or to all" },
-  addressed: { letter: "n", purpose: "packets with news name their receiver" },
+  addressed: { letter: "n", purpose: "packets with gossip name their receiver" },
   serfMulticast: { letter: "o", purpose: "Serf's events and queries travel along a tree" },
   peerSampling: { letter: "p", purpose: "overlay by peer sampling" },
   rumor: { letter: "r", purpose: "broadcast by rumor mongering" },

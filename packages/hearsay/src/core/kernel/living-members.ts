@@ -34,7 +34,7 @@ export class LivingMembers {
     return this.#living.named(name);
   }
 
-  /** Tracks members that join and go. Pass it every signal. */
+  /** Tracks members that join and depart. Pass it every signal. */
   handle(signal: NodeSignal): void {
     const { type, peer } = signal;
     if (type === "peerUp") this.#living.add(peer, this.get(this.#peers.nameOf(peer)));

@@ -10,11 +10,11 @@ import type { Instant } from "./time.ts";
 
 /** The part of `AbortSignal` that hearsay uses. Any `AbortSignal` satisfies it. */
 export interface AbortSignalLike {
-  /** Whether the caller no longer waits. */
+  /** Whether the signal has been aborted. */
   readonly aborted: boolean;
-  /** What the promise rejects with then. */
+  /** The value with which an aborted call rejects. */
   readonly reason?: unknown;
-  /** Calls back when the caller no longer waits. */
+  /** Adds a listener that is called when the signal aborts. */
   addEventListener(type: "abort", listener: () => void): void;
   /** Removes the listener. */
   removeEventListener(type: "abort", listener: () => void): void;

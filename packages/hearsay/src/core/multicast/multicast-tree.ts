@@ -20,14 +20,14 @@ export const EVERY_ZONE: number = WHOLE_RING + 1;
 export const EACH_MEMBER: number = WHOLE_RING + 2;
 
 /**
- * So many members of a zone get a message directly. Fingers would save hardly a connection, and
- * cost a hop.
+ * Members of a zone up to which a multicast goes to each member directly. In so small a zone,
+ * relays would save hardly any connections, and would add a hop.
  */
 export const MAX_DIRECT = 12;
 
 /**
- * A relay sends to each member of a part of this size itself. Among so few, fingers often form a
- * chain, which saves one or two connections and costs as many hops.
+ * Members of a subtree up to which a relay sends to each member directly. Among so few members,
+ * further relays often form a chain, which saves one or two connections and adds as many hops.
  */
 const MAX_DIRECT_IN_PART = 4;
 

@@ -88,7 +88,7 @@ function tagged(tag: string, held: unknown): Saved {
       return Object.fromEntries(pairs(held) as [string, Saved][]);
     default:
   }
-  throw new SyntaxError(`${tag} is no tag of plain data, or holds something else`);
+  throw new SyntaxError(`${tag} is not a tag of plain data, or has a value of the wrong type`);
 }
 
 function pairs(held: unknown): [Saved, Saved][] {
@@ -100,5 +100,5 @@ function pairs(held: unknown): [Saved, Saved][] {
 
 function list(held: unknown): readonly unknown[] {
   if (Array.isArray(held)) return held;
-  throw new SyntaxError("a list of plain data is none");
+  throw new SyntaxError("expected a list of plain data");
 }

@@ -126,9 +126,15 @@ describe("a recording", () => {
       "a recording's head",
       `${JSON.stringify(head.slice(0, 30))}`,
     ],
-    ["another file", "#!/bin/sh\n", 1, "eight digits of a checksum and a record", '"#!/bin/sh"'],
-    ["an empty line", joined(head, "", state, ""), 2, "eight digits", "nothing"],
-    ["bytes", "\u0000\uFFFD\u0001\n", 1, "eight digits", '"\\u0000\uFFFD\\u0001"'],
+    [
+      "another file",
+      "#!/bin/sh\n",
+      1,
+      "an eight-digit checksum followed by a record",
+      '"#!/bin/sh"',
+    ],
+    ["an empty line", joined(head, "", state, ""), 2, "eight-digit checksum", "nothing"],
+    ["bytes", "\u0000\uFFFD\u0001\n", 1, "eight-digit checksum", '"\\u0000\uFFFD\\u0001"'],
     [
       "a byte changed",
       joined(head, state, first.replace("count", "mount"), ""),
@@ -186,7 +192,7 @@ describe("a recording", () => {
       "the state of another",
       joined(head, lineOf({ ...stated, peers: {} as never })),
       2,
-      "a state that such a node can go on from",
+      "a state that this node can restore",
       "",
     ],
   ])("is refused: %s", (_name, text, line, expected, received) => {

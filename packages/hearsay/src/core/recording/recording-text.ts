@@ -46,7 +46,7 @@ export function readRecording(text: string): Recording {
 
 function parseLine(line: string, number: number): RecordingRecord {
   if (!/^[\da-f]{8} \{/.test(line)) {
-    throw new RecordingError(number, "eight digits of a checksum and a record", shown(line));
+    throw new RecordingError(number, "an eight-digit checksum followed by a record", shown(line));
   }
   const json = line.slice(9);
   const [written, real] = [line.slice(0, 8), checksumOf(json)];

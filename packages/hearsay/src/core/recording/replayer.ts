@@ -82,7 +82,7 @@ export class Replayer {
   constructor(recording: Recording, make: MakeReplayed, { name }: ReplayOptions = {}) {
     const { version } = recording.head;
     if (version !== RECORDING_VERSION) {
-      const expected = `a recording of version ${RECORDING_VERSION}, to run it again`;
+      const expected = `a recording of version ${RECORDING_VERSION}, which this program can replay`;
       throw new RecordingError(1, expected, `version ${version}, which can only be shown`);
     }
     const records = recording.records.filter((record) => record.name === name);
@@ -103,7 +103,7 @@ export class Replayer {
       rng.restore(state.rng);
     } catch (error) {
       const received = error instanceof Error ? error.message : String(error);
-      throw new RecordingError(line, "a state that such a node can go on from", received, error);
+      throw new RecordingError(line, "a state that this node can restore", received, error);
     }
     this.#rng = rng;
     this.#now = state.at;

@@ -9,7 +9,10 @@ import { fs } from "../builtins.ts";
 import { systemCode } from "../socket-error.ts";
 import type { Variables } from "./platforms.ts";
 
-/** Largest file of `HEARSAY_SECRET_FILE`. A larger one is refused with `ERR_KEY`. The same as in the agent. */
+/**
+ * Bytes of the file that `HEARSAY_SECRET_FILE` names, as in the agent. A larger file is refused
+ * with `ERR_KEY`.
+ */
 const MAX_SECRET_FILE_BYTES = 64 * 1024;
 
 const TEXTS = ["name", "bind", "advertise", "cluster", "preset"] as const;

@@ -10,8 +10,8 @@ import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
 /**
- * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. Room for the longest list
- * of addresses that a provider may return.
+ * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. The limit leaves room for
+ * the longest list of addresses that a provider may return.
  */
 const MAX_LIST_FILE_BYTES: number = 1 << 20;
 

@@ -31,8 +31,8 @@ export interface WatchListener {
 }
 
 /**
- * Bytes in an answer of the API server of Kubernetes. A longer answer is an error. Above the 1.5
- * MiB that etcd stores for one object by default.
+ * Bytes of a response of the Kubernetes API server. A longer response is an error. By default, etcd
+ * stores at most 1.5 MiB for one object.
  */
 const MAX_API_ANSWER_BYTES = 2 * 1024 * 1024;
 

@@ -27,7 +27,8 @@ export type PostgresRow = Readonly<Record<string, unknown>>;
 
 /**
  * Statements of one arbiter or provider in PostgreSQL that still run although their callers have
- * given up. Further calls fail at once. Several times the 10 connections of a default pool of `pg`.
+ * given up. Further calls fail at once. The limit is several times the 10 connections of a default
+ * pool of `pg`.
  */
 const MAX_ABANDONED_STATEMENTS = 64;
 

@@ -27,7 +27,10 @@ export type PatternMatcher = (pattern: string, text: string) => boolean | undefi
 export const MAX_PATTERN_BYTES = 1024;
 
 // Real queries have a few.
-/** Filters that are matched, since each takes its time. Queries with more match no member. */
+/**
+ * Filters of a query that a node evaluates, because each filter takes time. A query with more
+ * filters matches no member.
+ */
 export const MAX_MATCHED_FILTERS = 64;
 
 /** Selects the members that receive a query. A member must match all given conditions. */

@@ -15,8 +15,8 @@ import type { JoinIntent, LeaveIntent } from "./wire.ts";
 const RECENT_INTENT_MS = 5 * MINUTE_MS;
 
 /**
- * Members whose latest join or leave intent is remembered. Beyond it, the oldest is removed. It
- * equals the default `maxMembers`.
+ * Members whose latest join or leave intent is remembered. Beyond the limit, the oldest is removed.
+ * The limit equals the default `maxMembers`.
  */
 const MAX_INTENTS = 65_536;
 

@@ -151,7 +151,7 @@ function decodeNews(source: Uint8Array, start: number, end: number): SerfNews {
   const type = source[start] === TYPE_BYTE.user ? source[start + 1] : undefined;
   if (type === SERF_TYPE.userEvent) return USER_EVENT.decode(source, start + 2, end);
   if (type === SERF_TYPE.query) return QUERY.decode(source, start + 2, end);
-  throw new DecodeError("misplacedType", "a multicast of neither an event nor a query");
+  throw new DecodeError("misplacedType", "the multicast contains neither an event nor a query");
 }
 
 /** Bytes; nil is none. */

@@ -19,12 +19,15 @@ import { SERF_MULTICAST } from "./multicast-wire.ts";
 const FANOUT = 12;
 
 /**
- * Serf agents that get a message directly; gossip reaches the others. It bounds the burst of one
- * sender.
+ * Serf agents that get a message directly; gossip reaches the others. The limit bounds the burst of
+ * one sender.
  */
 const MAX_PLAIN = 64;
 
-/** Members tried to find one that reads digests. It bounds the search among many Serf agents. */
+/**
+ * Members that a node checks to find one that reads digests. The limit bounds the search among many
+ * Serf agents.
+ */
 const MAX_TRIED = 64;
 
 /** The golden ratio less 1. Its multiples modulo 1 are spread evenly. */

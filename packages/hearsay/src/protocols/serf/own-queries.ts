@@ -14,7 +14,10 @@ import type { QueryAnswer, Query } from "./wire.ts";
  */
 export const MAX_OWN_QUERIES = 256;
 
-/** Members that get a query again in one round. Gossip reaches the others. It bounds the burst. */
+/**
+ * Members that get a query again in one round. Gossip reaches the others. The limit bounds the
+ * burst.
+ */
 const MAX_ASKED_AGAIN = 64;
 
 /**

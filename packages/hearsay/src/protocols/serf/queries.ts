@@ -45,7 +45,7 @@ import {
 } from "./wire.ts";
 import type { Query, QueryAnswer, Relayed } from "./wire.ts";
 
-/** Longest timeout of a received query, in ms. A day, so that every open query expires. */
+/** Longest timeout of a received query, in ms. It is one day, so that every open query expires. */
 const MAX_QUERY_MS = DAY_MS;
 
 /** Serf's query ids are random numbers of 31 bits. */
@@ -58,8 +58,8 @@ interface SeenQuery {
 }
 
 /**
- * Received queries that can still be answered. Beyond it, the one that ends first is given up. As
- * many as Serf's `MaxQueueDepth`.
+ * Received queries that can still be answered, like Serf's `MaxQueueDepth`. Beyond the limit, the
+ * query that expires first is dropped.
  */
 export const MAX_OPEN_QUERIES = 4096;
 
@@ -177,7 +177,7 @@ export class Queries {
     this.#expire(now);
     const query = this.open.get(key);
     if (query === undefined) {
-      const message = "respond: the query was answered already, or its time is up";
+      const message = "respond: the query was already answered, or has timed out";
       return refuse(id, "ERR_TIMEOUT", message, effects);
     }
     const answer = this.#answerTo(query, payload, 0);

@@ -15,8 +15,8 @@ import type { LamportClock } from "./lamport-clock.ts";
 export const SEEN_TIMES = 8192;
 
 /**
- * Bytes of remembered events and queries. Beyond it, the oldest are removed. `SEEN_TIMES` events of
- * Serf's `UserEventSizeLimit`, 512 bytes.
+ * Bytes of remembered events and queries, enough for `SEEN_TIMES` events of Serf's
+ * `UserEventSizeLimit`, 512 bytes. Beyond the limit, the oldest are removed.
  */
 const MAX_SEEN_BYTES = 4 << 20;
 

@@ -40,7 +40,10 @@ const ROUND_MS = ROUND_TRIP_MS;
  */
 const ROUNDS = 6;
 
-/** Packets with events that answer one digest. It limits the burst; later rounds send the rest. */
+/**
+ * Packets with events that answer one digest. The limit bounds the burst; later rounds send the
+ * rest.
+ */
 const MAX_ANSWER_PACKETS = 8;
 
 /**

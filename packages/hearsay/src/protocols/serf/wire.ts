@@ -234,7 +234,7 @@ export const RELAY: MessageType<Relayed> = {
     const reader = new Reader(source, start, end);
     const to = RELAY_TARGET.read(reader);
     if (reader.uint8() !== SERF_TYPE.answer) {
-      throw new DecodeError("misplacedType", "a relay of something that is no answer");
+      throw new DecodeError("misplacedType", "the relayed message is not a query response");
     }
     return { type: "relay", to, answer: ANSWER.read(reader) };
   },

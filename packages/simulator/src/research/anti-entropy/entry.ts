@@ -44,7 +44,8 @@ export interface Certificate {
 /** Ticks of a stamp in a millisecond. Safe integers until the year 2109. */
 export const TICKS_PER_MS = 2048;
 /**
- * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a message (`tooLarge`). The same as in maps.
+ * Bytes of a key in a `KeyedStore`. Longer ones are refused with `ERR_OPTION`, or invalid in a
+ * message (`tooLarge`). The limit is the same as in maps.
  */
 export const MAX_KEY_BYTES = 1024;
 /**
@@ -54,10 +55,13 @@ export const MAX_KEY_BYTES = 1024;
 export const MAX_ORIGIN_BYTES = 255;
 /**
  * Retention sites of a death certificate. More are refused with `ERR_OPTION`, or invalid in a
- * message (`tooMany`). Four times the default.
+ * message (`tooMany`). The limit is four times the default.
  */
 export const MAX_SITES = 16;
-/** Entries of one message. A message with more is invalid (`tooMany`). `MAX_BYTES` at 16 bytes each. */
+/**
+ * Entries of one message. A message with more is invalid (`tooMany`). At 16 bytes each, they fill
+ * `MAX_BYTES`.
+ */
 const MAX_SENT_ENTRIES = 1 << 20;
 
 /** When an entry was last made news: its stamp, or the activation of a certificate. */

@@ -60,7 +60,10 @@ type Flags = Pick<VectorMessage<unknown>, "gives" | "wants">;
 type Part<V> = Pick<VectorMessage<V>, "upTo" | "more" | "entries">;
 
 export const VECTOR_TAG = 3;
-/** Origins in a version vector. A message with more is invalid (`tooMany`). The default of `maxOrigins`. */
+/**
+ * Origins in a version vector. A message with more is invalid (`tooMany`). The limit is the default
+ * of `maxOrigins`.
+ */
 const MAX_VECTOR = 65_536;
 /** The fields of a message beside its lists, rounded up. */
 const OVERHEAD_BYTES = 64;

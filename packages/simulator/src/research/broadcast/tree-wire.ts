@@ -25,8 +25,8 @@ export const TREE_CHANNEL: Channel = registeredChannel("tree");
 
 /**
  * Names in an ack or nak of a spanning tree, and how far back a node requests missing numbers.
- * Older gaps stay. A message with more is invalid (`tooMany`). It bounds the requests that one gap
- * causes.
+ * Older gaps stay. A message with more is invalid (`tooMany`). The limit bounds the requests that
+ * one gap causes.
  */
 export const MAX_NAMED = 64;
 

@@ -17,8 +17,8 @@ import { UNREACHABLE } from "./wire.ts";
 
 const NO_FRAME = new Uint8Array(0);
 /**
- * Running dials for other members. In a partition they hang, and without a limit each node would
- * dial every unreachable member.
+ * Concurrent connection attempts on behalf of other members. During a partition these attempts
+ * hang, and without a limit each node would dial every unreachable member.
  */
 const MAX_RELAY_DIALS = 8;
 

@@ -36,15 +36,18 @@ import { SESSION_PING } from "./wire.ts";
 
 /** Silence after which other routes are tried: TCP's first retransmission timeout (RFC 6298). */
 const STALL_MS = RESPONSE_MS;
-/** Longest wait before relays are asked: less than half the default time limit of a request. */
+/**
+ * Longest wait before a node asks for a relay. It is less than half of the default timeout of a
+ * request.
+ */
 const MAX_WAIT_MS = 4 * STALL_MS;
 /**
  * After this time without a false alarm, the wait is `STALL_MS` again.
  */
 const CALM_MS = 5 * MAX_WAIT_MS;
 /**
- * Longest pause between two rounds of a search for a route. Longer sends less in a partition, but
- * notices its end later.
+ * Longest pause between two rounds of a search for a route. A longer pause would send less during a
+ * partition, but would notice later that the partition has healed.
  */
 const MAX_ROUND_MS = 4 * STALL_MS;
 /**
@@ -72,7 +75,7 @@ const LINKED_ROUNDS = 10;
  */
 const BROKEN_AFTER_CHECKS = 3;
 
-/** A living member answers only through a relay. */
+/** A live member is reachable only through a relay. */
 export interface BrokenLink {
   readonly member: string;
   readonly relay: string;

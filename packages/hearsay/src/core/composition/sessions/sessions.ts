@@ -52,7 +52,7 @@ const FRAME_BYTES: number = 64 << 10;
 const LINK_BYTES: number = 128 << 10;
 /**
  * Sessions beyond one for each member. Peers that want another get no answer (`tooManySessions`).
- * It bounds the memory that non-members can take.
+ * The limit bounds the memory that non-members can take.
  */
 const MAX_NON_MEMBER_SESSIONS = 1024;
 /**
@@ -68,11 +68,14 @@ const DEFAULT_LINKS = 512;
  */
 const ACK_DELAY_MS = 100;
 const ACK_BYTES: number = 128 << 10;
-/** The delay if only protocols with `acksLate` have sent data. A quarter of `STALL_MS`. */
+/**
+ * Delay of an acknowledgement in ms, if only protocols with `acksLate` have sent data. It is a
+ * quarter of `STALL_MS`.
+ */
 const MAX_ACK_DELAY_MS = 250;
 /**
- * Bytes that a protocol may post to one peer beyond twice its own limit. More end the session
- * (`overLimit`). Two messages of the largest size, 64 MiB.
+ * Bytes that a protocol may post to one peer beyond twice its own limit, enough for two messages of
+ * the largest size, 64 MiB. More bytes close the session (`overLimit`).
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
 
@@ -484,7 +487,10 @@ export class Sessions {
 
   #useOf(tenant: number): SessionUse {
     const use = this.#tenants[tenant]?.wire.sessions;
-    invariant(use !== undefined, "a tenant that uses sessions says so in `wire.sessions`");
+    invariant(
+      use !== undefined,
+      "a tenant that uses sessions must declare them in `wire.sessions`",
+    );
     return use;
   }
 

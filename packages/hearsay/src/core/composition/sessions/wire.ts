@@ -90,10 +90,10 @@ export function writeFrame(
 /** @throws DecodeError `truncated`, `malformed` */
 export function readHeader(frame: Uint8Array): Header {
   if (frame.length < SESSION_HEADER_BYTES)
-    throw new DecodeError("truncated", "a frame of a session");
+    throw new DecodeError("truncated", "truncated session frame");
   const from = readNumber(frame, 2);
   if (frame[0] !== SESSION_FRAME || from === 0) {
-    throw new DecodeError("malformed", "a frame that names no session");
+    throw new DecodeError("malformed", "a session frame without a session id");
   }
   return {
     kind: frame[1] as number,
@@ -111,7 +111,8 @@ export function readPieces(frame: Uint8Array): Piece[] {
     const start = at + PIECE_HEADER_BYTES;
     const length = readNumber(frame, at + 4);
     const end = start + (length % CONTINUES);
-    if (start > frame.length || end > frame.length) throw new DecodeError("truncated", "a piece");
+    if (start > frame.length || end > frame.length)
+      throw new DecodeError("truncated", "truncated message fragment");
     const bytes = frame.subarray(start, end);
     pieces.push({ flow: readNumber(frame, at), bytes, isLast: length < CONTINUES });
     at = end;
@@ -139,7 +140,7 @@ export function relayHeader(kind: number, name: string): Uint8Array {
 /** @throws DecodeError `truncated` */
 export function readRelayed(bytes: Uint8Array): RelayedFrame {
   const end = 3 + (bytes[2] ?? 0);
-  if (end > bytes.length) throw new DecodeError("truncated", "a frame of a relay");
+  if (end > bytes.length) throw new DecodeError("truncated", "truncated relay frame");
   const name = decodeUtf8(bytes.subarray(3, end));
   return { kind: bytes[1] as number, name, frame: bytes.subarray(end) };
 }

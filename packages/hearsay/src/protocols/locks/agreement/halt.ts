@@ -19,7 +19,10 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
   readonly missing: readonly string[];
 }
 
-/** Names in a sentence about a halt. The others are counted. A message of one line. */
+/**
+ * Member names in a message about a halt, so that the message fits on one line. The other members
+ * are only counted.
+ */
 const MAX_LISTED = 5;
 const REMOVE =
   "Bring those members back. If they have exited permanently, remove each with forceLeave";

@@ -36,8 +36,8 @@ interface TermStart {
 }
 
 /**
- * Voters that an announcement names. One is enough to prevent a second founding, and some may
- * leave.
+ * Voters that an announcement names. One voter is enough to prevent a second bootstrap of the ring,
+ * but some voters may leave.
  */
 const MAX_WITNESSES = 5;
 

@@ -11,32 +11,33 @@ import type { Ledger } from "./ledger.ts";
 export const MAX_CLAIM_KEY_BYTES = 512;
 /**
  * Jobs, locks and ticks of one ring that a node holds or waits for. More are refused with
- * `ERR_QUEUE_FULL`. A node sends all its claims to each new coordinator.
+ * `ERR_QUEUE_FULL`. A node sends all its claims to each new leader.
  */
 export const MAX_CLAIMS = 4096;
 /**
- * Locks that are held and ticks that are remembered in one ring. Beyond it, the oldest tick is
- * forgotten, or else claims wait. A new member gets all of them in one snapshot.
+ * Held locks and remembered ticks in one ring. Beyond the limit, the oldest tick is forgotten; if
+ * there is none, claims wait. A new member gets all of them in one snapshot.
  */
 export const MAX_GRANTS = 65_536;
 /**
- * Bytes of the keys of ticks in an arbiter's record. Beyond it, the record lists only the newest
- * ticks, and a cluster that takes it over skips its waiting calls. Half of what an arbiter stores.
+ * Bytes of the keys of ticks in an arbiter's record, which is half of what an arbiter stores.
+ * Beyond the limit, the record lists only the newest ticks, and a cluster that takes the record
+ * over skips its waiting calls.
  */
 export const MAX_RECORDED_TICK_BYTES: number = 32 << 10;
 /**
- * Bytes of the name under which members agree: that of a ring, or one that the library makes.
- * Longer ones are dropped. Room for a ring's or a map's name with a prefix.
+ * Bytes of the name of a consensus group: the name of a ring or a map, with a prefix. Longer names
+ * are dropped.
  */
 export const MAX_GROUP_BYTES = 256;
 /**
- * Updated keys of a map that wait until all its owners have stored them. Beyond it, updates with a
- * policy wait. The same as `MAX_GRANTS`.
+ * Updated keys of a map that are not yet stored by all of the map's owners. Beyond the limit,
+ * updates with a policy wait. The limit equals `MAX_GRANTS`.
  */
 export const MAX_RECORDS = 65_536;
 /**
- * Bytes of these keys and their values. Beyond it, updates with a policy wait. A voter with a disk
- * writes them with each change.
+ * Bytes of the keys and values that `MAX_RECORDS` counts. Beyond the limit, updates with a policy
+ * wait. A voter with a disk writes these bytes with each change.
  */
 export const MAX_RECORD_BYTES: number = 16 << 20;
 

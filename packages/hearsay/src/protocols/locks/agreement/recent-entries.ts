@@ -4,8 +4,8 @@
  */
 
 /**
- * Departed members, exited processes, and rings of other nodes that agreement remembers. Beyond it,
- * the oldest is forgotten.
+ * Departed members, exited processes, and rings of other nodes that the consensus protocol
+ * remembers. Beyond the limit, the oldest entry is forgotten.
  */
 const MAX_REMEMBERED = 4096;
 

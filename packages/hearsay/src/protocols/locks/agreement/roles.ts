@@ -13,8 +13,8 @@ import { sendStatus } from "./status-messages.ts";
 import { keepOwnTicks, limitMemory } from "./tick-memory.ts";
 
 /**
- * Ranks among the founders of a ring. Later ones share the last rank. They would wait only a little
- * longer.
+ * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
+ * would wait only a little longer.
  */
 const MAX_RANKS = 64;
 

@@ -271,18 +271,21 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly promisedTo?: LeaseHolder | undefined;
 }
 
-/** Members in a list of a ring. A message with more is dropped. Far above any real ring. */
+/**
+ * Members in a list of a ring. A message with more is dropped. The limit is far above any real
+ * ring.
+ */
 const MAX_MEMBERS = 65_536;
 /**
- * Records in a message about a ledger. A message with more is dropped. Far above what a full ledger
- * has, as is the next.
+ * Records in a message about a ring's replicated state. A message with more is dropped. The limit
+ * is far above the size of a full state.
  */
 const MAX_RECORDS: number = 1 << 22;
 const RECORD_BYTES: number = 64 << 20;
 
 /**
- * Terms, versions and tokens grow from what a peer has sent, and must still be integers that can be
- * written. Room for 2⁴⁰ steps.
+ * The largest term, version or token that is accepted from a peer. It leaves room for 2⁴⁰
+ * increments within the safe integers.
  */
 const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 
@@ -293,7 +296,7 @@ const weight: Field<number> = {
   read(reader) {
     const value = float64().read(reader);
     if (value >= 0 && value < Infinity) return value;
-    throw new DecodeError("outOfRange", `weight ${value} is not a finite number from 0 on`);
+    throw new DecodeError("outOfRange", `weight ${value} is negative or not finite`);
   },
 };
 const name = text(1024);

@@ -85,7 +85,7 @@ const HANDOVER: Refused<NoOwnerReason> = {
 /** The view before the node has joined. */
 export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_READY };
 
-/** The greatest weight of a member. Greater ones count as this. Shares stay comparable. */
+/** The greatest weight of a member. Greater weights count as this value. */
 const MAX_WEIGHT = 1_000_000;
 
 /**

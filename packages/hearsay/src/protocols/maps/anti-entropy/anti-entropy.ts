@@ -83,9 +83,9 @@ export interface AntiEntropyOptions {
   readonly name?: string;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** Peers for news and comparisons: those that read this channel. */
+  /** Samples the peers for pushed changes and comparisons, among those that read this channel. */
   readonly sampler: PeerSampler;
-  /** Makes a store of a kind, at a command, or when a saved state is read. */
+  /** Creates a store of a given kind, for a command or when a saved state is restored. */
   readonly make: StoreMaker;
   /** Seconds since 1970 at boot: used as the wall clock until a command sets it. */
   readonly epoch: number;
@@ -97,8 +97,8 @@ export interface AntiEntropyOptions {
   readonly directory?: DirectoryView | undefined;
 }
 /**
- * Bytes of changes that wait for one peer. It gets further changes by comparison (`peerFull`), and
- * further offers when there is room. This is back-pressure. 64 of the largest values.
+ * Bytes of changes that wait for one peer, enough for 64 of the largest values. The peer gets
+ * further changes through anti-entropy (`peerFull`), and further offers when there is room.
  */
 const MAX_POSTED_BYTES = 4 << 20;
 
@@ -200,7 +200,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#replicas.of(store).length > 0;
   }
 
-  /** The store of this name, to read. */
+  /** Returns the store with this name, for reading. */
   store(name: string): Store | undefined {
     return this.hosted.get(name)?.store;
   }

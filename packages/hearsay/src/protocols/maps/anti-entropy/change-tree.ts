@@ -44,8 +44,8 @@ interface Batch {
 }
 
 /**
- * Bytes of changes of one store that are sent again when its replicas are known. Further ones reach
- * them by comparison. A quarter of `MAX_POSTED_BYTES`.
+ * Bytes of one store's changes that are sent again once its replicas are known. Further changes
+ * reach the replicas through anti-entropy. The limit is a quarter of `MAX_POSTED_BYTES`.
  */
 const MAX_EARLY_BYTES: number = 1 << 20;
 /**

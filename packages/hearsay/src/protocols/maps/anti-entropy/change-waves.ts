@@ -44,8 +44,8 @@ interface UnlistedWait {
 }
 
 /**
- * Bytes of this node's changes that are on their way to all replicas. Further ones wait for their turn. Half of `MAX_POSTED_BYTES`, so
- * that they do not fill a session.
+ * Bytes of this node's changes in flight to all replicas. Further changes wait. The limit is half
+ * of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
  */
 const MAX_WAVE_BYTES: number = 2 << 20;
 const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };

@@ -26,8 +26,8 @@ import type { WantedCopies } from "./store.ts";
 import { bytesOf, NO_TICKET } from "./wire.ts";
 
 /**
- * Pairs of a store that is not open and a peer that has offered a change of it. Beyond it, the
- * oldest is forgotten. A forgotten pair only waits for the next round.
+ * Remembered offers for stores that are not open, one for each store and peer. Beyond the limit,
+ * the oldest offer is forgotten, and its change waits for the next anti-entropy round.
  */
 const MAX_DECLINED = 64;
 

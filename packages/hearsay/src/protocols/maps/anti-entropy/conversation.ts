@@ -11,13 +11,19 @@ import type { Comparison, StoreTurn } from "./store.ts";
 export interface ConversationOptions {
   /** Source of randomness. */
   readonly rng: Rng;
-  /** The wall clock of both. */
+  /** The wall-clock time of both stores. */
   readonly wallMs: number;
   /** Bytes of one message. @default 262144 */
   readonly maxBytes?: number;
-  /** Bytes of first message that need no stream. @default 1200 */
+  /**
+   * The size in bytes up to which the first message needs no stream.
+   * @default 1200
+   */
   readonly packetBytes?: number;
-  /** Messages after which it is broken off. @default 100000 */
+  /**
+   * The number of messages after which the comparison is aborted.
+   * @default 100000
+   */
   readonly maxSteps?: number;
   /** Called with every message. */
   readonly onWords?: (words: Uint8Array) => void;
@@ -26,7 +32,7 @@ export interface ConversationOptions {
 }
 
 /**
- * Lets `from` begin and both talk to the end; returns the number of messages.
+ * Runs a whole comparison, which `from` begins. Returns the number of messages.
  * @throws DecodeError when one does not understand the other
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {

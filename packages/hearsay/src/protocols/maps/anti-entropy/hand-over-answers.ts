@@ -35,7 +35,10 @@ const RETRY_MS = 500;
  * Time for a node that holds all stores to open one that it hears of. Some turns of the event loop.
  */
 const OPENING_MS = 50;
-/** An asker is forgotten after this time. Twice as long as `map.close` waits. */
+/**
+ * Time after which a node forgets a replica that has asked it to take over a store. It is twice as
+ * long as `map.close` waits.
+ */
 const MAX_ASKER_MS = 2 * MINUTE_MS;
 
 export class HandOverAnswers {

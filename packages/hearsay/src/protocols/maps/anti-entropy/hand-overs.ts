@@ -80,9 +80,9 @@ const WAVE_MS = 50;
 /** Without relays, the places of the replicas on the ring do not matter. */
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 /**
- * Replicas that are asked if the contents have already spread: the partner of the last comparison,
- * and the next on the ring. So each replica that stays is asked by those before it, and a cluster
- * that shuts down at once does not connect every pair of nodes.
+ * Replicas that a closing replica asks whether they already have its contents: the partner of its
+ * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
+ * predecessors, and a cluster that shuts down at once does not connect every pair of nodes.
  */
 const MAX_ASKED = 16;
 /** The longest wait for a member that is not listed as a replica. A dial and a round trip between continents. */

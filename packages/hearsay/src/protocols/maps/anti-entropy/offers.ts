@@ -56,8 +56,8 @@ interface OfferQueue {
 }
 
 /**
- * Known replicas that a machine without a directory asks for copies before other members. Beyond
- * it, the one silent for longest is forgotten. An offer needs few.
+ * Known replicas that a node without a directory asks for confirmations before it asks other
+ * members. Beyond the limit, the replica that has been silent longest is forgotten.
  */
 const MAX_HEARD_REPLICAS = 16;
 /**

@@ -53,7 +53,10 @@ export const SUM_BYTES = 16;
 export const LISTED_VERSION_BYTES = 8;
 /** Of a range, and of a list's header and bounds. */
 export const RANGE_BYTES = 16;
-/** Ranges of one kind in a message. A message with more is invalid (`tooMany`). The most that a 16-bit array header of msgpack counts. */
+/**
+ * Ranges of one kind in a message, as many as a 16-bit array header of msgpack can count. A message
+ * with more is invalid (`tooMany`).
+ */
 const MAX_RANGES = 65_535;
 
 const BOUNDS = { from: uint32(), last: uint32() };
@@ -68,7 +71,7 @@ const SUMS: Field<readonly RangeSum[]> = {
   mandatory: false,
   read: (reader) => {
     const raw = RAW.read(reader) ?? new Uint8Array(0);
-    if (raw.length % SUM_BYTES !== 0) throw new DecodeError("malformed", "half a sum");
+    if (raw.length % SUM_BYTES !== 0) throw new DecodeError("malformed", "incomplete checksum");
     const view = new DataView(raw.buffer, raw.byteOffset, raw.length);
     return Array.from({ length: raw.length / SUM_BYTES }, (_, i) => {
       const at = i * SUM_BYTES;
@@ -126,7 +129,8 @@ export class VersionList {
 /** Versions of a list, by their keys. @throws DecodeError */
 export function readVersions({ versions }: RangeVersions): Map<number, Fingerprint> {
   const raw = versions ?? new Uint8Array(0);
-  if (raw.length % LISTED_VERSION_BYTES !== 0) throw new DecodeError("malformed", "half a version");
+  if (raw.length % LISTED_VERSION_BYTES !== 0)
+    throw new DecodeError("malformed", "incomplete version");
   const view = new DataView(raw.buffer, raw.byteOffset, raw.length);
   const read = new Map<number, Fingerprint>();
   for (let at = 0; at < raw.length; at += LISTED_VERSION_BYTES) {

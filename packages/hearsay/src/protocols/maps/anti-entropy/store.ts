@@ -35,9 +35,12 @@ export interface StoreTurn {
    */
   readonly wallMs: number;
   readonly rng: Rng;
-  /** Bytes of the message or the delta that are asked for, at most. */
+  /** The maximum size in bytes of the requested message or delta. */
   readonly maxBytes: number;
-  /** Rows of that message, at most. @default no limit */
+  /**
+   * The maximum number of rows in the requested message.
+   * @default no limit
+   */
   readonly maxRows?: number;
   /** Bytes of a message that fits a packet; larger ones need a connection. */
   readonly packetBytes: number;
@@ -46,14 +49,14 @@ export interface StoreTurn {
   /** Counts something that was not done, under a stable name. */
   drop(reason: string): void;
   /**
-   * Sends a delta to some peers at once, like a mutation. For example that of a death certificate
-   * that became active again, or of several mutations together. `wanted` is the number of copies
-   * that these wait for. `isOneOfMany` says that many deltas go out now.
+   * Pushes a delta to some peers immediately, as after a mutation. Examples are the delta of a
+   * reactivated death certificate, and that of several mutations together. `wanted` is the number
+   * of copies that the mutations wait for. `isOneOfMany` says that many deltas are being sent now.
    */
   spread(delta: Uint8Array, wanted?: StoreCopies["wanted"], isOneOfMany?: boolean): void;
 }
 
-/** Data that merges. */
+/** A replicated store that can merge deltas. */
 export interface Store {
   /**
    * Performs a mutation of the application: plain data, so that a recording can repeat it. Returns
@@ -62,22 +65,23 @@ export interface Store {
    */
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
   /**
-   * Merges a delta of another node: any number of times, in any order. Returns whether anything has changed; what it has
-   * changed it notifies itself. Parts that it refuses it counts with `turn.drop`.
+   * Merges a delta from another node. Deltas may arrive any number of times and in any order.
+   * Returns whether anything has changed. The store must emit its own change events, and count
+   * refused parts with `turn.drop`.
    * @throws DecodeError when the bytes are no delta
    */
   merge(delta: Uint8Array, turn: StoreTurn): boolean;
-  /** All of its state, as plain data. */
+  /** Returns the whole state as plain data. */
   save(): Saved;
-  /** Of an empty one. */
+  /** Restores a saved state into an empty store. */
   restore(saved: Saved): void;
   /** The machine has removed the store. */
   close?(): void;
-  /** Regular work before comparisons, such as forgetting old data. Its amount is limited. */
+  /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
   tend?(turn: StoreTurn): void;
   /**
-   * Something has happened to a stream that carries a comparison. `isOpen`: there is one that goes on. `hasCome`: a piece of a
-   * message has come on it.
+   * Reports activity on a stream that carries a comparison. `isOpen` says that such a stream is
+   * still open, and `hasCome` that a part of a message has arrived on it.
    */
   streamed?(isOpen: boolean, hasCome: boolean, now: Instant): void;
   /** For mutations that wait until other nodes have them. @default none waits */
@@ -104,9 +108,16 @@ export interface WantedCopies {
 export interface StoreCopies {
   /** What the last mutation waits for; `undefined` if it does not wait. */
   readonly wanted: WantedCopies | undefined;
-  /** Whether this node is about to end, or to close the store. It then declines offers. @default false */
+  /**
+   * Whether this node is about to shut down or to close the store. The node then declines offers.
+   * @default false
+   */
   readonly isEnding?: boolean;
-  /** With it, offers go in sessions, and on to other members until they are confirmed. @default each offer is sent once, like news */
+  /**
+   * If present, offers are sent in sessions, and are repeated to other members until they are
+   * confirmed.
+   * @default each offer is sent once, like news
+   */
   readonly offering?: StoreOffering;
   /**
    * The name of this node, if it has everything in a delta, or later writes.
@@ -123,14 +134,18 @@ export interface StoreCopies {
 export interface StoreOffering {
   /** Whether a mutation still waits for copies with this ticket. */
   awaits(ticket: number): boolean;
-  /** The change with this ticket, or what has taken its place. */
+  /** The change with this ticket, or the change that has replaced it. */
   delta(ticket: number): Uint8Array;
   /**
-   * All members have got the offer, and too few have confirmed. `ending` of them have the change, but are about to end. `isAnswered`:
-   * none is silent. As long as the store waits, members that join or open the store get the offer.
+   * All members have received the offer, but too few have confirmed it. `ending` is the number of
+   * members that have the change but are about to shut down. `isAnswered` says that all members
+   * have answered. As long as the store waits, members that join or open the store get the offer.
    */
   unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
-  /** Every replica that answers has the change with this ticket: so many `copies`. `unconfirmed` names the others. */
+  /**
+   * Every responsive replica has the change with this ticket. `copies` is their number, and
+   * `unconfirmed` names the other replicas.
+   */
   everywhere?(
     ticket: number,
     turn: StoreTurn,
@@ -139,11 +154,11 @@ export interface StoreOffering {
   ): void;
 }
 
-/** A store in a few bytes, so that one fingerprint can stand for many stores. */
+/** A summary of a store in a few bytes, so that one fingerprint can cover many stores. */
 export interface StoreSummary {
-  /** The same at two nodes if a comparison would change neither. */
+  /** Equal on two nodes if a comparison would change neither store. */
   fingerprint(): Fingerprint;
-  /** Whether the store wants a comparison even then. */
+  /** Whether the store needs a comparison even if the fingerprints are equal. */
   isDue(): boolean;
   /** Another node has the same fingerprint, and this wall clock. */
   agreed(holder: string, wallMs: number, turn: StoreTurn): void;
@@ -157,19 +172,23 @@ export type SearchGap = "full" | "lost" | "unreached" | "unread";
 
 /** A store that looks for its contents at other nodes after it was opened. */
 export interface StoreSearch {
-  /** Whether it still looks for them. */
+  /** Whether the store is still searching for its contents. */
   isOn(): boolean;
-  /** Whether it has got all that another replica had. */
+  /** Whether the store has received everything that another replica had. */
   isFound(): boolean;
-  /** Whether contents are on their way here. */
+  /** Whether contents are being transferred to this node. */
   isReceiving(now: Instant): boolean;
-  /** Whether they come on a stream that has fallen silent: its link may be broken. */
+  /** Whether the stream that transfers the contents has stalled, so that its link may be broken. */
   isStalled(now: Instant): boolean;
-  /** Whether it has no room for more. */
+  /** Whether the store is full. */
   isFull(): boolean;
-  /** How much it has by itself, with its snapshot. */
+  /** How much data the store has on its own, including its snapshot. */
   rows(): number;
-  /** Further writes that its snapshot has seen. They add to its rank, so that an old snapshot does not go before a newer one with deletions. @default 0 */
+  /**
+   * Further writes that the store's snapshot has seen. They add to the store's rank, so that an old
+   * snapshot does not outrank a newer snapshot with deletions.
+   * @default 0
+   */
   history?(): number;
   /** How many nodes have shown in a comparison that they search too, and have nothing more. */
   others(): number;
@@ -178,7 +197,10 @@ export interface StoreSearch {
    * `gap`, it is also called after a comparison has ended the search.
    */
   end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
-  /** The gap with which its search has ended. @default none */
+  /**
+   * Why the contents may be incomplete after the search.
+   * @default none
+   */
   gap?(): SearchGap | undefined;
   /** The search has waited a minute for these members, and continues. */
   waits?(turn: StoreTurn, members: readonly string[]): void;
@@ -219,7 +241,10 @@ export interface StoreSuccession {
   endPull(holder: string): void;
 }
 
-/** How two stores find out what differs. It keeps nothing; its store keeps all. */
+/**
+ * How two stores find their differences. A comparison is stateless, because its store keeps all
+ * state.
+ */
 export interface Comparison {
   /** The first message. */
   begin(turn: StoreTurn): Uint8Array;
@@ -229,7 +254,8 @@ export interface Comparison {
    */
   beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
   /**
-   * Takes up what the message brings, and returns the answer; `undefined` ends it.
+   * Merges the contents of the message, and returns the answer, or `undefined` to end the
+   * comparison.
    * @throws DecodeError when the bytes are no message
    */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
@@ -273,9 +299,9 @@ export interface DeltaPart {
 
 /** The direction of differences, seen from the node that begins. */
 export type Direction =
-  /** It sends what is newer here. */
+  /** The node sends its newer entries. */
   | "push"
-  /** It receives what is newer there. */
+  /** The node receives the peer's newer entries. */
   | "pull"
   | "pushPull";
 
@@ -285,9 +311,15 @@ export interface HostedStore {
   readonly comparison: Comparison;
 }
 
-/** What a store is made from: plain data, so that a recording, or a saved state, can make it again. */
+/**
+ * The description of a store. It is plain data, so that a recording or a saved state can recreate
+ * the store.
+ */
 export interface StoreSpec {
-  /** Name in the cluster: the stores of this name at all nodes are replicas of one. At most 64 bytes. */
+  /**
+   * The store's name, of at most 64 bytes. Stores with the same name on different nodes are
+   * replicas of each other.
+   */
   readonly store: string;
   /** The kind of store, which the creator of the machine defines. */
   readonly kind: string;
@@ -300,9 +332,9 @@ export type StoreMaker = (spec: StoreSpec) => HostedStore;
 
 /** What an application asks of the machine. Each is answered by an event with the same `id`, where it has one. */
 export type AntiEntropyCommand =
-  /** Makes a store, or says that it is there: `storeOpened`, or `storeRefused`. */
+  /** Creates a store, unless it already exists. Outcome: `storeOpened` or `storeRefused`. */
   | ({ readonly type: "open"; readonly id: number } & StoreSpec)
-  /** Removes a store at this node; others keep theirs. `storeClosed`. */
+  /** Removes a store from this node; other nodes keep their replicas. Outcome: `storeClosed`. */
   | { readonly type: "close"; readonly id: number; readonly store: string }
   /**
    * Changes a store and informs some peers at once: `mutated`, or `storeRefused`. `wallMs` is the
@@ -315,19 +347,28 @@ export type AntiEntropyCommand =
       readonly mutation: Saved;
       readonly wallMs: number;
     }
-  /** Begins comparisons at once, with peers chosen at random, beside those of every interval. `reconciling`. */
+  /**
+   * Starts comparisons with random peers immediately, in addition to the periodic comparisons.
+   * Outcome: `reconciling`.
+   */
   | {
       readonly type: "reconcile";
       readonly id: number;
       readonly store: string;
       /** @default 1 */
       readonly peers?: number;
-      /** The one to compare with. @default they are chosen at random */
+      /**
+       * The peer to compare with.
+       * @default they are chosen at random
+       */
       readonly peer?: PeerId;
       /** Only fetches the rows of this replica, in a session: see `StoreSuccession.pull`. @internal */
       readonly pullFrom?: string;
     }
-  /** Begins the search of a store, which goes on until the store has its contents. `reconciling`. */
+  /**
+   * Starts a store's search for its contents, which continues until the store has them. Outcome:
+   * `reconciling`.
+   */
   | {
       readonly type: "search";
       readonly id: number;
@@ -356,8 +397,8 @@ export type AntiEntropyCommand =
   /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
   | { readonly type: "list" }
   /**
-   * Sets the wall clock; mutations do so, too. Send it from time to time, and whenever the clock
-   * was changed. For `busyMs`, searches take the node for overloaded.
+   * Sets the wall clock, as mutations also do. Send this command periodically, and whenever the
+   * clock was changed. For `busyMs`, searches treat the node as overloaded.
    */
   | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
 
@@ -366,7 +407,7 @@ export type AntiEntropyEvent =
   | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
   | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
   | { readonly type: "storeHandedOver"; readonly id: number; readonly store: string }
-  /** Done here; `told` peers got it at once. */
+  /** The mutation was applied on this node, and pushed to `told` peers. */
   | {
       readonly type: "mutated";
       readonly id: number;

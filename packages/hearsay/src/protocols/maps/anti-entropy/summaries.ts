@@ -23,8 +23,8 @@ import type { Searches } from "./searches.ts";
 import { ENVELOPE_BYTES } from "./wire.ts";
 
 /**
- * Summaries that a node sends in one round. If its stores have more groups of replicas, these take
- * turns. It bounds the traffic of an idle node.
+ * Summaries that a node sends in one round, which bounds the traffic of an idle node. If its stores
+ * have more groups of replicas, the rounds rotate through the groups.
  */
 const MAX_SUMMARIES = 4;
 /** Buckets of names in a summary. 1,024 stores need 96. */
@@ -96,7 +96,8 @@ export class Summaries {
   onSummary({ wallMs, sums }: Summary, peer: PeerId, context: InputContext): void {
     const { config, peers, throttled, turn, compare } = this.#parts;
     const buckets = sums.length / 2;
-    if (buckets < 1 || !Number.isInteger(buckets)) throw new DecodeError("malformed", "half a sum");
+    if (buckets < 1 || !Number.isInteger(buckets))
+      throw new DecodeError("malformed", "incomplete checksum");
     if (!throttled.mayAnswer(context.effects)) return;
     const shared = this.#sharedWith(peer);
     const own = this.#sumsOf(shared, buckets);

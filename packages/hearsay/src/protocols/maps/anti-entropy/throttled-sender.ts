@@ -65,8 +65,8 @@ const COMPARISON_FLOW = 2;
 /** Bytes of a frame around its message. */
 const FRAME_BYTES = 4;
 /**
- * Bytes of a stream received at once, beside two messages. With more, the stream ends (`tooLarge`).
- * 16 times what Node reads at once.
+ * Bytes of a stream that are received at once, in addition to two messages. With more, the stream
+ * is closed (`tooLarge`). The limit is 16 times what Node.js reads at once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;
 

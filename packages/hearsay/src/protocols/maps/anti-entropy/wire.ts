@@ -71,23 +71,29 @@ export const ROW_RANGES: Channel = registeredChannel("rowRanges");
  */
 export const MAX_STORE_NAME = 64;
 /**
- * Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). Far
- * above the longest name.
+ * Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). The
+ * limit is far above the longest name.
  */
 const MAX_CONFIRMER_BYTES = 1024;
 /**
- * Comparisons in one packet. Others go in another packet. A packet with more is invalid
- * (`tooMany`). More than fit a usual packet.
+ * Comparisons in one packet. Further comparisons go in another packet. A packet with more is
+ * invalid (`tooMany`).
  */
 export const MAX_TALKS = 256;
 /**
- * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets how much a node reads. This is the
- * greatest value of that option.
+ * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets
+ * how much a node reads. The limit is the greatest value of that option.
  */
 export const MAX_BYTES: number = 16 << 20;
-/** Lanes of the sums in a summary. One with more is invalid (`tooMany`). Four times what `MAX_BUCKETS` needs. */
+/**
+ * Lanes of the checksums in a summary. A summary with more is invalid (`tooMany`). The limit is
+ * four times what `MAX_BUCKETS` needs.
+ */
 const MAX_SUMMARY_LANES = 2048;
-/** Silent replicas that one echo names. If there are more, the writer asks each replica itself. */
+/**
+ * Unresponsive replicas that one acknowledgement of a write names. If there are more, the writer
+ * asks each replica directly.
+ */
 export const MAX_SILENT_NAMES = 256;
 /** The ticket of a change that is not to be answered. */
 export const NO_TICKET = 0;
@@ -280,12 +286,13 @@ export function streamFrame(message: AntiEntropyMessage): Uint8Array {
 /** Reads a frame of at most `maxBytes`. @throws DecodeError */
 export function readFrame(reader: Reader, maxBytes: number): AntiEntropyMessage {
   const length = reader.uint32();
-  if (length > maxBytes) throw new DecodeError("tooLarge", `a message of ${length} bytes`);
+  if (length > maxBytes)
+    throw new DecodeError("tooLarge", `the message is too large: ${length} bytes`);
   const body = reader.view(length);
   const kind = body[PREFIX_BYTES - 1];
   const type = TYPES[(kind ?? 0) - 1];
   if (type !== undefined) return type.decode(body, PREFIX_BYTES, length);
-  throw new DecodeError("unknownType", `a message of kind ${kind ?? "none"} on a stream`);
+  throw new DecodeError("unknownType", `unexpected message kind ${kind ?? "none"} on a stream`);
 }
 
 /** The store that a frame with a `talk` is about, as soon as its first bytes are there. @throws DecodeError */

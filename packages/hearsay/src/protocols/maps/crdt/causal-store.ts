@@ -21,8 +21,8 @@ import { DeltaStore } from "./delta-store.ts";
 import { DotSet } from "./dots.ts";
 
 /**
- * Concurrent values of one key. More are refused (`tooManyEntries`). One for each node of a large
- * cluster.
+ * Concurrent values of one key, enough for one from each node of a large cluster. More are refused
+ * (`tooManyEntries`).
  */
 const MAX_SIBLINGS = 1024;
 

@@ -68,7 +68,7 @@ abstract class Counter extends OrderedStore<number> {
   }
 }
 
-/** Counts up: requests served, bytes sent. */
+/** A grow-only counter, for example of requests served or bytes sent. */
 export class GCounter extends Counter {
   /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
   increment(amount = 1): Delta<number> {
@@ -78,7 +78,8 @@ export class GCounter extends Counter {
 }
 
 /**
- * Counts up and down: sessions open, seats taken. It may fall below zero when replicas count down at once.
+ * A counter that goes up and down, for example of open sessions. It may fall below zero when
+ * replicas decrement it concurrently.
  *
  * A sum that has become part of another row is emptied. That is a deletion, and is forgotten like one.
  */

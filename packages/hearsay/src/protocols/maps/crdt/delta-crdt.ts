@@ -13,20 +13,29 @@
  */
 import type { Dot, DotRuns } from "./dots.ts";
 
-/** What one mutation has put somewhere. Never changed once it is made: states and deltas share it. */
+/** The result of one mutation. A row is immutable, because states and deltas share it. */
 export interface Row<V> extends Dot {
-  /** Where: an element, a key, a replica's name, or "" where there is but one place. */
+  /**
+   * The row's position: an element, a key, a replica's name, or "" if the type has only one
+   * position.
+   */
   readonly key: string;
-  /** Where only one row can be, the greater wins. Elsewhere 1 if it has taken the place of others, and 0 if not. */
+  /**
+   * If a key can have only one row, the row with the greater order wins. Otherwise, the order is 1
+   * if the row has replaced other rows, and 0 if not.
+   */
   readonly order: number;
   /** `undefined` means deleted. */
   readonly value: V | undefined;
   /**
-   * Ms since 1970 at which it came to this replica, where that was not when it was written; a replica that takes over all of
-   * another's state takes this over, too.
+   * When the row arrived at this replica, in ms since 1970, if that differs from its write time. A
+   * replica that copies another replica's whole state also copies this time.
    */
   readonly arrived?: number | undefined;
-  /** Ms since 1970 from which on the value is gone. The row then is a deletion of that time, under the same number. */
+  /**
+   * When the value expires, in ms since 1970. The row then becomes a deletion at that time, with
+   * the same sequence number.
+   */
   readonly expires?: number | undefined;
   /** In a counter: the latest sums of other replicas that are part of this one. */
   readonly absorbed?: readonly AbsorbedSum[] | undefined;
@@ -46,7 +55,7 @@ export interface AbsorbedSum extends Dot {
   readonly arrived: number;
 }
 
-/** Learns of each row that comes into a state, and of each that leaves it. */
+/** An observer of the rows that are added to a state or removed from it. */
 export interface RowObserver {
   /** A row was added. */
   added(row: Row<unknown>): void;
@@ -54,7 +63,10 @@ export interface RowObserver {
   removed(row: Row<unknown>): void;
   /** A deletion was removed because it is old. */
   forgot?(row: Row<unknown>): void;
-  /** A row has taken the place of another one with the same key. @default `removed`, then `added` */
+  /**
+   * A row has replaced another row with the same key.
+   * @default `removed`, then `added`
+   */
   replaced?(old: Row<unknown>, row: Row<unknown>): void;
 }
 
@@ -67,19 +79,19 @@ export interface Delta<V> {
   readonly floor: number;
 }
 
-/** Why something was not merged: counted, and no more than that. */
+/** Why a row was not merged. Refusals are only counted. */
 export type RefusalReason =
   /** There is no room for another key. */
   | "tooManyEntries"
   /** There is no room for another replica. */
   | "tooManyReplicas"
-  /** What has been seen has more gaps than can be remembered. */
+  /** The set of seen writes has more gaps than the limit allows. */
   | "tooManyRuns"
   /** A stamp further ahead of the local clock than clocks may differ. Rows that are merged one by one are not refused for it. */
   | "clockAhead"
   /** A number so far beyond the known ones that no replica can have counted to it. */
   | "leap"
-  /** A row that this type never makes. */
+  /** A row that is invalid for this type. */
   | "illFormed";
 
 /** How many rows were refused, by reason. */
@@ -93,11 +105,11 @@ export interface MergeOutcome {
   readonly refused: number;
 }
 
-/** What can be merged. */
+/** A state that can be merged. */
 export interface Lattice<D> {
   /**
-   * The least state that holds both. `wallMs` is the host's wall clock, in ms since 1970; only types with a clock
-   * ask for it.
+   * Merges into the least upper bound of both states. `wallMs` is the host's wall clock in ms since
+   * 1970, which only types with a clock need.
    */
   merge(delta: D, wallMs?: number): MergeOutcome;
 }
@@ -112,7 +124,10 @@ export interface DeltaCrdt<V> extends Lattice<Delta<V>> {
    * state was lost.
    */
   readonly replica: string;
-  /** What has been seen: the digest of anti-entropy. Equal contexts are equal values. */
+  /**
+   * The writes that this replica has seen, which is the digest for anti-entropy. Replicas with
+   * equal contexts have equal values.
+   */
   context(): DotRuns;
   /**
    * The rows that a replica with the context `since` lacks, at most `maxRows`: call again until the
@@ -120,12 +135,12 @@ export interface DeltaCrdt<V> extends Lattice<Delta<V>> {
    */
   delta(since?: DotRuns, maxRows?: number, hasRoom?: (row: Row<V>) => boolean): Delta<V>;
   /**
-   * Removes data that is kept only for replicas that had not seen it; returns how much. `stable` is
-   * what all have seen.
+   * Removes data that was kept only for replicas that had not seen it, and returns the amount.
+   * `stable` has the writes that all replicas have seen.
    */
   prune(stable: DotRuns): number;
-  /** All of its state, as plain data. */
+  /** Returns the whole state as plain data. */
   save(): Delta<V>;
-  /** Of an empty one. */
+  /** Restores a saved state into an empty store. */
   restore(saved: Delta<V>): void;
 }

@@ -38,7 +38,7 @@ export interface CrdtOptions {
   readonly observer?: RowObserver | undefined;
 }
 
-/** What became of rows that were merged without a context. */
+/** The result of merging rows without a context. */
 export interface RowsOutcome<V> {
   /** Keys whose rows have changed, each once. */
   readonly changed: readonly string[];

@@ -12,7 +12,7 @@
  * @module
  */
 
-/** Names one mutation, everywhere. */
+/** Identifies one mutation across all replicas. */
 export interface Dot {
   readonly replica: string;
   /** Counts the replica's mutations from 1. */
@@ -92,7 +92,7 @@ export class DotSet {
     return this.#merged;
   }
 
-  /** Replicas of which it holds a dot. */
+  /** The number of replicas that have a dot in the set. */
   get replicas(): number {
     return this.#merged.size;
   }
@@ -103,7 +103,7 @@ export class DotSet {
     return this.#runCount;
   }
 
-  /** Dots in it; runs may claim more than can be walked through. */
+  /** The number of dots in the set. Ranges can cover more dots than could be iterated. */
   get size(): number {
     let size = 0;
     for (const runs of this.#runs.values()) {
@@ -126,7 +126,7 @@ export class DotSet {
     return isInRuns(runs, number) || (pending !== undefined && isInRuns(pending, number));
   }
 
-  /** Whether it holds every dot of the other. */
+  /** Whether this set has every dot of the other set. */
   covers(other: DotSet): boolean {
     for (const [replica, runs] of other.#runs) {
       const own = this.#runs.get(replica);
@@ -142,7 +142,10 @@ export class DotSet {
     else this.#union(replica, [number, number]);
   }
 
-  /** Adds dots. Many of them are sorted first: where each has to find its place among others, that costs more. */
+  /**
+   * Adds dots. A large number of dots is sorted first, which is faster than inserting each dot
+   * separately.
+   */
   addDots(dots: readonly Dot[]): void {
     if (dots.length <= FEW_DOTS) for (const { replica, number } of dots) this.add(replica, number);
     else for (const [replica, runs] of DotSet.of(dots).#merged) this.#unionLater(replica, runs);
@@ -194,7 +197,7 @@ export class DotSet {
     return Array.from(this.#runs, ([replica, runs]) => [replica, [...runs]] as const);
   }
 
-  /** A replica has written: it moves behind all others. */
+  /** Marks a replica as the most recent writer. */
   renew(replica: string): void {
     const runs = replica === this.#last ? undefined : this.#merged.get(replica);
     if (runs === undefined) return;

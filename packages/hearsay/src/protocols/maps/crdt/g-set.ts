@@ -23,7 +23,7 @@ export class GSet extends OrderedStore<true> {
   }
 
   /**
-   * An element that is there already changes nothing.
+   * Adds an element. Adding an existing element changes nothing.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   add(element: string): Delta<true> {

@@ -40,8 +40,9 @@ export interface AgedRow extends RowTimes {
 /** Options of `HybridClock`. */
 export interface HybridClockOptions {
   /**
-   * How far ahead of the wall clock a stamp of others may be. Greater than clocks in the cluster differ, smaller than
-   * you would wait for a wrong one. @default 60000
+   * How far another node's stamp may be ahead of the wall clock. Choose more than the clock skew in
+   * the cluster, and less than you are willing to wait after a clock was wrong.
+   * @default 60000
    */
   readonly maxDriftMs?: number;
 }
@@ -51,7 +52,10 @@ export const HYBRID_CLOCK_OPTIONS: OptionTable<Required<HybridClockOptions>> = o
   maxDriftMs: option.integer<number>(0, LAST_MS, MINUTE_MS),
 });
 
-/** `ms` since 1970 and the count in it, in one number that orders as the pair does. */
+/**
+ * Combines `ms` since 1970 and a count within that millisecond into one number with the same order
+ * as the pair.
+ */
 export function stampOf(ms: number, count = 0): number {
   return ms * STAMPS_PER_MS + count;
 }
@@ -117,7 +121,10 @@ export class HybridClock {
     return this.#refused;
   }
 
-  /** How far the clock is ahead of the wall, in ms: more than a little when the wall clock went back. */
+  /**
+   * How far this clock is ahead of the wall clock, in ms. The value is large if the wall clock has
+   * gone back.
+   */
   aheadMs(wallMs: number): number {
     return Math.max(0, stampMs(this.#last) - wallMs);
   }
@@ -163,8 +170,9 @@ export class HybridClock {
   }
 
   /**
-   * Ms since 1970 from which on a row counts: when it was written, or when its value expires if that is later. Only where the
-   * stamp is still too far ahead of the wall clock, the time at which it arrived counts in its place.
+   * The time from which a row's age counts, in ms since 1970: its write time, or its expiry time if
+   * that is later. If the stamp is still too far ahead of the wall clock, the row's arrival time is
+   * used instead.
    */
   ageOf({ order, arrived = 0, expires = 0 }: AgedRow, wallMs: number): number {
     const written = stampMs(order);
@@ -179,12 +187,12 @@ export class HybridClock {
     return written >= sinceMs && written <= wallMs + this.maxDriftMs;
   }
 
-  /** The stamp to go on from. */
+  /** Returns the stamp to save, from which a restored clock continues. */
   save(): number {
     return this.#last;
   }
 
-  /** Goes on after the latest stamp that was saved. */
+  /** Continues after the latest saved stamp. */
   restore(last: number): void {
     this.#last = Math.max(this.#last, last);
   }

@@ -63,9 +63,9 @@ export const CRDT_OPTIONS: OptionTable<CrdtLimits> = optionTable<CrdtLimits>(
 export const CRDT_DEFAULTS: CrdtLimits = CRDT_OPTIONS.defaults;
 
 /**
- * How far a replica's number or a version may be ahead of the known one. Greater ones are refused
- * (`leap`), so that a liar cannot use up the numbers. A replica that was away for long has missed
- * fewer. 2³² leaves room for two million leaps.
+ * How far a replica's sequence number or a version may be ahead of the known value. Greater numbers
+ * are refused (`leap`), so that a faulty node cannot exhaust the numbers. Even a replica that was
+ * away for a long time has missed fewer writes, and 2³² leaves room for two million such jumps.
  */
 export const MAX_LEAP = 4_294_967_296;
 

@@ -17,7 +17,7 @@ import type { ValueOptions } from "./values.ts";
 
 /** Options of `LWWMap` and `LWWRegister`. */
 export interface LWWOptions<V> extends ValueOptions<V> {
-  /** The node's; all its maps may share it. */
+  /** The node's clock, which all of its maps may share. */
   readonly clock: HybridClock;
 }
 
@@ -86,7 +86,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     return forgotten;
   }
 
-  /** The time before which half of the remembered deletions were made, more or less. */
+  /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number {
     return middleAge(Array.from(this.deletedKeys()), (key) => {
       const row = this.row(key);
@@ -147,7 +147,7 @@ export class LWWMap<V> extends LastWriterWins<V> {
   }
 
   /**
-   * `expires` is the time from which on the value is gone, in ms since 1970: see `expire`.
+   * `expires` is the time at which the value expires, in ms since 1970: see `expire`.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
    */
   set(key: string, value: V, wallMs: number, expires?: number): Delta<V> {

@@ -16,7 +16,10 @@ export class MVRegister<V> extends CausalStore<V> {
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
-  /** None before anything was set, one usually, several after a conflict; everywhere in the same order. */
+  /**
+   * The current values, in the same order on all replicas: none before the first write, usually
+   * one, and several after concurrent writes.
+   */
   values(): readonly V[] {
     return this.siblings("").map(({ value }) => value as V);
   }

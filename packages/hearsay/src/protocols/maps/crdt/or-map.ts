@@ -69,7 +69,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#table.deleted;
   }
 
-  /** Keys at which something can be forgotten some day. */
+  /** The number of keys with metadata that can eventually be removed. */
   get forgettable(): number {
     return this.#table.prunable.size;
   }
@@ -79,7 +79,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return !isGone(this.siblings(key));
   }
 
-  /** The values of a key that do not know of each other, the one of the latest stamp first; everywhere the same. */
+  /** The concurrent values of a key, latest first and in the same order on all replicas. */
   values(key: string): V[] {
     return this.siblings(key).flatMap(({ value }) => {
       return value?.value === undefined ? [] : [value.value];
@@ -110,14 +110,14 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#table.contested.values();
   }
 
-  /** What there is of a key, deletions that are still remembered included: each write with its dot. */
+  /** All writes of a key with their dots, including tombstones. */
   siblings(key: string): readonly SiblingRow<V>[] {
     return this.#table.siblings(key);
   }
 
   /**
-   * Puts a value in the place of all that is known of the key here. Give `forgottenMs` only if you check rows with `wasDeleted`:
-   * writes from before that time are then not all named.
+   * Replaces all values of the key that this replica has seen. Give `forgottenMs` only if you check
+   * rows with `wasDeleted`: writes from before that time are then not all named.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
    */
   set(
@@ -160,13 +160,16 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.rowToWrite(key, order, { after, value }, true, timesOf(arrived, expires));
   }
 
-  /** `wallMs` is the local wall clock: a row further ahead than clocks may differ is refused until the time has come. */
+  /**
+   * `wallMs` is the local wall clock. A row that is further ahead than the allowed clock skew is
+   * refused until the clock has caught up.
+   */
   override merge(delta: Delta<Sibling<V>>, wallMs: number): MergeOutcome {
     this.#arriving.clear();
     return super.merge(delta, wallMs);
   }
 
-  /** Merges single rows: each says itself which earlier values it removes. */
+  /** Merges individual rows. Each row names the earlier values that it removes. */
   mergeRows(
     rows: readonly SiblingRow<V>[],
     wallMs: number,
@@ -180,17 +183,17 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.siblings(key);
   }
 
-  /** Whether a row is here, or one that has taken its place. */
+  /** Whether this replica has the row, or a row that has replaced it. */
   covers(row: SiblingRow<V>): boolean {
     return this.siblings(row.key).some((other) => isSameDot(other, row) || takesAway(other, row));
   }
 
-  /** Whether a row would take away a value that is here. */
+  /** Whether a row would remove a value of this replica. */
   replaces(row: SiblingRow<V>): boolean {
     return this.siblings(row.key).some((other) => !this.isDeletion(other) && takesAway(row, other));
   }
 
-  /** The rows that a row would take away. */
+  /** The rows that a row would remove. */
   replacedBy(row: SiblingRow<V>): readonly SiblingRow<V>[] {
     return this.siblings(row.key).filter((other) => takesAway(row, other));
   }
@@ -201,7 +204,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#table.forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs);
   }
 
-  /** The time before which half of the remembered deletions were made, more or less. */
+  /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number {
     return middleAge(Array.from(this.#table.prunable), (key) => {
       const row = this.siblings(key).find((one) => this.isDeletion(one));
@@ -214,7 +217,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return row.value?.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
   }
 
-  /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
+  /** Turns an expired row into a deletion. Returns whether the row had a value. */
   expire(row: SiblingRow<V>): boolean {
     if (this.isDeletion(row)) return false;
     const gone = this.asExpired(row);
@@ -225,7 +228,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return true;
   }
 
-  /** A row as it is when its value is gone. */
+  /** Returns the row as it is after its value has expired. */
   asExpired(row: SiblingRow<V>): SiblingRow<V> {
     return { ...row, value: { after: row.value?.after ?? [], value: undefined } };
   }
@@ -237,7 +240,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return !this.covers(row) && this.seen.has(row.replica, row.number);
   }
 
-  /** Deletes a row that `wasDeleted`. This takes away the row and nothing else, and is remembered as if it were made at `nowMs`. */
+  /**
+   * Deletes a row for which `wasDeleted` is true. The deletion removes only this row, and is
+   * remembered as if it were made at `nowMs`.
+   */
   deleteAgain(row: SiblingRow<V>, nowMs: number): void {
     const { key, order, replica, number } = row;
     const value = { after: [{ replica, number }], value: undefined };
@@ -342,7 +348,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     if (after.length > MAX_AFTER) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
-        `${MAX_AFTER} replicas have written key ${JSON.stringify(key)}, and not all have seen that`,
+        `${MAX_AFTER} replicas have written key ${JSON.stringify(key)}, and not all replicas have seen those writes`,
       );
     }
     return after;

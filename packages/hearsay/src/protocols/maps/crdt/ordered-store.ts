@@ -66,7 +66,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return row === undefined ? [] : [row];
   }
 
-  /** Whether a row is here, or one that has taken its place. */
+  /** Whether this replica has the row, or a row that has replaced it. */
   covers(row: Row<V>): boolean {
     const known = this.#rows.get(row.key);
     return known !== undefined && !isGreater(row, known);
@@ -82,7 +82,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return this.covers(row) ? [] : this.rowsAt(row.key);
   }
 
-  /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
+  /** Turns an expired row into a deletion. Returns whether the row had a value. */
   expire(row: Row<V>): boolean {
     const known = this.#rows.get(row.key);
     if (known?.value === undefined || isGreater(row, known) || isGreater(known, row)) return false;
@@ -94,7 +94,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return true;
   }
 
-  /** A row as it is when its value is gone. */
+  /** Returns the row as it is after its value has expired. */
   asExpired(row: Row<V>): Row<V> {
     return { ...row, value: undefined };
   }

@@ -20,7 +20,10 @@ type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
 
 /** So many writes are named however old they are. Up to here, a list needs no times. */
 export const KEPT_AFTER = 16;
-/** Earlier writes that one write names in a set or an observed-remove map. Beyond it, the oldest are left out. See decision 0018. */
+/**
+ * Earlier writes that one write names in a set or an observed-remove map. Beyond the limit, the
+ * oldest are left out. See decision 0018.
+ */
 export const MAX_RECENT_AFTER = 1024;
 
 /** All writes of a key, as far as its rows list them; ascending by replica. */

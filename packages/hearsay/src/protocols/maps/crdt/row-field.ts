@@ -24,7 +24,10 @@ export interface WireRow<V, W> {
   readonly absorbed: readonly AbsorbedSum[] | undefined;
 }
 
-/** Absorbed sums in a row of a counter. Only builds before 0.2 wrote them, and never more. A row with more is invalid (`tooMany`). */
+/**
+ * Absorbed sums in a row of a counter. Only versions before 0.2 wrote such sums, and never more
+ * than this many. A row with more is invalid (`tooMany`).
+ */
 const MAX_ABSORBED_SUMS = 16;
 /** Headers of arrays of five and of seven. */
 const [SHORTEST, LONGEST] = [0x95, 0x97];

@@ -11,9 +11,12 @@ import { MAX_RECENT_AFTER, numberOf } from "./replaced-writes.ts";
 import type { ReplacedWrite } from "./replaced-writes.ts";
 import type { ValueField } from "./values.ts";
 
-/** What one write has put at a key. */
+/** One write of a key. */
 export interface Sibling<V> {
-  /** What its writer had seen there: of each replica the greatest number; ascending by replica. */
+  /**
+   * The writes of the key that the writer had seen: the greatest sequence number of each replica,
+   * sorted by replica.
+   */
   readonly after: readonly ReplacedWrite[];
   /** `undefined` says that the key is deleted. */
   readonly value: V | undefined;
@@ -27,11 +30,15 @@ export type SiblingRow<V> = Row<Sibling<V>>;
  */
 export const MAX_SIBLINGS = 256;
 /**
- * Replicas named in a write of an `ORMap`. A write that needs more is refused with `ERR_QUEUE_FULL`, or invalid if received (`tooMany`).
- * Most replicas are forgotten when all nodes have seen their writes. Four times `MAX_RECENT_AFTER`.
+ * Replicas named in a write of an `ORMap`. A write that needs more is refused with
+ * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
+ * have seen their writes. The limit is four times `MAX_RECENT_AFTER`.
  */
 export const MAX_AFTER = 4096;
-/** Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). The greatest value of `maxKeyBytes`. */
+/**
+ * Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). The limit
+ * is the greatest value of `maxKeyBytes`.
+ */
 const MAX_REPLICA_BYTES = 65_535;
 
 /** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */

@@ -42,13 +42,13 @@ export interface SnapshotIndex {
 }
 
 /**
- * Bytes of one record of a snapshot. A longer one counts as damaged. 16 times 256 of the largest
- * values.
+ * Bytes of one record of a snapshot, 16 times the size of 256 of the largest values. A longer
+ * record counts as damaged.
  */
 const MAX_RECORD_BYTES = 268_435_456;
 /**
  * Bytes of a damaged snapshot that are searched for the next intact record. After them, the rest of
- * the file counts as damaged. It bounds the time for a file of garbage.
+ * the file counts as damaged. The limit bounds the time for a file of garbage.
  */
 const MAX_SEARCHED_BYTES = 1 << 26;
 /** The work of one step, about 2 ms, in bytes to check. Decoding a row, and trying an offset in a search, count as bytes too. */
@@ -216,13 +216,13 @@ class Indexer<V> {
     return undefined;
   }
 
-  #recordAt(at: number): Found | "cut off" | "not as it was written" {
+  #recordAt(at: number): Found | "cut off" | "corrupted" {
     const length = this.#lengthAt(at);
     const end = at + RECORD_HEAD_BYTES + length;
     if (end > this.#bytes.length) return "cut off";
     const kind = RECORD_KINDS[this.#bytes[at + RECORD_HEAD_BYTES - 1] as number];
     const isIntact = kind !== undefined && length <= MAX_RECORD_BYTES && this.#matches(at, end);
-    return isIntact ? { kind, at, end } : "not as it was written";
+    return isIntact ? { kind, at, end } : "corrupted";
   }
 
   /** Whether the last record only looks cut off: all of its bytes are there. */

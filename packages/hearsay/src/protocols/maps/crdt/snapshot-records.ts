@@ -50,7 +50,10 @@ export const MAGIC: Uint8Array = encodeUtf8("hsmap\n");
 export const RECORD_HEAD_BYTES = 9;
 /** A record ends after this many rows, or bytes of values. Encoding one takes about 1 ms. */
 export const RECORD = { rows: 256, bytes: 262_144 } as const;
-/** Bytes of the name in a snapshot. A longer one counts as damaged. Far above the name of a map. */
+/**
+ * Bytes of the name in a snapshot. A longer one counts as damaged. The limit is far above the name
+ * of a map.
+ */
 const MAX_HEAD_TEXT = 4096;
 
 export type RecordKind = "head" | "rows" | "end" | "changes" | "commit";

@@ -99,7 +99,7 @@ describe("a snapshot", () => {
       bytes[at] = (bytes[at] as number) ^ 0x10;
       const { saved, damage } = readSnapshot(bytes, FORM);
       expect(damage).toBe(
-        `the record at byte ${startOf(3)} is ${offset === 0 ? "cut off" : "not as it was written"}`,
+        `the record at byte ${startOf(3)} is ${offset === 0 ? "cut off" : "corrupted"}`,
       );
       expect(saved.rows).toHaveLength(1000 - 256);
       // What was lost must not pass for something that was deleted.

@@ -17,7 +17,7 @@ import type { DotRuns } from "./dots.ts";
 /** The saved state of a `CausalStability`. */
 export type SavedStability = Saved;
 
-/** Finds out which writes all replicas have seen, so that their traces can be forgotten. */
+/** Tracks which writes all replicas have seen, so that their metadata can be removed. */
 export class CausalStability {
   /** The last report of each replica that counts; `undefined` for those that have none. */
   private readonly counted = new Map<string, DotRuns | undefined>();
@@ -40,7 +40,7 @@ export class CausalStability {
     }
   }
 
-  /** A replica has reported what it has seen. Reports of strangers are not kept. */
+  /** Records which writes a replica has seen. Reports of unknown replicas are ignored. */
   report(replica: string, context: DotRuns): void {
     if (this.counted.has(replica)) this.waiting.set(replica, DotSet.from(context).toRuns());
   }

@@ -6,7 +6,9 @@ import type { Field } from "../../../core/codec/index.ts";
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { CrdtOptions } from "./delta-store.ts";
 
-/** Makes the field that values of at most `maxBytes` travel in: `text`, `bytes`, or one of your own. */
+/**
+ * Creates the wire encoding for values of at most `maxBytes`: `text`, `bytes`, or one of your own.
+ */
 export type ValueField<V> = (maxBytes: number) => Field<V>;
 
 /** Options of a replicated type that holds values. */

@@ -43,7 +43,10 @@ export class VersionedMap<V> extends OrderedStore<V> {
     return { value: row.value, version: row.order, by: row.replica };
   }
 
-  /** Of a key that was never written, 0; of one that was deleted, that of the deletion while it is remembered. */
+  /**
+   * The version of a key. It is 0 if the key was never written. A deleted key has the version of
+   * its deletion, as long as the tombstone is kept.
+   */
   version(key: string): number {
     return this.row(key)?.order ?? 0;
   }
@@ -56,8 +59,10 @@ export class VersionedMap<V> extends OrderedStore<V> {
   }
 
   /**
-   * Versions grow, after deletions by more than one. `expected` is the version that must be here for it to be written.
-   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`; `ERR_STATE` Another version is here.
+   * Writes a value with a higher version. After a deletion, the version can increase by more than
+   * one. With `expected`, the write happens only if the key has that version on this replica.
+   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`; `ERR_STATE`
+   * Another version is here.
    */
   set(key: string, value: V, expected?: number): Delta<V> {
     this.checkKey("key", key);

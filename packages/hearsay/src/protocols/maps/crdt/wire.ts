@@ -35,7 +35,10 @@ import { RowField } from "./row-field.ts";
 import type { WireRow } from "./row-field.ts";
 import type { ValueField } from "./values.ts";
 
-/** Rows of one message of a comparison. A message with more is invalid (`tooMany`). The default of `maxEntries`. */
+/**
+ * Rows of one message of a comparison. A message with more is invalid (`tooMany`). The limit is the
+ * default of `maxEntries`.
+ */
 const MAX_ROWS = 1 << 20;
 
 /** An integer that is never negative. */
@@ -173,11 +176,12 @@ function leastAt(runs: readonly number[], i: number): number {
 /** @throws DecodeError */
 function readRuns(reader: Reader, most: number): number[] {
   const count = readArrayHeader(reader, most);
-  if (count % 2 === 1) throw new DecodeError("malformed", "a run without an end");
+  if (count % 2 === 1) throw new DecodeError("malformed", "a range of sequence numbers has no end");
   const runs: number[] = [];
   for (let i = 0; i < count; i++) {
     const number = leastAt(runs, i) + COUNT.read(reader);
-    if (number >= Number.MAX_SAFE_INTEGER) throw new DecodeError("outOfRange", "a run without end");
+    if (number >= Number.MAX_SAFE_INTEGER)
+      throw new DecodeError("outOfRange", "a range of sequence numbers exceeds the safe integers");
     runs.push(number);
   }
   return runs;

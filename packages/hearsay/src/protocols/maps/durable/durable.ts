@@ -34,7 +34,10 @@ import { onWritten, settleOperation } from "./writes.ts";
 
 type Effects = Step["effects"];
 
-/** Bytes of committed rows that wait for one peer. Beyond it, the peer gets further rows by polling (`peerFull`). */
+/**
+ * Bytes of committed rows that wait for one peer. Beyond the limit, the peer gets further rows by
+ * polling (`peerFull`).
+ */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
 /** Back-to-back writes share their gossip, because a packet to each replica costs more than the commit. */
 const LINGER_MS = 5;

@@ -14,7 +14,10 @@ interface Waiting extends Awaited {
   readonly confirmers: string[];
 }
 
-/** Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
+/**
+ * Writes that wait for copies at the same time. More are refused with `ERR_QUEUE_FULL`. The limit
+ * equals that of a node's commands.
+ */
 const MAX_AWAITED = 65_536;
 /** Greater than any ticket. */
 const FIRST_GROUP = 0x80_0000_0000;

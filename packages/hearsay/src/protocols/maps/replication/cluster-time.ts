@@ -16,8 +16,8 @@ import { DAY_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 
 /**
- * Remembered clocks of other nodes, for a median. Beyond it, the clock used least recently is
- * removed. Enough for a median, and cheap to sort.
+ * Clocks of other nodes from which a node computes the median time. Beyond the limit, the least
+ * recently used clock is removed.
  */
 const MAX_CLOCKS = 64;
 /**

@@ -14,7 +14,7 @@ import type { MapMutation, SavedContents } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 
 export interface MapHost {
-  /** Monotonic. */
+  /** The current time on a monotonic clock. */
   now(): Instant;
   /** Ms since 1970, by the wall clock, which may be set. */
   wallMs(): number;

@@ -72,8 +72,8 @@ const FULL_FOR_MS = 5000;
 /** A node that has sent no message about a map for so long no longer counts as a replica. The default of `forgetAfterMs`. */
 const KNOWN_REPLICA_MS = DAY_MS;
 /**
- * Remembered other replicas of a map. Beyond it, the one silent for longest is removed. Four times
- * a cluster of 1,000.
+ * Other replicas that a map remembers. Beyond the limit, the replica that has been silent longest
+ * is removed.
  */
 const MAX_KNOWN_REPLICAS = 4096;
 /** The refusals of rows that are counted as drops. */

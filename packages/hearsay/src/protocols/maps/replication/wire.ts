@@ -65,7 +65,7 @@ export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
 /** Far beyond this year, and within what a stamp can hold. */
 const LAST_WALL_MS = 4_000_000_000_000;
 
-/** Bytes of a replica's name. Nodes make names of up to eleven. The rest is spare. */
+/** Bytes of a replica's name. Nodes generate names of up to eleven bytes. */
 const MAX_REPLICA_BYTES = 64;
 /** Bytes before the message about ranges, at most. */
 export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;

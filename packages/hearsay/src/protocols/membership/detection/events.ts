@@ -13,26 +13,26 @@ export interface JudgementFacts<Reason> {
   readonly reason: Reason;
 }
 
-/** It was silent for too long: `level` is ms, or φ. */
+/** The member was silent for too long. `level` is in milliseconds, or is φ. */
 export interface Silent {
   readonly type: "silent";
   readonly level: number;
   readonly limit: number;
 }
 
-/** All members that this node does not suspect find it silent, and so does this node. */
+/** This node and all members that it does not suspect find the member silent. */
 export interface Consensus {
   readonly type: "consensus";
   readonly voters: number;
 }
 
-/** This node finds it silent, and another node reports a consensus. */
+/** This node finds the member silent, and another node reports a consensus. */
 export interface Told {
   readonly type: "told";
   readonly by: string;
 }
 
-/** A newer heartbeat of it has come. */
+/** A newer heartbeat of the member has arrived. */
 export interface Heard {
   readonly type: "heard";
 }

@@ -73,7 +73,7 @@ export interface HeartbeatDetectionOptions {
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
-  /** The receivers of tables. */
+  /** Samples the peers that receive the heartbeat table. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: DetectionOptions;
@@ -130,8 +130,8 @@ const STAMPS_AHEAD = 64;
 const MAX_CLOCK_HEARTBEAT = 406_000_000_000;
 
 /**
- * Larger heartbeats may be this far ahead of the known one. 2^31, so that one lie cannot use up the
- * numbers.
+ * How far a heartbeat above `MAX_CLOCK_HEARTBEAT` may be ahead of the known heartbeat. The limit is
+ * 2^31, so that one forged message cannot exhaust the numbers.
  */
 const MAX_AHEAD = 2_147_483_648;
 

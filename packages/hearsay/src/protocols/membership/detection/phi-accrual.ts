@@ -24,7 +24,7 @@ import { resolvePhiConfig } from "./phi-config.ts";
 import type { PhiConfig } from "./phi-config.ts";
 import type { SilenceDetector } from "./silence-detector.ts";
 
-/** φ after a silence, in the normal model: the deviation is not 0. */
+/** φ after a silence, in the normal model. The deviation must not be 0. */
 export function normalPhi(silenceMs: number, meanMs: number, deviationMs: number): number {
   return normalTail((silenceMs - meanMs) / deviationMs);
 }
@@ -40,7 +40,7 @@ export function normalSilence(phi: number, meanMs: number, deviationMs: number):
   return meanMs + high * deviationMs;
 }
 
-/** The same in the exponential model. */
+/** The silence after which φ has a value, in the exponential model. */
 export function exponentialSilence(phi: number, meanMs: number): number {
   return phi * Math.LN10 * meanMs;
 }
@@ -55,7 +55,7 @@ interface Peer {
   heardAt: Instant;
 }
 
-/** What has been learnt of a peer. */
+/** The statistics of a peer's heartbeat intervals. */
 export interface PhiStatistics {
   readonly intervals: number;
   readonly meanMs: number;
@@ -127,7 +127,7 @@ export class PhiDetector implements SilenceDetector {
     this.peers.delete(name);
   }
 
-  /** φ: how likely its death is. */
+  /** φ, which measures how likely it is that the member is dead. */
   level(name: string, now: Instant): number {
     const peer = this.peers.get(name);
     if (peer === undefined) return 0;

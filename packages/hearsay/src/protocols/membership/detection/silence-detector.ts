@@ -15,7 +15,7 @@ import { restoreState, saveState } from "../../../core/kernel/index.ts";
 import type { Instant, Saved } from "../../../core/kernel/index.ts";
 
 export interface SilenceDetector {
-  /** Above this level, silence is taken for death. */
+  /** The level above which a silent member counts as dead. */
   readonly limit: number;
   /** Begins to watch a member; that counts as a sign of life. */
   watch(name: string, now: Instant): void;

@@ -1,5 +1,5 @@
 /**
- * The findings of a diagnosis. Codes are stable; sentences may change.
+ * The findings of a diagnosis. Codes are stable, but messages may change.
  * @see docs/doctor.md
  * @module
  */
@@ -32,7 +32,7 @@ export const FINDING_CODES = [
   "cluster-differs",
 ] as const;
 
-/** The stable code of a finding. docs/doctor.md says what each means. */
+/** The stable code of a finding. docs/doctor.md explains each code. */
 export type FindingCode = (typeof FINDING_CODES)[number];
 
 export interface Finding {

@@ -10,18 +10,18 @@ import { RECENT_MS } from "./refusal.ts";
 import type { ReportedPause, ReportedRefusal } from "./report.ts";
 
 /**
- * Remembered refusals, by source and reason. Beyond it, the oldest is removed. As many as an
- * examination tries.
+ * Remembered refusals, by source and reason. Beyond the limit, the oldest refusal is removed. The
+ * limit equals the number of members that `examine` tests.
  */
 const MAX_REFUSALS = 64;
 /**
- * Remembered pauses of the process. Beyond it, an old or short pause is removed, and never the
- * longest of the last ten minutes.
+ * Remembered pauses of the process. Beyond the limit, an old or short pause is removed, and never
+ * the longest of the last ten minutes.
  */
 export const MAX_PAUSES = 64;
 /**
- * Remembered ports of one refused host. Beyond it, the oldest is removed. A member's port outlasts
- * the random ones of some joins.
+ * Remembered source ports of one refused host. Beyond the limit, the oldest port is removed. The
+ * limit is large enough that the random ports of a few joins do not displace a member's port.
  */
 const MAX_PORTS = 16;
 

@@ -1,7 +1,6 @@
 /**
- * The input of a diagnosis: what single nodes know, have received and have tried.
- *
- * All of it is plain data, so that it can come over HTTP, out of a simulator or out of a file.
+ * The input of a diagnosis: each node's view of the cluster, and the results of its tests. Reports
+ * are plain data, so that they can come from the HTTP API, the simulator or a file.
  * @module
  */
 import type { Address } from "../../../core/kernel/index.ts";
@@ -14,7 +13,7 @@ export interface Observations {
   readonly silent: readonly string[];
 }
 
-/** What one node knows. */
+/** One node's view of the cluster, and the results of its connection tests. */
 export interface NodeReport {
   readonly name: string;
   readonly address: Address;
@@ -46,7 +45,7 @@ export interface NodeReport {
 
 export interface ReportedSeed {
   readonly address: string;
-  /** As in the result of `join`, such as `refused`. */
+  /** Why the join failed, as in the result of `join`; for example `refused`. */
   readonly reason: string;
   readonly detail?: string | undefined;
 }
@@ -55,15 +54,15 @@ export interface ReportedSeed {
 export interface ReportedHalt {
   /** The member that reported the halt in a `trouble` event. */
   readonly member: string;
-  /** The jobs of a halted ring are not listed again. */
+  /** Whether a ring or a job has halted. The jobs of a halted ring are not reported separately. */
   readonly kind: "ring" | "job";
   /** The name of the ring or job. */
   readonly name: string;
-  /** One word, such as `minority` or `olderMember`. */
+  /** A short code for the reason, such as `minority` or `olderMember`. */
   readonly why: string;
-  /** The reason, for people to read. "This node" is `member`. */
+  /** The reason as an English sentence, in which "this node" means `member`. */
   readonly words: string;
-  /** What an operator can do. */
+  /** What an operator can do to restore service. */
   readonly cure: string;
   /** Members whose return, or removal by `forceLeave`, would end the halt. */
   readonly missing: readonly string[];
@@ -96,16 +95,16 @@ export interface ReportedMember {
 /** The result of opening a TCP connection without sending data. */
 export type TriedPort = "open" | "refused" | "silent";
 
-/** How many pings were sent and answered. None are sent if UDP is turned off. */
+/** How many pings were sent and answered. No pings are sent if UDP is disabled. */
 export interface TriedPings {
   readonly sent: number;
   readonly answered: number;
 }
 
-/** The result of a ping over TCP: how far it got. */
+/** The result of a ping over TCP. */
 export type TriedStream =
   | "answered"
-  /** The connection opened, and no answer came. */
+  /** The connection was accepted, but the ping got no answer. */
   | "taken"
   /** Another node has this address, or does not understand the ping. */
   | "closed"
@@ -113,7 +112,7 @@ export type TriedStream =
   | "undecryptable"
   | "refused"
   | "reset"
-  /** Nothing at all came back. */
+  /** The connection attempt got no response. */
   | "silent";
 
 /** The results of testing the path to one member. */
@@ -122,7 +121,7 @@ export interface TriedPath {
   readonly address: Address;
   /** Small pings, as datagrams. */
   readonly packets: TriedPings;
-  /** Pings in packets as large as the node ever sends. */
+  /** Pings in packets of the node's maximum size. */
   readonly largePackets: TriedPings;
   /** The shortest round-trip time of a small ping. */
   readonly rttMs: number | undefined;
@@ -143,9 +142,9 @@ export interface ReportedConflict {
 }
 
 export interface ReportedRefusal {
-  /** As in `stats().envelopeDrops`. */
+  /** Why the traffic was refused, as in `stats().envelopeDrops`. */
   readonly reason: string;
-  /** An IP address. */
+  /** The sender's IP address. */
   readonly from: string;
   /** The most recent source ports of that host. */
   readonly ports?: readonly number[] | undefined;

@@ -87,7 +87,8 @@ type LinkUp = Extract<TenantInput, { readonly type: "linkUp" }>;
 type Effects = TenantEffects<ExitsMessage>;
 
 /**
- * Exited processes that a node remembers. The oldest is forgotten, and must then be confirmed again.
+ * Exited processes that a node remembers. Beyond the limit, the oldest process is forgotten, and
+ * its exit must then be confirmed again.
  */
 const MAX_EXITED = 1024;
 /** Members that each node passes new evidence to, and that it asks: memberlist's `GossipNodes`. */

@@ -10,7 +10,10 @@ const FIRST_PAUSE_MS = 4;
 /** An inquiry ends this long after its latest cause. */
 const INQUIRY_MS = 2 * RESPONSE_MS;
 
-/** Processes that a node asks about at once. Further ones are ignored (`tooManyInquiries`). */
+/**
+ * Processes whose exit a node checks concurrently. Further processes are ignored
+ * (`tooManyInquiries`).
+ */
 const MAX_INQUIRIES = 1024;
 
 interface Inquiry {

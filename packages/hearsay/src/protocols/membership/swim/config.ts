@@ -314,7 +314,10 @@ export interface HealingOptions {
   readonly conflictIntervalMs: number;
 }
 
-/** Every option, filled and checked: made by `resolveMembershipConfig` alone. */
+/**
+ * All membership options, validated and with defaults. Only `resolveMembershipConfig` creates this
+ * type.
+ */
 export interface MembershipConfig
   extends ClusterOptions, MembershipNodeOptions, HealingOptions, LifeguardOptions {}
 
@@ -323,7 +326,10 @@ export type MembershipPreset = "lan" | "wan" | "local" | "tiny";
 
 /** Options as an application gives them. The preset supplies the rest. */
 export interface MembershipOptions extends Partial<MembershipConfig> {
-  /** The preset to which the other options are changes. @default "lan" */
+  /**
+   * The preset that the other options override.
+   * @default "lan"
+   */
   readonly preset?: MembershipPreset;
 }
 
@@ -400,7 +406,7 @@ export const MEMBERSHIP_OPTIONS: OptionTable<MembershipConfig> = optionTable<Mem
         throw optionError("probeTimeoutMs", rule, config.probeTimeoutMs);
       }
       if (config.maxInboundBytes < config.maxStateBytes) {
-        const rule = `at least maxStateBytes (${config.maxStateBytes}), or no state of that size could come in`;
+        const rule = `at least maxStateBytes (${config.maxStateBytes}), or no state of that size could be received`;
         throw optionError("maxInboundBytes", rule, config.maxInboundBytes);
       }
       if (config.maxMembers > config.maxStateRows) {

@@ -29,10 +29,10 @@ const EXPIRED = {
 test.each<[Reason, string]>([
   [{ type: "started" }, "started here"],
   [{ type: "heardAlive", from: exchange }, "learned through a state exchange with 10.0.0.7"],
-  [{ type: "refuted", was: one, from: gossip }, "it refuted the suspicion (news from b)"],
+  [{ type: "refuted", was: one, from: gossip }, "it refuted the suspicion (gossip from b)"],
   [
     { type: "refuting", claim: "dead", was: one, by: "c", from: gossip },
-    "this node refuted c, which reported it dead at incarnation 1 (news from b)",
+    "this node refuted c, which reported it dead at incarnation 1 (gossip from b)",
   ],
   [
     { type: "refuting", claim: "suspect", was: one, by: undefined, from: exchange },
@@ -40,24 +40,24 @@ test.each<[Reason, string]>([
   ],
   [
     { type: "refuting", claim: "alive", was: one, by: undefined, from: gossip },
-    "this node corrected news about its incarnation 1 (news from b)",
+    "this node corrected outdated gossip about itself at incarnation 1 (gossip from b)",
   ],
   [
     { type: "moved", previous: address, from: gossip },
-    "its address was 10.0.0.7:7946 before (news from b)",
+    "its address was 10.0.0.7:7946 before (gossip from b)",
   ],
-  [{ type: "tagsChanged", from: gossip }, "it changed its tags (news from b)"],
+  [{ type: "tagsChanged", from: gossip }, "it changed its tags (gossip from b)"],
   [{ type: "tagsSet" }, "the tags of this node were set"],
   [probeFailed({}), "no answer to probe 17 within 1.0 s"],
   [
     probeFailed({ relays: ["b", "c"], nacksReceived: 1, tcp: "silent", localHealth: 2 }),
-    "no answer to probe 17 within 1.0 s, nor through b, c (1 of them got no answer either), nor over TCP; this node may be slow itself (local health 2)",
+    "no answer to probe 17 within 1.0 s, nor through b, c (1 of them got no answer either), nor over TCP; this node itself may be slow (local health 2)",
   ],
   [
     probeFailed({ excusedMs: 500 }),
-    "no answer to probe 17 within 1.0 s, 0.5 s of it because this node was late",
+    "no answer to probe 17 within 1.0 s, 0.5 s of it because this node was delayed",
   ],
-  [{ type: "accused", by: "c", from: gossip }, "c suspects it (news from b)"],
+  [{ type: "accused", by: "c", from: gossip }, "c suspects it (gossip from b)"],
   [
     { type: "toldByState", state: "dead", from: exchange },
     "reported dead (state exchange with 10.0.0.7)",
@@ -67,11 +67,11 @@ test.each<[Reason, string]>([
     { ...EXPIRED, confirmedBy: ["c", "d"] },
     "suspected by b, confirmed by c, d, not refuted within 3.0 s",
   ],
-  [{ type: "declaredDead", by: "c", from: gossip }, "c declared it dead (news from b)"],
-  [{ type: "left", from: gossip }, "it left the cluster (news from b)"],
-  [{ type: "leaving" }, "this node leaves the cluster"],
+  [{ type: "declaredDead", by: "c", from: gossip }, "c declared it dead (gossip from b)"],
+  [{ type: "left", from: gossip }, "it left the cluster (gossip from b)"],
+  [{ type: "leaving" }, "this node is leaving the cluster"],
   [{ type: "forcedOut" }, "an operator removed it"],
-  [{ type: "nameTaken", from: gossip }, "another node uses its name (news from b)"],
+  [{ type: "nameTaken", from: gossip }, "another node uses its name (gossip from b)"],
 ])("%j", (reason, words) => {
   expect(reasonWords(reason)).toBe(words);
 });
@@ -101,7 +101,7 @@ test("a suspect: who said so and when, and how long it has left", () => {
   expect(explain()).toEqual([
     "b has been suspect for 1.5 s (10.0.0.2:7946, incarnation 100).",
     "1.5 s ago b joined, incarnation 100: learned through a state exchange with 10.0.0.2.",
-    "1.5 s ago this node suspected b: c suspects it (news from c).",
+    "1.5 s ago this node suspected b: c suspects it (gossip from c).",
     "Suspected by c for 1.5 s; b has 2.5 s left to refute.",
   ]);
 });
@@ -113,12 +113,14 @@ test("one that died, was asked for, and is forgotten: the story outlives the row
   hands.until("a", hands.now + 40_000);
   expect(hands.view("a")).toEqual(["a alive@100"]);
   const lines = explain();
-  expect(lines[0]).toBe("b is forgotten; it was dead (10.0.0.2:7946, incarnation 100).");
-  expect(lines[2]).toBe("40.0 s ago b was marked dead: c declared it dead (news from c).");
+  expect(lines[0]).toBe(
+    "b is no longer listed; its last state was dead (10.0.0.2:7946, incarnation 100).",
+  );
+  expect(lines[2]).toBe("40.0 s ago b was marked dead: c declared it dead (gossip from c).");
   expect(lines[3]).toMatch(
     /^This node still tries to reach it at 10\.0\.0\.2:7946: (once|\d times) so far, last \d\.\d s ago\.$/,
   );
-  expect(lines[4]).toBe("News about it up to incarnation 100 is ignored.");
+  expect(lines[4]).toBe("Gossip about it up to incarnation 100 is ignored.");
 });
 
 test("of ourselves: what we had to contradict", () => {
@@ -128,8 +130,8 @@ test("of ourselves: what we had to contradict", () => {
   expect(explainInWords(explanation, hands.now)).toEqual([
     "a has been alive for 0.0 s (10.0.0.1:7946, incarnation 101).",
     "0.0 s ago a joined, incarnation 100: started here.",
-    "0.0 s ago a was alive again, incarnation 101: this node refuted b, which reported it suspect at incarnation 100 (news from c).",
-    "This node may be slow itself (local health 1).",
+    "0.0 s ago a was alive again, incarnation 101: this node refuted b, which reported it suspect at incarnation 100 (gossip from c).",
+    "This node itself may be slow (local health 1).",
   ]);
 });
 

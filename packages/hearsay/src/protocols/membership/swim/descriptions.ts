@@ -34,7 +34,7 @@ export function reasonWords(reason: Reason): string {
     case "toldByState":
       return `reported ${reason.state} (${source(reason.from)})`;
     case "otherCluster":
-      return "it has another cluster name now";
+      return "it now has a different cluster name";
     case "suspicionExpired":
       return `suspected by ${reason.by}${confirmed(reason.confirmedBy)}, not refuted within ${seconds(reason.timeoutMs)}`;
     case "declaredDead":
@@ -44,7 +44,7 @@ export function reasonWords(reason: Reason): string {
     case "left":
       return `it left the cluster (${source(reason.from)})`;
     case "leaving":
-      return "this node leaves the cluster";
+      return "this node is leaving the cluster";
     case "forcedOut":
       return "an operator removed it";
     case "nameTaken":
@@ -71,7 +71,7 @@ export function explainInWords(explanation: Explanation, now: Instant): string[]
   if (suspicion !== undefined) lines.push(describeSuspicion(name, suspicion, now, since));
   lines.push(...describeAbsence(explanation, since));
   if (localHealth > 0) {
-    lines.push(`This node may be slow itself (local health ${localHealth}).`);
+    lines.push(`This node itself may be slow (local health ${localHealth}).`);
   }
   return lines;
 }
@@ -86,7 +86,7 @@ function describeState(
   }
   const last = history.at(-1);
   if (last === undefined) return `${name} is not known.`;
-  return `${name} is forgotten; it was ${last.state} (${last.address}, incarnation ${last.incarnation}).`;
+  return `${name} is no longer listed; its last state was ${last.state} (${last.address}, incarnation ${last.incarnation}).`;
 }
 
 function describeChange(name: string, { type, incarnation }: HistoryEntry): string {
@@ -121,7 +121,8 @@ function describeSuspicion(
     confirmationsNeeded === 0
       ? ""
       : ` (${confirmedBy.length} of ${confirmationsNeeded} confirmations)`;
-  const excused = excusedMs === 0 ? "" : `, ${seconds(excusedMs)} of it because this node was late`;
+  const excused =
+    excusedMs === 0 ? "" : `, ${seconds(excusedMs)} of it because this node was delayed`;
   const left = seconds(Math.max(0, deadline - now));
   return `Suspected by ${suspicion.by}${confirmed(confirmedBy)}${count} for ${since(startedAt)}; ${name} has ${left} left to refute${excused}.`;
 }
@@ -138,7 +139,7 @@ function describeAbsence(
     lines.push(`This node still tries to reach it at ${address}${last}.`);
   }
   if (forgottenUpTo !== undefined) {
-    lines.push(`News about it up to incarnation ${forgottenUpTo} is ignored.`);
+    lines.push(`Gossip about it up to incarnation ${forgottenUpTo} is ignored.`);
   }
   return lines;
 }
@@ -149,9 +150,10 @@ function describeProbe(reason: ProbeFailed): string {
   const nacks = nacksReceived === 0 ? "" : ` (${nacksReceived} of them got no answer either)`;
   const overTcp = tcp === "notTried" || tcp === "answered" ? "" : ", nor over TCP";
   const keys = tcp === "undecryptable" ? " (keys or labels differ)" : "";
-  const excused = excusedMs === 0 ? "" : `, ${seconds(excusedMs)} of it because this node was late`;
+  const excused =
+    excusedMs === 0 ? "" : `, ${seconds(excusedMs)} of it because this node was delayed`;
   const health =
-    localHealth === 0 ? "" : `; this node may be slow itself (local health ${localHealth})`;
+    localHealth === 0 ? "" : `; this node itself may be slow (local health ${localHealth})`;
   return `no answer to probe ${seq} within ${seconds(intervalMs)}${excused}${through}${nacks}${overTcp}${keys}${health}`;
 }
 
@@ -160,7 +162,8 @@ function describeRefuting({
   was,
   by: accuser,
 }: Extract<Reason, { type: "refuting" }>): string {
-  if (claim === "alive") return `this node corrected news about its incarnation ${was}`;
+  if (claim === "alive")
+    return `this node corrected outdated gossip about itself at incarnation ${was}`;
   return accuser === undefined
     ? `this node refuted that it was ${claim} at incarnation ${was}`
     : `this node refuted ${accuser}, which reported it ${claim} at incarnation ${was}`;
@@ -177,7 +180,7 @@ function by(from: Informant): string {
 
 function source(from: Informant): string {
   return from.via === "gossip"
-    ? `news from ${nameOf(from)}`
+    ? `gossip from ${nameOf(from)}`
     : `state exchange with ${nameOf(from)}`;
 }
 

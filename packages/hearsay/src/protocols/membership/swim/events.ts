@@ -85,11 +85,11 @@ export type MembershipCommand =
    * outcome.
    */
   | { readonly type: "askSeeds"; readonly addresses: readonly Address[] }
-  /** Leaves the cluster for good: to come back, make a new machine. Outcome: `leaveDone`. */
+  /** Leaves the cluster permanently; to rejoin, create a new machine. Outcome: `leaveDone`. */
   | { readonly type: "leave"; readonly id: number }
   /**
-   * Marks a suspect or dead member as left, so all stop trying to reach it. If it lives, it can
-   * rejoin. Outcome: `forcedOut`.
+   * Marks a suspect or dead member as left, so that all nodes stop trying to reach it. If the
+   * member is alive, it can rejoin. Outcome: `forcedOut`.
    */
   | { readonly type: "forceLeave"; readonly id: number; readonly name: string }
   /** Tests which packets and streams reach a member. Outcome: `pathTried`. */
@@ -122,11 +122,11 @@ export type JoinFailure =
   | "stopped"
   /** The peer's label, keys or encryption differ from this node's. */
   | "undecryptable"
-  /** The peer ended the stream before its state was whole. */
+  /** The peer closed the stream before it had sent its whole state. */
   | "closed"
   /** The peer answered with an error; its text is in `detail`. */
   | "remoteError"
-  /** The answer was no state, or broke a rule; `detail` says which. */
+  /** The answer was not a valid state; `detail` has the reason. */
   | "malformed"
   /** The node there belongs to another cluster. */
   | "otherCluster"
@@ -151,7 +151,9 @@ export type MembershipOutcome =
       readonly contacted: readonly Address[];
       readonly failed: readonly FailedAddress[];
     }
-  /** `complete` unless the time was up before the news had been sent often enough. */
+  /**
+   * `complete` is false if the command timed out before the update had been gossiped often enough.
+   */
   | { readonly type: "leaveDone"; readonly id: number; readonly complete: boolean }
   | { readonly type: "tagsSet"; readonly id: number }
   | { readonly type: "forcedOut"; readonly id: number }

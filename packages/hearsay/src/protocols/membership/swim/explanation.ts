@@ -17,11 +17,11 @@ export interface RunningSuspicion {
   /** The first accuser, and the members that have confirmed it since. */
   readonly by: string;
   readonly confirmedBy: readonly string[];
-  /** Confirmations that shrink it to its shortest. */
+  /** The number of confirmations that reduce the timeout to its minimum. */
   readonly confirmationsNeeded: number;
   /** When the member is declared dead, unless it refutes or the timeout changes. */
   readonly deadline: Instant;
-  /** Time added because this node was late itself. */
+  /** Time added because this node was itself delayed. */
   readonly excusedMs: number;
 }
 

@@ -129,13 +129,16 @@ export interface MembershipInit extends MembershipHooks {
    * @default nothing
    */
   readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
-  /** Whether a member may live at an address. @default anywhere */
+  /**
+   * Whether a member may have this address.
+   * @default anywhere
+   */
   readonly allows?: ((address: Address) => boolean) | undefined;
 }
 
 /**
- * Running joins, and as many leaves and changes of tags. More are refused with `ERR_QUEUE_FULL`.
- * Only a loop that does not await reaches it.
+ * Joins in flight, and separately leaves and changes of tags. More are refused with
+ * `ERR_QUEUE_FULL`. Only a loop that does not await these calls reaches the limit.
  */
 const MAX_WAITING_COMMANDS = 256;
 
@@ -326,7 +329,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.health.score;
   }
 
-  /** Whether the application has set what acks carry. */
+  /** Whether the application has set a payload for acks. */
   get hasAckPayload(): boolean {
     return this.pinger.ackPayload !== undefined;
   }
@@ -791,7 +794,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.#refuseAfterLeave("setTags");
     refuseTooMany("setTags", this.updates.ids.length);
     if (!this.claims.updateSelf(ownMeta(tags, this.channels, this.#cluster))) {
-      throw new HearsayError("ERR_STATE", "tags: no higher incarnation is left");
+      throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
     }
     this.tags = new Map(tags);
     this.updates.ids.push(id);

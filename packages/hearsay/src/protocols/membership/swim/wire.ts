@@ -32,7 +32,10 @@ import { MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import type { Incarnation, Message, MessageType, ProbeSeq } from "../../../core/kernel/index.ts";
 
 // The limits on received data are a few times what peers send. They bound the memory of bad input.
-/** Bytes of received metadata. Senders have 512, but Go's receivers accept any length. */
+/**
+ * Bytes of received metadata. Senders are limited to 512 bytes, but memberlist's receivers accept
+ * any length.
+ */
 export const MAX_META_RECEIVED_BYTES = 2048;
 
 /** Bytes of the payload of a received ack. Serf's coordinates need about 130. */

@@ -56,8 +56,9 @@ const CHANNEL_WINDOW_BYTES: number = 1 << 20;
  */
 const REPORT_MS = 20;
 /**
- * Bytes of one channel that a member has not handled, for a sender that does not wait. Then `send`
- * is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. As much as the largest value.
+ * Bytes of one channel that a member has not handled yet, if the sender does not await its calls.
+ * Beyond the limit, `send` is refused with `ERR_QUEUE_FULL`, and `publish` drops the member. The
+ * limit equals the size of the largest value.
  */
 const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
 /** What a value counts beside its bytes: the same as in a session. */

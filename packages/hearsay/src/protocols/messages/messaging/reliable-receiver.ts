@@ -23,7 +23,7 @@ export interface Received {
   readonly from: Address;
 }
 
-/** Bytes of the header of a reliable message. Today's has at most 18. */
+/** Bytes of the header of a reliable message. The current header has at most 18 bytes. */
 const MAX_HEADER_BYTES = 64;
 
 export class ReliableReceiver {
@@ -99,7 +99,7 @@ export class ReliableReceiver {
       }, MAX_HEADER_BYTES);
       if (header === undefined) return undefined;
       if (header.bytes > this.#config.reliableBytes) {
-        throw new DecodeError("tooLarge", `a user message of ${header.bytes} bytes`);
+        throw new DecodeError("tooLarge", `the user message is too large: ${header.bytes} bytes`);
       }
       session.length = header.bytes;
     }

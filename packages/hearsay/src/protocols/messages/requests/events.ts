@@ -5,7 +5,7 @@
 import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
 import type { EncodedValue } from "./wire.ts";
 
-/** The owner of a key, and members that are next in line for it. */
+/** The owner of a key, followed by its successors. */
 export interface KeyLine {
   readonly members: readonly string[];
   /** Whether the ring has no further members. */
@@ -25,7 +25,10 @@ export interface RequestCommand extends EncodedValue {
   /** The headers of the caller's trace. */
   readonly trace?: string | undefined;
   readonly isRetry: boolean;
-  /** Ms that the answer may take, with all attempts. For an answer in parts: ms for each part. */
+  /**
+   * The timeout in milliseconds, including all attempts. For a streamed response, it applies to
+   * each part.
+   */
   readonly timeoutMs: number;
   /** Whether to ask again when the member was lost before it answered. @default false */
   readonly retry?: boolean;
@@ -33,7 +36,10 @@ export interface RequestCommand extends EncodedValue {
   readonly isOwned?: boolean;
   /** Why the key has no owner at the moment; `to` is empty then. */
   readonly noOwner?: string | undefined;
-  /** Whether the request goes to the next in line if `to` lacks the handler. @default false */
+  /**
+   * Whether the request goes to the key's next owner if `to` lacks the handler.
+   * @default false
+   */
   readonly passesOn?: boolean | undefined;
   /** With `passesOn`: the line up to the first member for which `Requests.endsLine` holds. @default `to` alone */
   readonly line?: KeyLine | undefined;
@@ -53,7 +59,7 @@ export type RequestsCommand =
   | { readonly type: "claim"; readonly handling: number; readonly before: readonly string[] }
   /** Cancels the request. No event follows. */
   | { readonly type: "cancel"; readonly id: number }
-  /** The application has read a part of so many bytes, so there is room for more. */
+  /** The application has read a part of this size, which frees buffer space. */
   | { readonly type: "take"; readonly id: number; readonly bytes: number }
   /** Answers the request that `handling` names. */
   | (EncodedValue & { readonly type: "answer"; readonly handling: number })

@@ -77,13 +77,13 @@ const CONFIRM_MS = 2 * ROUND_TRIP_MS;
 const SEARCH_GROWTH = 4;
 
 /**
- * Names of handlers of which a node remembers whether one member has them. Beyond it, the oldest is
- * forgotten (`tooManyRemembered`). A bound on memory, above the handlers of most programs.
+ * Handler names for which a node remembers whether a given member has the handler. Beyond the
+ * limit, the oldest name is forgotten (`tooManyRemembered`).
  */
 const MAX_REMEMBERED_HANDLERS = 1024;
 /**
- * Names of handlers whose changes a node reports to one member. Of further names, the member learns
- * only when it asks (`tooManyWatched`). As many as that member remembers.
+ * Handler names whose changes a node reports to one member. The member learns about further names
+ * only when it asks (`tooManyWatched`). The limit equals `MAX_REMEMBERED_HANDLERS`.
  */
 const MAX_WATCHED_HANDLERS = 1024;
 

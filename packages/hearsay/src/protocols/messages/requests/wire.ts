@@ -41,14 +41,18 @@ export const MAX_REQUEST_KEY_BYTES = 1024;
 // The default size of a frame on a link.
 /** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
-/** Bytes of the headers of a trace that go with a request. Beyond them, only `traceparent` goes. @internal */
+/**
+ * Bytes of the trace headers that are sent with a request. If the headers are larger, only
+ * `traceparent` is sent.
+ * @internal
+ */
 export const MAX_TRACE_BYTES = 512;
 // Room for any message that people read.
-/** Bytes of a handler's error message that the asking member gets. The rest is cut off. */
+/** Bytes of a handler's error message that the caller gets. The rest is truncated. */
 export const MAX_WORDS_BYTES = 4096;
 /**
- * Bytes of the name and of the code of a handler's error. The rest is cut off. 128 characters of
- * three bytes.
+ * Bytes of the name and of the code of a handler's error, enough for 128 characters of three bytes.
+ * The rest is truncated.
  */
 const MAX_LABEL_BYTES = 384;
 /**

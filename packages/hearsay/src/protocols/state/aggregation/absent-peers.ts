@@ -10,8 +10,9 @@ import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { PeerId, PeerSampler, Rng } from "../../../core/kernel/index.ts";
 
 /**
- * Remembered peers that do not take part in an aggregate. Beyond it, the peer contacted least
- * recently is contacted again. A bound on memory, above the size of most clusters.
+ * Remembered peers that do not take part in an aggregate. Beyond the limit, the peer contacted
+ * least recently is contacted again. The limit bounds memory, and is above the size of most
+ * clusters.
  */
 const MAX_ABSENT_PEERS = 4096;
 /** Size of the first sample. If most peers take part, it nearly always has one of them. */

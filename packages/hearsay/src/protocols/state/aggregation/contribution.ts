@@ -4,7 +4,7 @@
  */
 import type { Command } from "../../../core/kernel/index.ts";
 
-/** What one node brings to an aggregate. */
+/** One node's contribution to an aggregate. */
 export interface Contribution extends Command {
   readonly type: "contribute";
   readonly aggregate: string;
@@ -23,13 +23,13 @@ export interface Contribution extends Command {
   readonly onDemand?: boolean;
 }
 
-/** Ends the part of a node in an aggregate. */
+/** Stops a node's participation in an aggregate. */
 export interface Withdrawal extends Command {
   readonly type: "withdraw";
   readonly aggregate: string;
 }
 
-/** Wants the results of the next epochs, of an aggregate that is on demand. */
+/** Requests the results of the next epochs of an on-demand aggregate. */
 export interface Wish extends Command {
   readonly type: "want";
   readonly aggregate: string;

@@ -60,14 +60,14 @@ import { MAX_WANTED } from "./wire.ts";
 import type { Exchange, Holding } from "./wire.ts";
 
 /**
- * Epochs that a peer may be ahead, so that a forged message cannot use up the numbers. A greater
- * distance is `farAhead`, unless a second peer reports it, or no peer answered for an epoch. Far
- * more than a connected node lags, and a small share of the 2³² numbers.
+ * Epochs that a peer may be ahead, so that a forged message cannot exhaust the 2³² epoch numbers. A
+ * greater distance is refused (`farAhead`), unless a second peer reports it, or no peer has
+ * answered for an epoch. A connected node lags far less.
  */
 const MAX_EPOCHS_AHEAD = 1000;
 const TWO_32 = 4294967296;
 /**
- * Exchanges of an epoch whose answers may be late. Beyond it, the oldest counts as lost
+ * Exchanges of an epoch whose answers may be late. Beyond the limit, the oldest counts as lost
  * (`notAsked`).
  */
 const MAX_UNANSWERED = 8;

@@ -11,8 +11,8 @@
  */
 
 /**
- * Counts in an epoch. All nodes keep those with the lowest numbers. A message with more is invalid
- * (`tooMany`). Four times the default of `leaders`.
+ * Parallel counts in an epoch. All nodes keep the counts with the lowest numbers. A message with
+ * more is invalid (`tooMany`). The limit is four times the default of `leaders`.
  */
 export const MAX_PEAKS = 32;
 

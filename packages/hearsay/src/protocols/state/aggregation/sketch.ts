@@ -17,8 +17,8 @@ import { LARGEST_VALUE } from "./limits.ts";
 
 // 672 bytes, so that a message with all counts fits a packet.
 /**
- * Buckets for quantiles, 12 bytes each in a packet. Beyond it, neighbours are merged, and the
- * result has a larger error. A message with more is invalid (`tooMany`).
+ * Buckets for quantiles, 12 bytes each in a packet. Beyond the limit, neighbours are merged, and
+ * the result has a larger error. A message with more is invalid (`tooMany`).
  */
 export const MAX_BUCKETS = 56;
 /** Collapses after which each sign has one bucket: 2¹⁵ is above `LARGEST_KEY`. */

@@ -96,7 +96,7 @@ export function floatWithin(low: number, high: number): Field<number> {
       const value = field.read(reader);
       // Written so that NaN fails as well.
       if (value >= low && value <= high) return value;
-      throw new DecodeError("outOfRange", `${value} where ${low}..${high} belongs`);
+      throw new DecodeError("outOfRange", `expected a value in ${low}..${high}, got ${value}`);
     },
   };
 }

@@ -5,7 +5,7 @@
 import type { Address } from "../../../core/kernel/index.ts";
 
 export type StateCommand =
-  /** A key of our own; `ttlMs` of 0 for one that stays. */
+  /** Sets a key of this node. With a `ttlMs` of 0, the key does not expire. */
   | {
       readonly type: "set";
       readonly key: string;
@@ -13,7 +13,7 @@ export type StateCommand =
       readonly ttlMs: number;
     }
   | { readonly type: "delete"; readonly key: string }
-  /** Where the seeds are now. */
+  /** The current addresses of the seeds. */
   | { readonly type: "seeds"; readonly addresses: readonly Address[] };
 
 /** Why a key no longer has a value. */
@@ -27,17 +27,17 @@ export type StateLoss =
   /** The key's owner has failed, has left, or was forgotten. */
   | "memberGone";
 
-/** A key has another value, or none. */
+/** A key was changed or removed. */
 export interface StateChanged {
   readonly type: "stateChanged";
   /** Name of the member that owns the key. */
   readonly owner: string;
   readonly key: string;
-  /** `undefined` where it has none any more. */
+  /** `undefined` if the key was removed. */
   readonly value: Uint8Array | undefined;
   readonly generation: number;
   readonly version: number;
-  /** `set`, or why it is gone. */
+  /** `set`, or the reason why the key was removed. */
   readonly reason: "set" | StateLoss;
 }
 

@@ -45,7 +45,8 @@ export class FrameInbox {
     for (;;) {
       const head = this.head();
       if (head === undefined) return messages;
-      if (head > maxBytes) throw new DecodeError("tooLarge", `${head} bytes of state`);
+      if (head > maxBytes)
+        throw new DecodeError("tooLarge", `the state is too large: ${head} bytes`);
       const end = LENGTH_BYTES + head;
       if (this.size < end) return messages;
       const bytes = this.joined();

@@ -31,7 +31,7 @@ export interface TargetPorts {
   understands(peer: PeerId): boolean;
 }
 
-/** Dead members that get gossip. Others get none. */
+/** Dead members that still receive gossip about state. Further dead members receive none. */
 const MAX_DEAD = 4096;
 
 export class GossipTargets {

@@ -31,8 +31,9 @@ export interface OwnStateOptions {
 }
 
 /**
- * The last number of a run, in seconds since 1970: clocks show it in the year 2098. It does not depend on this node's clock, so
- * that members with a wrong clock can have state, too. A later one is refused (`incredibleState`).
+ * The largest generation of a member's state, in seconds since 1970, which is in the year 2098. The
+ * limit does not depend on this node's clock, so that members with a wrong clock can have state,
+ * too. A larger generation is refused (`incredibleState`).
  */
 export const MAX_GENERATION = 4_060_000_000;
 /** Generations that stay free if the clock is beyond that year. More than a node ever restarts. */

@@ -63,7 +63,7 @@ import type {
 export interface ThreeWayExchangeOptions {
   /** The name of this node. */
   readonly name: string;
-  /** Seconds since 1970 at boot: our generation. */
+  /** The start time in seconds since 1970, which is this node's generation. */
   readonly epoch: number;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
@@ -86,8 +86,8 @@ type ReplyMaker = (
 ) => StateAck | StateAck2;
 
 /**
- * Exchanges answered between two of this node's own. More are not answered (`tooManyExchanges`).
- * Far above the few that come on average.
+ * Exchanges that a node answers between two of its own exchanges. More are not answered
+ * (`tooManyExchanges`). On average, only a few arrive.
  */
 const MAX_ANSWERS = 256;
 /**

@@ -96,19 +96,20 @@ export interface Pull extends Message {
 export type StateMessage = StateSyn | StateAck | StateAck2 | Pull;
 
 /**
- * Parts of the owners for which sums are sent. Beyond it, the parts become larger. 256 bytes of
- * sums in a syn.
+ * Groups of members for which checksums are sent, which gives 256 bytes of checksums in a syn. In
+ * larger clusters, the groups become larger.
  */
 export const MAX_PARTS = 64;
 /** Ranges in a message: two numbers for each part. A message with more is invalid (`tooMany`). */
 const MAX_RANGES = 128;
 /**
- * Owners in one message. A message with more is invalid (`tooMany`). Far above any real cluster.
+ * Owners in one message. A message with more is invalid (`tooMany`). The limit is far above any
+ * real cluster.
  */
 export const MAX_DIGESTS = 65_536;
 /**
- * Keys in one message. A message with more is invalid (`tooMany`). The upper bound of the option
- * `maxKeys`.
+ * Keys in one message. A message with more is invalid (`tooMany`). The limit is the upper bound of
+ * the option `maxKeys`.
  */
 const MAX_ENTRIES = 65_536;
 /** The upper bound of the option `maxValueBytes`. */

@@ -13,7 +13,7 @@ import type { RecordTable } from "../../../core/codec/index.ts";
 import { MAX_NAME_BYTES, option, Slab } from "../../../core/kernel/index.ts";
 import type { Command, Instant, NodeEvent, OptionRow } from "../../../core/kernel/index.ts";
 
-/** Names one publication, the same at every node. */
+/** Identifies one publication on all nodes. */
 export interface PublicationId {
   /** Name of the node that has published it. */
   readonly origin: string;
@@ -28,7 +28,7 @@ export interface Publication extends PublicationId {
   readonly payload: Uint8Array | undefined;
 }
 
-/** A publication that was fetched after it had travelled. */
+/** A publication that was fetched after its initial broadcast. */
 export interface FetchedPublication extends Publication {
   /** Its approximate age. @default unknown */
   readonly ageMs?: number | undefined;
@@ -39,11 +39,14 @@ export interface PublishCommand extends Command {
   readonly type: "publish";
   readonly topic: string;
   readonly payload: Uint8Array;
-  /** How long nodes to which it is announced wait for it, ms. @default their own option */
+  /**
+   * Milliseconds that nodes wait for the publication after its announcement.
+   * @default their own option
+   */
   readonly askAfterMs?: number | undefined;
 }
 
-/** A publication has come, for the first and only time. */
+/** A publication has arrived. The event is emitted once for each publication. */
 export interface Delivered extends NodeEvent {
   readonly type: "delivered";
   readonly topic: string;
@@ -54,7 +57,7 @@ export interface Delivered extends NodeEvent {
   readonly payload: Uint8Array;
   /** Links that it has crossed; 0 at its origin. */
   readonly hops: number;
-  /** Its approximate age, if it did not come at once but was fetched. */
+  /** The approximate age of a publication that was fetched after its initial broadcast. */
   readonly ageMs?: number;
 }
 

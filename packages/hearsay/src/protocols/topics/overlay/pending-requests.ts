@@ -32,8 +32,8 @@ export interface PendingRequestsConfig {
 }
 
 /**
- * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). As many
- * as the largest active view.
+ * Peers asked to be neighbours at the same time. Others are not asked (`tooManyPetitions`). The
+ * limit equals the size of the largest active view.
  */
 const MAX_PENDING_REQUESTS = 64;
 

@@ -14,7 +14,10 @@ import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext, RunMessage } from "./wire.ts";
 
-/** Hops that a message counts. After more, the count stays. The field on the wire has 16 bits. */
+/**
+ * The largest hop count of a message. Further hops do not increase the count, because the field on
+ * the wire has 16 bits.
+ */
 const MAX_HOPS = 0xffff;
 
 export class EagerPush {

@@ -14,8 +14,8 @@ import type { PubSubContext } from "./wire.ts";
  */
 const EXPECTED_MS = CONVERGENCE_MS;
 /**
- * Messages by flood, rumor or mail that have come before their publisher has named them. Beyond it,
- * the older half is forgotten.
+ * Messages that have arrived by flood, rumor or mail before their publisher has announced them.
+ * Beyond the limit, the older half is forgotten.
  */
 const MAX_UNNAMED_MESSAGES = 32_768;
 

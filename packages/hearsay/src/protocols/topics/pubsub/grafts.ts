@@ -31,8 +31,8 @@ import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
  */
 const NEXT_SOURCE_MS = RESPONSE_MS;
 /**
- * Nodes that are remembered as having a stream, beside its publisher. Further ones replace the one
- * that is least ahead. The publisher remains as the last resort.
+ * Nodes other than the publisher from which a node can request a publisher's missing messages. A
+ * further node replaces the node that is furthest behind. The publisher remains the last resort.
  */
 const MAX_STREAM_SOURCES = 4;
 /**

@@ -23,7 +23,10 @@ import type { PubSubContext } from "./wire.ts";
  * announces more often.
  */
 const CHECK_MS = 100;
-/** Checks after which a stream that keeps growing is announced anyway. Once a second. */
+/**
+ * Checks after which a publisher's messages are announced even if more keep arriving. This gives
+ * one announcement per second.
+ */
 const MAX_CHECKS = 10;
 
 export interface LazyPushConfig {

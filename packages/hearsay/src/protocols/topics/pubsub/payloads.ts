@@ -6,8 +6,8 @@
  */
 
 /**
- * Messages in a run. A run with more is invalid (`outOfRange`). It bounds the work for one message
- * on the wire.
+ * Messages in one batch. A batch with more is invalid (`outOfRange`). The limit bounds the work for
+ * one message on the wire.
  */
 export const MAX_RUN_MESSAGES = 1024;
 

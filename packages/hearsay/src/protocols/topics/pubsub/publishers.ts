@@ -11,8 +11,9 @@ import type { TopicOrigin } from "./events.ts";
 import type { TopicStream } from "./stream.ts";
 
 /**
- * Publishing processes of which a node has forgotten streams. Beyond it, the oldest is replaced by
- * a time, and messages from before that time are not delivered.
+ * Publishing processes whose message streams a node has forgotten, and for which it keeps a
+ * watermark. Beyond the limit, the oldest watermark is replaced by a time, and messages from before
+ * that time are not delivered.
  */
 const MAX_WATERMARKS = 16_384;
 

@@ -27,7 +27,10 @@ import {
 } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-/** Former processes whose sums a counter keeps. With a quarter more, it folds the oldest into one total. See decision 0029. */
+/**
+ * Former processes whose sums a counter keeps separately. When there are 25% more, the counter
+ * compacts the oldest sums into one total. See decision 0029.
+ */
 export const MAX_KEPT_SUMS = 1024;
 
 /**

@@ -9,8 +9,8 @@
  */
 
 /**
- * Nodes of which a counter remembers what they have received. Beyond it, the one silent for longest
- * counts as lost. Four times a cluster of 1,000.
+ * Nodes for which a counter remembers which additions they have received. Beyond the limit, the
+ * node that has been silent longest counts as lost.
  */
 const MAX_RECEIVERS = 4096;
 /** Several lost nodes are remembered, because the last one may come back. */

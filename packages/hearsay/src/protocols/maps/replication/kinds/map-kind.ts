@@ -42,7 +42,7 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   mergeRows(rows: readonly Row<V>[], wallMs: number, context?: DotRuns): RowsOutcome<V>;
   /** The rows of a key, also of a deleted one that is remembered. */
   rowsAt(key: string): readonly Row<V>[];
-  /** Whether a row is here, or one that has taken its place. */
+  /** Whether this replica has the row, or a row that has replaced it. */
   covers(row: Row<V>): boolean;
   /** Whether a row would take the place of a value that is here. */
   replaces(row: Row<V>): boolean;
@@ -66,15 +66,15 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   tidySeen(): void;
   /** Whether it takes no further keys of other nodes. */
   readonly isFull: boolean;
-  /** The time before which half of the remembered deletions were made, more or less. */
+  /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number;
   /** Forgets deletions from before this time; returns how many. */
   forget(beforeMs: number, nowMs: number): number;
   /** Whether a row is a deletion from before this time. */
   isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean;
-  /** The value of a row is gone: it becomes a deletion. Returns whether it had one. */
+  /** Turns an expired row into a deletion. Returns whether the row had a value. */
   expire(row: Row<V>): boolean;
-  /** A row as it is when its value is gone. */
+  /** Returns the row as it is after its value has expired. */
   asExpired(row: Row<V>): Row<V>;
   /** Whether a row was deleted here before this time, and the deletion is forgotten. */
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean;

@@ -65,20 +65,20 @@ import { Takeovers } from "./takeovers.ts";
 import type { Takeover } from "./takeovers.ts";
 
 /**
- * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. It bounds memory
- * and events.
+ * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. The limit bounds
+ * memory and events.
  */
 const MAX_CONFLICTS = 256;
 
 /**
  * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
- * later. It limits the packets that stale or forged claims can cause.
+ * later. The limit bounds the packets that stale or forged claims can cause.
  */
 const MAX_NOTICES = 16;
 
 /**
- * Alive claims that are sent ahead of gossip in one `probeIntervalMs`. Further joins spread by gossip
- * alone. It limits the packets when many nodes start at once.
+ * Alive claims that are sent ahead of gossip in one `probeIntervalMs`. Further joins spread by
+ * gossip alone. The limit bounds the packets when many nodes start at once.
  */
 const MAX_INTRODUCTIONS = 32;
 

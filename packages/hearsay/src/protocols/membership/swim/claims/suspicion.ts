@@ -48,7 +48,7 @@ export interface Suspicion {
   readonly confirmedBy: readonly string[];
   /** Confirmations that shrink the timeout to its minimum. */
   readonly confirmationsNeeded: number;
-  /** Time added because this node was late itself. */
+  /** Time added because this node was itself delayed. */
   readonly excusedMs: number;
 }
 
@@ -250,9 +250,9 @@ export class Suspicions {
  */
 const LAST_CALLS = 10;
 /**
- * Last calls of a node in one probe interval, to all suspects together. Further ones are not sent
- * (`tooManyLastCalls`), and the suspicion continues. It allows all calls for about 50 suspects, and
- * prevents a storm of packets in a partition.
+ * Repeated suspicions (`lastCall`) that a node sends in one probe interval, to all suspects
+ * together. Further repeats are not sent (`tooManyLastCalls`), and the suspicion continues. The
+ * limit is enough for about 50 suspects, and prevents a storm of packets during a partition.
  */
 export const MAX_LAST_CALLS = 512;
 

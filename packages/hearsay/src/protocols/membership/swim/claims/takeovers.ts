@@ -34,7 +34,7 @@ const PINGS = 3;
 const MIN_WAIT_MS = 5;
 /**
  * Members with a claimed new address that are checked at the same time. Others wait for the next
- * claim (`takeoverWaits`). It limits the pings that forged claims can cause.
+ * claim (`takeoverWaits`). The limit bounds the pings that forged claims can cause.
  */
 const MAX_TAKEOVERS = 64;
 /**

@@ -38,8 +38,8 @@ const CLUSTER_ROUNDS = 8;
 /** Rounds of gossip between the two exchanges with a lost member: time for a refutation to spread. */
 const SECOND_EXCHANGE_GOSSIPS = 10;
 /**
- * Exchanges with lost members at the same time; each holds a whole state in memory. Others follow in
- * a later round (`tooManyExchanges`).
+ * Concurrent state exchanges with dead members; each exchange holds a whole state in memory.
+ * Further exchanges follow in a later round (`tooManyExchanges`).
  */
 const MAX_EXCHANGES = 16;
 
@@ -125,7 +125,7 @@ export class Healer {
     return true;
   }
 
-  /** Where the seeds are now. */
+  /** The current addresses of the seeds. */
   handleSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): void {
     const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
     this.unjoined = unjoined.length;

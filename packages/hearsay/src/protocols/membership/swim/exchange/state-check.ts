@@ -39,7 +39,7 @@ export function checkState(
     const { name, state, versions } = row;
     areAlike &&= versions === OWN_VERSIONS || equalBytes(versions, OWN_VERSIONS);
     if (name === "" || isLonger(name, config.maxNameBytes)) {
-      return malformed(`a member whose name is not of 1 to ${config.maxNameBytes} bytes`);
+      return malformed(`a member's name is empty or longer than ${config.maxNameBytes} bytes`);
     }
     // Rows that were never encoded come from a table, which has each member once.
     if (row instanceof TableRow) continue;

@@ -220,7 +220,7 @@ export class StreamMessageReader {
       case TYPE_BYTE.err:
         return this.stream.tryRead(readError, MAX_STREAM_STRUCT_BYTES);
       default:
-        throw new DecodeError("misplacedType", `a stream message of type ${this.type}`);
+        throw new DecodeError("misplacedType", `unexpected stream message type ${this.type}`);
     }
   }
 
@@ -274,11 +274,14 @@ export class StreamMessageReader {
     if (header.nodes > maxStateRows) {
       throw new DecodeError(
         "tooMany",
-        `a state of ${header.nodes} members, at most ${maxStateRows}`,
+        `the state has ${header.nodes} members, the limit is ${maxStateRows}`,
       );
     }
     if (header.userStateBytes > maxUserStateBytes) {
-      throw new DecodeError("tooLarge", `${header.userStateBytes} bytes of user state`);
+      throw new DecodeError(
+        "tooLarge",
+        `the user state is too large: ${header.userStateBytes} bytes`,
+      );
     }
     this.userStateLeft = header.userStateBytes;
     this.header = header;
@@ -288,7 +291,7 @@ export class StreamMessageReader {
     this.received += bytes;
     const { maxStateBytes } = this.limits;
     if (this.received <= maxStateBytes) return;
-    throw new DecodeError("tooLarge", `a state of more than ${maxStateBytes} bytes`);
+    throw new DecodeError("tooLarge", `the state is larger than ${maxStateBytes} bytes`);
   }
 }
 

@@ -24,7 +24,7 @@ export interface LostMember {
   readonly address: Address;
   readonly incarnation: Incarnation;
   readonly lostAt: Instant;
-  /** Attempts to reach it, and the time of the last. */
+  /** The number of attempts to reach the member, and the time of the last attempt. */
   readonly tries: number;
   readonly triedAt: Instant | undefined;
 }

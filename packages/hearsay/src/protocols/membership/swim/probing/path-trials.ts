@@ -33,7 +33,7 @@ import type { TcpPingResult } from "./tcp-pinger.ts";
 export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
 
 /**
- * Running trials of connections to members. More are refused with `ERR_QUEUE_FULL`. Each trial sends
+ * Concurrent tests of the path to a member. More are refused with `ERR_QUEUE_FULL`. Each test sends
  * 20 packets at once, and opens a connection.
  */
 export const MAX_TRIALS = 64;
@@ -49,8 +49,8 @@ const TCP_TIMEOUT_MS = 4000;
 /** Shortest wait for a requested ping. Time to dial a link first. */
 const MIN_LISTEN_MS = RESPONSE_MS;
 /**
- * Longest wait for a member's own probe. It keeps `hearsay doctor` quick, but misses probes in
- * larger clusters.
+ * Longest wait for a member's own probe. The limit keeps `hearsay doctor` quick, but misses probes
+ * in larger clusters.
  */
 const MAX_LISTEN_MS = 5000;
 
@@ -81,7 +81,7 @@ export interface PathTried {
   readonly rttMs: number | undefined;
   /** `taken`: the connection was accepted, but no data came. */
   readonly stream: TcpPingResult | "taken";
-  /** Whether a datagram of the member has arrived meanwhile. */
+  /** Whether a datagram from the member arrived during the test. */
   readonly heard: boolean;
 }
 

@@ -19,8 +19,8 @@ import type { Pinger } from "./pinger.ts";
 export type PingsConfig = Pick<MembershipConfig, "probeTimeoutMs">;
 
 /**
- * Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. It bounds the burst of packets
- * that a program can cause.
+ * Running calls of `ping`. More are refused with `ERR_QUEUE_FULL`. The limit bounds the burst of
+ * packets that a program can cause.
  */
 export const MAX_PINGS = 256;
 

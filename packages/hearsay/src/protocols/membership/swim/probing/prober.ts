@@ -88,7 +88,7 @@ export interface ProbeRound {
   readonly nacksExpected: number;
   readonly nacksReceived: number;
   readonly tcp: TcpPingResult;
-  /** Time added because this node was late itself. */
+  /** Time added because this node was itself delayed. */
   readonly excusedMs: number;
 }
 

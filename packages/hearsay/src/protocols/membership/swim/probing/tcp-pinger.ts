@@ -125,7 +125,8 @@ export class TcpPinger {
     try {
       ack = readAck(attempt, bytes);
       if (ack === undefined) return undefined;
-      if (ack.seq !== ping.seq) throw new DecodeError("malformed", "the ack of another ping");
+      if (ack.seq !== ping.seq)
+        throw new DecodeError("malformed", "the ack belongs to another ping");
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       effects.drop(error.reason);
@@ -149,7 +150,8 @@ function readAck(attempt: Attempt, bytes: Uint8Array): Ack | undefined {
   if (!attempt.hasType) {
     const [type] = stream.takeUpTo(1);
     if (type === undefined) return undefined;
-    if (type !== TYPE_BYTE.ack) throw new DecodeError("misplacedType", `type ${type} for an ack`);
+    if (type !== TYPE_BYTE.ack)
+      throw new DecodeError("misplacedType", `expected an ack, got message type ${type}`);
     attempt.hasType = true;
   }
   return stream.tryRead(readAckFields, MAX_STREAM_STRUCT_BYTES);

@@ -49,7 +49,7 @@ export interface MailOptions {
    * one.
    */
   readonly epoch: number;
-  /** The receivers: all of them. */
+  /** Supplies all receivers. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MailConfig>;

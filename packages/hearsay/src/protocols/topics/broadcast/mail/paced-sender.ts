@@ -20,7 +20,7 @@ interface Mailing<M> {
   sent: number;
 }
 
-/** Publications that wait to be mailed. More are refused (`tooMuchMail`). */
+/** Messages that wait to be sent by direct mail. More are refused (`tooMuchMail`). */
 const MAX_MAILINGS = 256;
 
 export class PacedSender<M extends Message> {

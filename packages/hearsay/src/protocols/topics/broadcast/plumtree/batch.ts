@@ -17,8 +17,8 @@ import type { PublicationId } from "../publication.ts";
 import { TREE } from "./gossip.ts";
 
 /**
- * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). Far above the
- * `MAX_BURST` that this version sends.
+ * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). The limit is
+ * far above the `MAX_BURST` that this version sends.
  */
 const MAX_BATCHED = 1024;
 

@@ -86,7 +86,7 @@ export const PLUMTREE_OPTIONS: OptionTable<PlumtreeConfig> = optionTable<Plumtre
     isShared: true,
     check: ({ announceEveryMs, graftAfterMs }) => {
       if (announceEveryMs < graftAfterMs) return;
-      const rule = "less than graftAfterMs: announcements that wait longer come too late";
+      const rule = "less than graftAfterMs, or announcements would arrive too late";
       throw optionError("announceEveryMs", rule, announceEveryMs);
     },
   },

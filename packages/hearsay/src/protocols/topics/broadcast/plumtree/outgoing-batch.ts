@@ -23,13 +23,13 @@ const BURST_MS = 1;
 /** The same after a batch of several. The next turn of a busy event loop still counts. */
 const NEXT_BURST_MS = 20;
 /**
- * Bytes of publications that leave as one message. A larger one leaves alone. Half of one read of a
- * socket.
+ * Bytes of the publications that are sent in one batch, which is half of one read from a socket. A
+ * larger publication is sent alone.
  */
 const MAX_BATCH_BYTES: number = 32 << 10;
 /**
- * Publications that leave as one message. Others follow in the next. Larger batches save little
- * more.
+ * Publications that are sent in one batch. Further publications follow in the next batch. Larger
+ * batches would save little more.
  */
 const MAX_BURST = 64;
 

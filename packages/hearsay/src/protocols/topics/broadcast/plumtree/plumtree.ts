@@ -69,8 +69,9 @@ export interface PlumtreeOptions {
   /** Options that differ from the defaults. */
   readonly config?: Partial<PlumtreeConfig>;
   /**
-   * Where payloads are found for neighbours that ask for them, such as the log of a `Repaired` around it. It must hold each
-   * publication from its event on. @default the machine keeps them itself, by `maxKept` and `maxKeptBytes`
+   * The source of the payloads that neighbours request, such as the log of an enclosing `Repaired`.
+   * The source must hold each publication from the moment of its delivery.
+   * @default the machine keeps them itself, by `maxKept` and `maxKeptBytes`
    */
   readonly kept?: (id: PublicationId) => HeldPublication | undefined;
   /**

@@ -41,10 +41,11 @@ export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
 
 /**
- * Announcements in one message. Others go in another message. It bounds the work for one message.
+ * Announcements in one message. Others go in another message. The limit bounds the work for one
+ * message.
  */
 export const MAX_ANNOUNCED = 1024;
-/** Consecutive publications that one announcement can name. As many as a batch may have. */
+/** Consecutive publications that one announcement can name. The limit equals that of a batch. */
 export const MAX_RUN = 1024;
 export interface Announcement extends PublicationId {
   /** Hops that the payload would have crossed. */

@@ -29,13 +29,13 @@ interface Packed {
 /** A younger publication may still be in flight in the inner protocol. One round of repair. */
 export const IN_FLIGHT_MS = 2000;
 /**
- * Packets that answer one digest. More goes on a link. Small repairs need no connection, and a
- * digest causes little UDP traffic.
+ * Packets that answer one digest. Further data is sent on a link. Small repairs thus need no
+ * connection, and a digest causes little UDP traffic.
  */
 const MAX_PACKETS = 4;
 /**
- * Peers that get missed publications on a link at a time. The others get those that fit a packet,
- * and the rest after a later comparison (`tooManyRepairs`). It bounds the links of repair.
+ * Peers that concurrently get missed publications on a link. Further peers get the publications
+ * that fit into a packet, and the rest after a later comparison (`tooManyRepairs`).
  */
 const MAX_REPAIR_QUEUES = 8;
 /**
@@ -49,13 +49,13 @@ const WINDOW_BYTES: number = 256 << 10;
  */
 const RECENT_MS = 10_000;
 /**
- * Recent publications that a new neighbour gets at once. The others follow at the next comparison.
- * As many as Plumtree keeps by default.
+ * Recent publications that a new neighbour gets immediately, as many as Plumtree keeps by default.
+ * The others follow at the next comparison.
  */
 const MAX_RECENT = 1024;
 /**
- * Bytes of the recent publications that a new neighbour gets at once. The others follow at the next
- * comparison. As much as the largest message.
+ * Bytes of the recent publications that a new neighbour gets immediately, as many as the largest
+ * message has. The other publications follow at the next comparison.
  */
 const MAX_RECENT_BYTES: number = 1 << 20;
 /** Bytes of a delta or digest without its contents. Rounded up from the wire format. */

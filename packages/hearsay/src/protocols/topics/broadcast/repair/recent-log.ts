@@ -71,8 +71,8 @@ export interface LogDigest {
 }
 
 /**
- * Ranges of numbers of one origin in a digest. Lower ones are not requested. A digest with more is
- * invalid (`tooMany`). One origin fills at most a third of a packet.
+ * Ranges of sequence numbers of one publisher in a digest. Lower ranges are not requested. A digest
+ * with more is invalid (`tooMany`). One publisher fills at most a third of a packet.
  */
 export const MAX_RUNS = 32;
 /**

@@ -56,8 +56,8 @@ import { MAX_DIGESTED, repairWire } from "./wire.ts";
 import type { RepairDelta, RepairDigest, RepairMessage } from "./wire.ts";
 
 /**
- * Digests answered between two of this node's own. More are not answered (`tooManyDigests`). One
- * comes on average.
+ * Digests that a node answers between two of its own digests. More are not answered
+ * (`tooManyDigests`). On average, one digest arrives.
  */
 const MAX_DIGESTS = 16;
 /** Bytes of a digest on a link. About as much as `MAX_DIGESTED` origins take. */
@@ -90,7 +90,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     const { sampler, overlay, ...config } = options;
     const { intervalMs, packetBytes, ...limits } = resolveRepairConfig(config);
     const { channel, messages } = inner.wire;
-    invariant(channel !== undefined, "only a tenant with a letter of its own can be repaired");
+    invariant(channel !== undefined, "only a tenant with its own channel letter can be repaired");
     const { digest, delta } = repairWire(channel);
     const all = [...messages, digest, delta] as readonly MessageType<M | RepairMessage>[];
     this.name = inner.name;

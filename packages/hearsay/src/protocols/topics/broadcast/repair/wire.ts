@@ -26,7 +26,7 @@ import type { LogDigest, OriginDigest } from "./recent-log.ts";
 
 /**
  * Origins in one digest, and publications in one delta. Others go in another message. A message
- * with more is invalid (`tooMany`). It bounds the work for one message.
+ * with more is invalid (`tooMany`). The limit bounds the work for one message.
  */
 export const MAX_DIGESTED = 256;
 

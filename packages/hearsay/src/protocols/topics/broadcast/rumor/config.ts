@@ -7,8 +7,8 @@ import { checkInteger, option, optionError, optionTable } from "../../../../core
 import { countOrInfinity } from "../publication.ts";
 
 /**
- * When a node stops spreading a rumor in any case: never, after a time, after so many pushes, or
- * after so many cycles.
+ * When a node stops spreading a rumor regardless of feedback: never, or after a given time, number
+ * of pushes or number of cycles.
  */
 export type RumorExpiry =
   | "none"

@@ -68,8 +68,8 @@ type Effects = TenantEffects<RumorMessage>;
 
 const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
 /**
- * Peers whose feedback on a rumor counts: those that were sent the rumor last. Other feedback is
- * ignored (`notAsked`). Many cycles at the default fanout of 1.
+ * Peers whose feedback on a rumor counts: the latest peers to which the rumor was sent. Other
+ * feedback is ignored (`notAsked`). With the default fanout of 1, the limit covers many cycles.
  */
 const MAX_RECIPIENTS = 16;
 

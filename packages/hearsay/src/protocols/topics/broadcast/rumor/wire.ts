@@ -20,8 +20,8 @@ import type { Publication, PublicationId } from "../publication.ts";
 export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 
 /**
- * Rumors in one packet, and answers to them. Others go in a later cycle. A packet with more is
- * invalid (`tooMany`). More than fit a packet of the default size.
+ * Rumors in one packet, and answers to them. Further rumors are sent in a later cycle. A packet
+ * with more is invalid (`tooMany`). A packet of the default size holds fewer rumors.
  */
 export const MAX_RUMORS = 128;
 
@@ -58,7 +58,10 @@ export interface Call extends Message {
 /** A message of rumor mongering. */
 export type RumorMessage = Rumors | Feedback | Call;
 
-/** The upper bound of a rumor's counter, and of the option `k`. Far above any useful `k`. */
+/**
+ * The upper bound of a rumor's counter, and of the option `k`. The limit is far above any useful
+ * `k`.
+ */
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
 const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER });

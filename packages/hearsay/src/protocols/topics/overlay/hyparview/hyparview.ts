@@ -62,8 +62,9 @@ export interface HyParViewOptions {
   /** Options that differ from the defaults. */
   readonly config?: Partial<HyParViewConfig>;
   /**
-   * Live members, if membership runs beside it: they are asked when all spares are lost. @default
-   * none
+   * Samples the live members, if the node also runs membership. They are contacted when the passive
+   * view is empty.
+   * @default none
    */
   readonly sampler?: PeerSampler;
   /** With `false`, it opens no link before a command or a peer's request. @default true */
@@ -81,8 +82,8 @@ const WIRE: TenantWire<HyParViewMessage> = {
 };
 
 /**
- * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. One
- * living contact is enough.
+ * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. One live
+ * contact is enough.
  */
 const MAX_CONTACTS = 16;
 
@@ -128,7 +129,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return this.activeView;
   }
 
-  /** The spares: peers that were alive when they were last mentioned. */
+  /** The passive view: peers that were alive when they were last mentioned. */
   get passive(): PeerSampler & { readonly members: readonly PeerId[] } {
     return this.passiveView;
   }

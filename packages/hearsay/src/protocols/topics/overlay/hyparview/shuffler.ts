@@ -15,8 +15,8 @@ import type { HyParViewConfig } from "./config.ts";
 import type { HyParViewMessage, Shuffle } from "./wire.ts";
 
 /**
- * Shuffles answered between two of this node's own; one on average. More are not answered
- * (`tooManyShuffles`). Far above that, and a flood of shuffles cannot replace the view.
+ * Shuffles that a node answers between two of its own shuffles; on average, one arrives. More are
+ * not answered (`tooManyShuffles`), so that a flood of shuffles cannot replace the view.
  */
 const MAX_ANSWERS = 16;
 

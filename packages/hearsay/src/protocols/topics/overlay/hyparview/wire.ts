@@ -22,8 +22,8 @@ import type { PeerEntry } from "../peer-entry.ts";
 export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
 
 /**
- * Peers in one shuffle. A message with more is invalid (`tooMany`). The sender, and the upper
- * bounds of `shuffleActive` and `shufflePassive`.
+ * Peers in one shuffle: the sender, plus the upper bounds of `shuffleActive` and `shufflePassive`.
+ * A message with more is invalid (`tooMany`).
  */
 const MAX_SHUFFLED = 129;
 

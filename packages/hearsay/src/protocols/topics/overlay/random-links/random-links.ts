@@ -72,8 +72,8 @@ const ACCEPT_FACTOR = 2;
 /** Members that are asked at a time. See `#fill`. */
 const PARALLEL_REQUESTS = 2;
 /**
- * Random links of a node. Beyond it, another link is closed. `ACCEPT_FACTOR` times the upper bound
- * of `maxWanted`.
+ * Random links of a node: `ACCEPT_FACTOR` times the upper bound of `maxWanted`. Beyond the limit,
+ * another link is closed.
  */
 const MAX_RANDOM_LINKS = 128;
 /**
@@ -116,7 +116,7 @@ export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
     return this.view;
   }
 
-  /** Links that it looks for now. */
+  /** The number of links that the node currently tries to keep. */
   get wanted(): number {
     return this.awake ? wantedLinks(this.#sampler.size, this.#config) : 0;
   }

@@ -85,7 +85,10 @@ export interface PeerSamplingConfig {
 
 /** Options of peer sampling that differ from a preset. */
 export type PeerSamplingOptions = Partial<PeerSamplingConfig> & {
-  /** Where the other options have their defaults from. @default "healer" */
+  /**
+   * The preset that supplies the defaults of the other options.
+   * @default "healer"
+   */
   readonly preset?: SamplingPreset;
 };
 

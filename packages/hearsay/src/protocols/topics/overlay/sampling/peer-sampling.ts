@@ -67,17 +67,17 @@ type Effects = TenantEffects<PeerSamplingMessage>;
 export const PEER_SAMPLING = "peerSampling";
 /**
  * Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. One
- * living contact is enough.
+ * live contact is enough.
  */
 const MAX_CONTACTS = 16;
 /**
- * Requests answered between two exchanges of this node; one on average. More are not answered
- * (`tooManyRequests`). A contact can serve many joins at once.
+ * Requests that a node answers between two of its own exchanges; on average, one arrives. More are
+ * not answered (`tooManyRequests`). The limit lets one contact serve many joins at once.
  */
 const MAX_REQUESTS = 256;
 /**
- * Bytes of the entries in a message, so that it fits into a packet. The last entries are left out.
- * Memberlist's 1400 bytes, less room for headers and encryption.
+ * Bytes of the entries in a message, so that the message fits into memberlist's 1400 bytes with
+ * headers and encryption. Further entries are left out.
  */
 const MAX_ENTRIES_BYTES = 1280;
 const NUMBERS = 4_294_967_296;
@@ -139,7 +139,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return this.view.sample(count, except, rng);
   }
 
-  /** The view, in an order that means nothing. */
+  /** The view, in no particular order. */
   get members(): readonly PeerId[] {
     return this.view.members;
   }

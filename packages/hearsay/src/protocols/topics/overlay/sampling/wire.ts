@@ -26,8 +26,8 @@ import type { PeerEntry } from "../peer-entry.ts";
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
 
 /**
- * Entries in one message. A message with more is invalid (`tooMany`). Entries beyond `exchangeSize`
- * are ignored (`tooManyEntries`). The largest view, and the sender.
+ * Entries in one message: the largest view, plus the sender. A message with more is invalid
+ * (`tooMany`). Entries beyond `exchangeSize` are ignored (`tooManyEntries`).
  */
 export const MAX_EXCHANGED = 257;
 /** The greatest age; older entries have it, too. The field on the wire has 16 bits. */
