@@ -1,20 +1,22 @@
 /**
- * Makes tables fit a window of 1,280 px: long code may break, and a page with many columns gives up its outline.
+ * Makes tables fit a window of 1,280 px: long words may break, and a page with many columns gives up its outline.
  * @module
  */
 
 /** More columns do not fit beside the outline. */
 const MAX_COLUMNS_WITH_OUTLINE = 4;
 
-/** Where code may break. Short names stay whole. */
+/** Where a word may break. Short names stay whole. */
 const BREAKS = [
   // Between the parts of a long name.
-  [/\w{22,}/gu, /(?<=[a-z]{2})(?=[A-Z])/gu],
+  [/\w{19,}/gu, /(?<=[a-z]{2})(?=[A-Z])/gu],
   [/\w{16,}/gu, /(?<=_)/gu],
   // In bytes as hexadecimal digits.
   [/[\da-f]{32,}/gu, /(?<=^(?:.{16})+)/gu],
   // After punctuation.
-  [/\S{9,}/gu, /(?<=\w{4}[.(/,|={])(?=\S{4})/gu],
+  [/\S{9,}/gu, /(?<=\w{4}[.(/,|={])(?!\.)(?=\S{4})/gu],
+  // In a long range of numbers, a URL or a list of alternatives.
+  [/\S{16,}/gu, /(?<=\d\.\.|\w{4}[:@])(?=\w{4})|(?<=\w{4})(?=\[)/gu],
 ];
 
 export const TABLE_STYLE = `
@@ -36,17 +38,19 @@ export function fittingTables(markdown) {
     }
   });
   const { rules } = markdown.renderer;
-  const render = rules.code_inline;
-  rules.code_inline = (tokens, i, ...rest) => {
-    const html = render?.(tokens, i, ...rest) ?? "";
-    return tokens[i]?.meta?.isInTable ? html.replace(/(?<=>)[^<]+/u, withBreaks) : html;
-  };
+  for (const type of ["code_inline", "text"]) {
+    const render = rules[type];
+    rules[type] = (tokens, i, ...rest) => {
+      const html = render?.(tokens, i, ...rest) ?? "";
+      return tokens[i]?.meta?.isInTable ? html.replace(/(?<=^|>)[^<]+/u, withBreaks) : html;
+    };
+  }
 }
 
-/** @param {string} code As HTML. */
-function withBreaks(code) {
+/** @param {string} html */
+function withBreaks(html) {
   return BREAKS.reduce(
     (text, [word, place]) => text.replaceAll(word, (found) => found.replaceAll(place, "<wbr>")),
-    code,
+    html,
   );
 }
