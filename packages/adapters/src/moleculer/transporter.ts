@@ -163,7 +163,10 @@ export class HearsayTransporter extends BaseTransporter {
 
   override async subscribeBalancedEvent(): Promise<void> {}
 
-  /** A packet for one broker waits for room, and a part of a stream also for its reader. moleculer logs a rejection. */
+  /**
+   * A packet for one broker waits for buffer space, and a part of a stream also waits for its
+   * reader. If the promise rejects, moleculer logs the error.
+   */
   override async send(topic: string, data: Buffer, { packet }: SentPacket): Promise<void> {
     const { type, target, payload } = packet ?? {};
     const message = framed(topic, data);

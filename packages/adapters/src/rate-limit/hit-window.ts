@@ -11,7 +11,7 @@
  * @module
  */
 
-/** Hits and refunds that have come through one run of a store. */
+/** Hits and refunds that one store has counted since it was created. */
 export type Share = readonly [run: string, hits: number, refunds: number];
 
 export interface HitWindow {

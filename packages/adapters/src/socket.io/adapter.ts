@@ -36,7 +36,7 @@ export class HearsayAdapter extends BaseAdapter {
   /** What `serverCount` returns next: socket.io calls it right after `broadcastWithAck`, and waits for so many counts of clients. */
   #counts: number | undefined;
 
-  /** It registers here, because socket.io before 4.8.2 never calls `init`. */
+  /** The constructor registers the adapter, because socket.io before 4.8.2 never calls `init`. */
   constructor(namespace: Namespace, cluster: Cluster) {
     super(namespace);
     const { name } = namespace;

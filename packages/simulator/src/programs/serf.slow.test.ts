@@ -331,7 +331,7 @@ test("keys are not told while packets in clear are accepted", async () => {
     const [a] = await cluster.form(["a", "b"], { ...local, encryption });
     const { failed, keys, messages } = await a.serf.keys.list();
     expect([failed, keys.size]).toEqual([2, 0]);
-    expect(messages.get("b")).toMatch(/in clear/);
+    expect(messages.get("b")).toMatch(/unencrypted packets/);
   });
 });
 

@@ -30,8 +30,8 @@ export interface NodeChannelsPorts {
 }
 
 /**
- * Channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs a few, so this
- * catches a leak.
+ * Channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the
+ * limit catches a leak.
  */
 const MAX_OPEN_CHANNELS = 1024;
 /**

@@ -45,8 +45,8 @@ const CLOSE_MS = 5 * SECOND_MS;
  */
 const BUFFERED_BYTES: number = 1 << 20;
 /**
- * Members whose losses the next `flush` reports. The oldest are forgotten. A bound on memory, far
- * above normal use.
+ * Members whose lost values the next `flush` reports. Beyond the limit, the oldest losses are
+ * forgotten.
  */
 const MAX_LOSSES = 1024;
 

@@ -19,10 +19,7 @@ export interface Listing {
   readonly unresolved: HearsayError | undefined;
 }
 
-/**
- * Entries in one answer of a provider. A longer answer counts as a failure. A bound on memory, far
- * above normal use.
- */
+/** Entries in one answer of a discovery provider. A longer answer counts as a failure. */
 const MAX_LISTED = 16_384;
 const EXPECTED = "an array of strings such as 10.0.0.7:7946";
 

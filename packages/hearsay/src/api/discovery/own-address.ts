@@ -43,9 +43,12 @@ export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
   readonly checkList?: (listed: readonly Address[]) => void;
 }
 
-/** How long `start()` waits for a provider's first entry on a host with several networks. CoreDNS caches a denial for 30 s. */
+/**
+ * How long `start()` waits for a discovery provider's first entry on a host with several networks.
+ * CoreDNS caches a negative answer for 30 s.
+ */
 const MAX_ADDRESS_WAIT_MS = 30 * SECOND_MS;
-/** Listed addresses whose routes a starting node looks up. */
+/** Discovered addresses whose routes a starting node looks up. */
 const MAX_ROUTED = 32;
 const RETRY_MS = 500;
 

@@ -6,7 +6,7 @@ import { LazySet, option, optionError, optionTable } from "../../core/kernel/ind
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 
-/** Takes the listener off again; harmless when called twice. */
+/** Removes the listener. You can call it more than once. */
 export type Unsubscribe = () => void;
 
 interface Typed {
@@ -33,7 +33,10 @@ export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventB
   { group: "eventBuffer", isQualified: true },
 );
 
-/** What an iterator yields in place of events that its reader was too slow for. */
+/**
+ * The item that an iterator yields in place of events that were dropped because its reader was too
+ * slow.
+ */
 export interface MissedEvents {
   readonly type: "missed";
   readonly count: number;
@@ -44,7 +47,10 @@ type Listener = (event: never) => void;
 const NONE: readonly never[] = [];
 
 // Only an endless cycle gets there.
-/** Events that listeners cause, each by the one before it. Further ones are dropped, and `trouble` reports the circle. */
+/**
+ * Length of a chain of events in which the listener of each event causes the next. Further events
+ * are dropped, and a `trouble` event reports the loop.
+ */
 const MAX_NESTED_EVENTS = 10_000;
 
 /** An event that a listener has caused. `depth` counts its causes. */

@@ -10,7 +10,7 @@ interface OpenCommand<T> {
 }
 
 // Only a program that never awaits gets there.
-/** Commands whose outcome is open. More are refused with `ERR_QUEUE_FULL`. */
+/** Commands in flight on one node. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_OPEN = 65_536;
 
 export class OpenCommands {

@@ -19,7 +19,7 @@ import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { HearsayEvent } from "./node-events.ts";
 
-/** Kinds of `trouble` reported in one minute. Others are not reported. */
+/** Kinds of `trouble` events that a node reports in one minute. Further kinds are not reported. */
 const MAX_KINDS = 64;
 
 type TroublePorts = Pick<Ports, "clock" | "unheard" | "warn">;

@@ -10,17 +10,29 @@ import type { HostNetworks } from "./networks.ts";
 import type { Transport } from "./transport.ts";
 
 export interface Clock {
-  /** Monotonic. */
+  /** The current time on a monotonic clock. */
   now(): Instant;
-  /** Whole seconds since 1970 at boot: the first incarnation. Read once. */
+  /**
+   * The start time in whole seconds since 1970, which becomes the first incarnation. It is read
+   * once.
+   */
   epochSeconds(): number;
-  /** Ms since 1970, as the host's clock shows now: it may be set, forth and back. @default counted on from boot */
+  /**
+   * The wall-clock time in milliseconds since 1970. It can jump forward or back.
+   * @default counted on from boot
+   */
   wallMs?(): number;
-  /** Whether the process is over, so that nothing is called back any more. @default false: only virtual processes end so */
+  /**
+   * Whether the process has exited, so that no further callback runs.
+   * @default false: only virtual processes end so
+   */
   readonly isEnded?: boolean;
-  /** Calls back at `at` or a little later; returns what cancels it. */
+  /** Calls back at `at` or slightly later. Returns a function that cancels the timer. */
   wake(at: Instant, callback: () => void): () => void;
-  /** Calls back when the code that runs now has ended, before any timer or packet. @default as `wake` */
+  /**
+   * Calls back when the current synchronous code has finished, before any timer or packet.
+   * @default as `wake`
+   */
   soon?(callback: () => void): void;
   /**
    * Calls back after the packets that already wait have been delivered. With `received`, the number of
@@ -29,7 +41,7 @@ export interface Clock {
   afterIo(callback: () => void, received?: () => number): void;
 }
 
-/** Turns seed texts such as `node1.example:7946` into addresses. */
+/** Resolves seeds such as `node1.example:7946` into addresses. */
 export interface Resolver {
   /**
    * Every address of a seed; a seed without a port gets `defaultPort`.
@@ -76,27 +88,38 @@ export interface HostProcess {
   hasExited?(kernel: string): boolean;
 }
 
-/** All that a node needs from its platform. */
+/** Everything that a node needs from its platform. */
 export interface Ports {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly resolver: Resolver;
   /** The address to announce if a wildcard was bound; any other address is returned unchanged. */
   readonly advertisable: (bound: Address) => Address;
-  /** Other addresses that it could announce. @default nothing */
+  /**
+   * Other addresses that the node could advertise.
+   * @default nothing
+   */
   readonly otherAddresses?: (bound: Address) => readonly Address[];
   /** `undefined` if a node that binds `host` has only one address. `guess` is the address that `choice` has guessed. @internal */
   readonly networks?: (host: string, guess: Address | undefined) => HostNetworks | undefined;
-  /** UDP and TCP, or TCP alone, or whatever the platform has. */
+  /** Creates the platform's transport, such as UDP and TCP, or only TCP. */
   readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
-  /** Snapshots of maps in a directory. Without it, none are kept there. */
+  /**
+   * Stores snapshots of maps in a directory. Without this method, the platform does not support
+   * snapshot directories.
+   */
   readonly snapshots?: (directory: string) => SnapshotStore;
   /**
-   * An exception of a handler of the application, if there is neither a logger nor a listener for
-   * it. @default it is dropped
+   * Reports an exception from an application's handler, if the node has neither a logger nor a
+   * listener for it.
+   * @default it is dropped
    */
   readonly unheard?: (error: HearsayError) => void;
-  /** The same for a node that fails to join, and for each trouble of a node with `discovery`. @default it is dropped */
+  /**
+   * Reports a failure to join, or any `trouble` event of a node with `discovery`, if the node has
+   * neither a logger nor a listener for it.
+   * @default it is dropped
+   */
   readonly warn?: (error: HearsayError) => void;
   /**
    * Calls `close` at a termination signal, until the returned function is called. With `isByDefault`, it does not if the program
@@ -109,14 +132,17 @@ export interface Ports {
   readonly onExit?: (last: () => void) => () => void;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32;
-  /** Bytes that the heap can hold. The default of `maps.maxBytes` follows it. @default 2 GiB */
+  /**
+   * The heap limit in bytes, from which the default of `maps.maxBytes` is derived.
+   * @default 2 GiB
+   */
   readonly heapBytes?: () => number;
   /** The cipher. Encryption needs it and `nonces`. */
   readonly aead?: Aead;
   readonly nonces?: NonceSource;
   /** Without it, streams keep the formats of 0.3. @internal */
   readonly noise?: NoisePrimitives;
-  /** 32 bytes for a secret. Without it, the option `secret` is refused. */
+  /** Derives 32 bytes from a secret. Without this method, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
   /** Lets the host warn if its environment asks for encryption. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
@@ -124,7 +150,10 @@ export interface Ports {
   readonly choice?: {
     readonly reason: string;
     readonly doubt?: HearsayError | undefined;
-    /** Whether the host has filled in `advertise` with a guess, which evidence may replace. */
+    /**
+     * Whether `advertise` is only the host's guess, which the node may replace with a better
+     * address.
+     */
     readonly isAddressGuessed?: boolean;
     /** Reports settings of the platform that prevent a graceful leave, until the returned function is called. */
     readonly watch?: (closeTimeoutMs: number, report: (error: HearsayError) => void) => () => void;

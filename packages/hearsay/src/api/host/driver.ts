@@ -71,33 +71,37 @@ function failureOf({ reason }: DecodeError): StreamFailure {
   return SETTINGS_DIFFER.has(reason) ? "undecryptable" : "malformed";
 }
 
-/** Takes the inputs: the machine, or a recorder in front of it. */
+/** The receiver of inputs: the machine, or a recorder in front of the machine. */
 export type InputHandler = Pick<NodeMachine, "handle">;
 
 /** Options of `Driver`. */
 export interface DriverOptions {
-  /** The sockets, or what takes their place. */
+  /** The sockets, or a custom transport. */
   readonly transport: Transport;
   /** Time and timers. */
   readonly clock: Clock;
   /** Source of randomness. */
   readonly rng: Rng;
-  /** Seals and opens datagrams. */
+  /** Adds and removes the label, checksum and encryption of datagrams. */
   readonly envelope: Envelope;
-  /** What goes around streams. @default nothing */
+  /**
+   * Adds and removes the label and encryption of streams.
+   * @default nothing
+   */
   readonly streams?: StreamEnvelope;
   /** Whether packets from this address are read. @default from all addresses */
   readonly allows?: ((from: Address) => boolean) | undefined;
-  /** An event of the machine, never from inside `handle`. */
+  /** Called for each event of the machine, but never from inside `handle`. */
   readonly onEvent: (event: NodeEvent) => void;
-  /** A packet or stream from this address was refused. */
+  /** Called when a packet or stream from this address was refused. */
   readonly onRefused?: (reason: string, from: Address) => void;
   /**
-   * This process was paused, and has now read what came meanwhile.
+   * Called after a pause of this process, once the data that arrived during the pause has been
+   * read.
    * @deprecated Use `Driver.whenCaughtUp`.
    */
   readonly onCaughtUp?: () => void;
-  /** A condition of the sockets, or a bug of hearsay in handling one input. */
+  /** Called for a socket error, or for a bug in hearsay that aborted one input. */
   readonly onTrouble: (error: Error) => void;
 }
 
@@ -105,7 +109,7 @@ export interface DriverOptions {
 export interface DriverStats {
   /** Datagrams and streams that were refused before the machine could read them, by reason. */
   readonly envelopeDrops: Readonly<Record<string, number>>;
-  /** Wake-ups that came more than 2 ms late, and the worst of them. */
+  /** The number of timers that fired more than 2 ms late, and the longest delay. */
   readonly lateWakeUps: number;
   readonly worstLatenessMs: number;
 }
@@ -149,12 +153,12 @@ export class Driver implements TransportListener {
     this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
   }
 
-  /** Opens the sockets. The machine is made after, when the address is known. */
+  /** Opens the sockets. Create the machine afterwards, when the address is known. */
   bind(): Promise<Address> {
     return this.#options.transport.bind(this);
   }
 
-  /** Puts the machine to work; its inputs go through `handler`. */
+  /** Starts the machine. Its inputs go through `handler`. */
   start(machine: NodeMachine, handler: InputHandler = machine): void {
     this.#machine = machine;
     this.#handler = handler;
@@ -166,7 +170,10 @@ export class Driver implements TransportListener {
     this.#handle({ type: "command", tenant, command });
   }
 
-  /** The same for commands that come in bursts. What they post is sent together, when the code that runs now has ended. */
+  /**
+   * Like `command`, for commands that come in bursts. The messages that they post are sent
+   * together, when the current synchronous code has finished.
+   */
   post(tenant: string, command: Command): void {
     const { clock } = this.#options;
     if (clock.soon === undefined) return this.command(tenant, command);
@@ -180,7 +187,7 @@ export class Driver implements TransportListener {
     this.#handle({ type: "burstEnded" });
   };
 
-  /** Nothing is sent or delivered from here on. */
+  /** Stops the driver. Nothing is sent or delivered afterwards. */
   async stop(): Promise<void> {
     this.#machine = undefined;
     this.#disarm?.();
@@ -197,15 +204,19 @@ export class Driver implements TransportListener {
     this.#followUp();
   }
 
-  /** Calls back at once, or when all has been read that came while this process was paused. */
+  /**
+   * Calls back immediately or, after a pause of this process, once the data that arrived during the
+   * pause has been read.
+   */
   whenCaughtUp(callback: () => void): void {
     if (this.#catchingUp === undefined) callback();
     else this.#catchingUp.push(callback);
   }
 
   /**
-   * Calls back when what waits behind the message at hand has been read, such as its cancellation. That costs no turn of the event
-   * loop, unless this process was paused and more may wait on the same stream.
+   * Calls back when the data that is queued behind the current message has been read, such as the
+   * message's cancellation. This needs no further event-loop iteration, unless this process was
+   * paused and more may wait on the same stream.
    */
   whenRead(callback: () => void): void {
     if (this.#isReading) this.#afterReading.push(callback);
@@ -253,7 +264,10 @@ export class Driver implements TransportListener {
     this.#options.onTrouble(error);
   }
 
-  /** Whether a connection to the address opens. It sends nothing, and the machine does not learn of it. */
+  /**
+   * Tests whether a connection to the address can be opened. The test sends no data, and does not
+   * involve the machine.
+   */
   knock(address: Address, timeoutMs: number): Promise<TriedPort | undefined> {
     const { transport, clock } = this.#options;
     const at = later(clock.now(), timeoutMs);

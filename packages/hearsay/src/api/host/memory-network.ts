@@ -41,7 +41,10 @@ const FIRST_FREE_PORT = 49_152;
 export interface MemoryNetworkOptions {
   /** Runs a callback when the caller's stack has unwound, such as `queueMicrotask`. */
   readonly defer: (callback: () => void) => void;
-  /** Whether this datagram gets lost; asked once for each. @default none does */
+  /**
+   * Returns whether to drop this datagram. Called once for each datagram.
+   * @default none does
+   */
   readonly lose?: (from: Address, to: Address, bytes: Uint8Array) => boolean;
 }
 
@@ -52,7 +55,10 @@ export class MemoryNetwork {
     this.#fabric = new Fabric(options);
   }
 
-  /** Lost datagrams: to a closed port, by `lose`, or because too much waited. */
+  /**
+   * Datagrams that were dropped because the port was closed, `lose` returned true, or the queue was
+   * full.
+   */
   get lost(): number {
     return this.#fabric.lost;
   }
@@ -95,7 +101,7 @@ class Fabric {
       const remedy = "choose another, or close the transport that has it";
       throw new HearsayError(
         "ERR_ADDRESS_IN_USE",
-        `${concrete} is taken in this network; ${remedy}`,
+        `${concrete} is already in use in this network; ${remedy}`,
         {
           received: concrete,
         },

@@ -20,7 +20,10 @@ const PLAIN_PIECE_BYTES = 8192;
 const COMPRESSED_PIECE_BYTES = 256;
 
 // The lists of 16,000 members with full tags.
-/** Bytes that wait for their turn. More are read at once, which slows their senders down. */
+/**
+ * Bytes of received data that wait to be processed. Further data is processed immediately, which
+ * slows its senders down.
+ */
 const MAX_WAITING_BYTES = 8 << 20;
 
 type PacerClock = Pick<Clock, "now" | "afterIo">;

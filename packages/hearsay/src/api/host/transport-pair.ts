@@ -23,18 +23,19 @@ import type {
 } from "./transport.ts";
 
 export interface TransportHalves {
-  /** A fresh half, not bound; called once for each attempt. */
+  /** Creates an unbound stream transport. Called once for each attempt. */
   streams(): StreamTransport;
-  /** A fresh half that will bind to `at`, where the streams are. */
+  /** Creates a datagram transport that will bind to `at`, the address of the stream transport. */
   datagrams(at: Address): DatagramTransport;
   /**
-   * How often to begin again with fresh halves when the datagram half finds the address in use; worth more
-   * than 1 when the stream half chooses a free port. @default 1
+   * The number of attempts with new transports if the datagram transport finds the address in use.
+   * Use more than 1 if the stream transport chooses a free port.
+   * @default 1
    */
   readonly attempts?: number;
 }
 
-/** A transport from a half of each kind, at one address. */
+/** Combines a datagram transport and a stream transport at one address. */
 export function pairTransports(halves: TransportHalves): Transport {
   return new TransportPair(halves);
 }
@@ -145,7 +146,7 @@ class DatagramsTaken extends Error {
   override readonly cause: HearsayError;
 
   constructor(cause: HearsayError) {
-    super("the datagram half found its address in use", { cause });
+    super("the address of the datagram transport is in use", { cause });
     this.cause = cause;
   }
 }

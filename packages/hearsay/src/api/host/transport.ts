@@ -23,7 +23,10 @@ import { noop } from "../noop.ts";
 export interface DatagramListener {
   /** One datagram; the bytes are valid only during the call. */
   datagram(from: Address, bytes: Uint8Array): void;
-  /** Something went wrong that has no other place: a socket error, a datagram refused by the system. */
+  /**
+   * Receives an error that belongs to no call, such as a socket error or a datagram that the
+   * operating system refused.
+   */
   trouble(error: Error): void;
 }
 
@@ -58,7 +61,7 @@ export interface StreamListener {
    * @param isAll true if the transport knows that no further bytes of this stream wait to be read
    */
   chunk(bytes: Uint8Array, isAll?: boolean): void;
-  /** All that was written has been handed to the system. */
+  /** All written data has been passed to the operating system. */
   writable(): void;
   /** The other side has finished writing, and all its data was delivered. */
   ended(): void;
@@ -66,18 +69,18 @@ export interface StreamListener {
   failed(reason: StreamFailure): void;
 }
 
-/** Our end of a stream. Calls after `finish` or on a stream that is gone do nothing. */
+/** The local end of a stream. Calls after `finish` or on a closed stream do nothing. */
 export interface TransportStream {
   /**
-   * Queues bytes, which stay unchanged from here on; the transport does not change them either. May be
-   * called before `opened`. `writable` follows, once for several writes made together.
+   * Queues bytes. Neither the caller nor the transport may change them afterwards. May be called
+   * before `opened`. `writable` follows, once for several writes made together.
    */
   write(bytes: Uint8Array): void;
-  /** Ends our side when all is written; no `writable` is promised any more. */
+  /** Closes the local side after all data is written. No further `writable` is guaranteed. */
   finish(): void;
   /**
-   * Drops the stream at once. If the own side had not ended, the other side gets `failed`, not
-   * `ended`.
+   * Drops the stream immediately. If the local side had not finished, the other side gets `failed`,
+   * not `ended`.
    */
   abort(): void;
 }
@@ -94,33 +97,36 @@ export const DEAF_LISTENER: StreamListener = {
   failed: noop,
 };
 
-/** The half that carries datagrams. */
+/** The part of a transport that carries datagrams. */
 export interface DatagramTransport {
   /**
-   * Opens the socket and resolves to its address, the port concrete.
+   * Opens the socket, and resolves with its address, including the actual port.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`, `ERR_STATE`
    */
   bind(listener: DatagramListener): Promise<Address>;
-  /** Sends if it can; the bytes may be reused by the caller once this returns. */
+  /** Sends a datagram, best effort. The caller may reuse the bytes once this method returns. */
   send(to: Address, bytes: Uint8Array): void;
   /** Closes the socket. */
   close(): Promise<void>;
 }
 
-/** The half that carries streams. */
+/** The part of a transport that carries streams. */
 export interface StreamTransport {
   /**
-   * Starts to listen and resolves to its address, the port concrete.
+   * Starts to listen, and resolves with the address, including the actual port.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`, `ERR_ADDRESS_UNAVAILABLE`, `ERR_SOCKET`, `ERR_STATE`
    */
   bind(listener: StreamAcceptor): Promise<Address>;
-  /** Dials; `opened` or `failed` follows. There is no time limit: `abort` is the caller's. */
+  /**
+   * Opens a stream; `opened` or `failed` follows. There is no timeout, so the caller must `abort` a
+   * stream that takes too long.
+   */
   open(to: Address, listener: StreamListener): TransportStream;
-  /** Drops every stream; the other sides get `failed`, unless the own side had already ended. */
+  /** Drops every stream. The peers get `failed`, unless the local side had already finished. */
   close(): Promise<void>;
 }
 
-/** Both halves at one address: what a node needs. */
+/** A transport for datagrams and streams at one address, as a node needs it. */
 export interface Transport {
   /** Opens the sockets. Resolves with the address that others reach. */
   bind(listener: TransportListener): Promise<Address>;

@@ -67,7 +67,7 @@ export interface Blueprint {
 export interface NodeHooks extends MembershipHooks {
   /** Whether an expression of a query's filter is found in a text. */
   readonly matchPattern?: ((pattern: string, text: string) => boolean) | undefined;
-  /** Whether a member may live at an address. */
+  /** Whether a member may have this address. */
   readonly allows?: ((address: Address) => boolean) | undefined;
 }
 

@@ -19,8 +19,9 @@ export interface ReplayedHearsayNode {
 }
 
 /**
- * Makes the node of a recording anew, as it stood when the recording began; `replayer.step()` runs it.
- * @param tenants the same that the recorded node was given as its option `tenants`
+ * Recreates a recorded node in its state at the start of the recording. `replayer.step()` runs the
+ * node.
+ * @param tenants the recorded node's option `tenants`
  * @throws RecordingError `ERR_RECORDING` when it is no recording of such a node
  */
 export function replayNode(
@@ -52,7 +53,7 @@ function madeOf(...parts: Parameters<typeof makeNode>): MadeNode {
     return makeNode(...parts);
   } catch (error) {
     const received = error instanceof Error ? error.message : String(error);
-    throw new RecordingError(1, "what a node can be made with", received, error);
+    throw new RecordingError(1, "valid options of a node", received, error);
   }
 }
 

@@ -62,7 +62,7 @@ export interface SeedsOptions {
 }
 
 // 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
-/** How often the wait between two attempts to reach a seed doubles. */
+/** How many times the delay between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
 export class Seeds implements SeedSource {

@@ -7,7 +7,10 @@ import type { Deadline, Limit } from "./deadline.ts";
 import type { Work } from "./work.ts";
 
 // A line of log that can still be read.
-/** Things that the `trouble` of an ending node names in its message. `received` has all. */
+/**
+ * Items that the message of a `trouble` event names during a shutdown. The error's `received` has
+ * all items.
+ */
 const MAX_NAMED = 20;
 
 export class ShutdownRun {

@@ -15,17 +15,17 @@ import type { SingleFunction, SingleOptions } from "./single-options.ts";
 
 /** Counts of the jobs of a node. */
 export interface JobStats {
-  /** Jobs that it takes part in. */
+  /** The number of jobs that this node takes part in. */
   readonly open: number;
-  /** Those that run here, or are done here. */
+  /** The number of jobs that are running or have finished on this node. */
   readonly running: number;
-  /** Those that have had no runner for 30 s, as far as it sees. */
+  /** The number of jobs that have had no runner for 30 s, as far as this node knows. */
   readonly halted: number;
 }
 
 /**
- * Jobs of a node that run on one member. More are refused with `ERR_QUEUE_FULL`. A node sends all
- * its claims to each new coordinator.
+ * Jobs (`node.single`) of one node. More are refused with `ERR_QUEUE_FULL`. A node sends all its
+ * claims to each new leader.
  */
 const MAX_SINGLES = 1024;
 

@@ -53,7 +53,10 @@ interface Entry {
   closing: Error | undefined;
 }
 
-/** Operations on durable maps that wait at the same time. More are refused with `ERR_QUEUE_FULL`. As many as the open commands of a node. */
+/**
+ * Operations in flight on durable maps. More are refused with `ERR_QUEUE_FULL`. The limit equals
+ * that of a node's commands.
+ */
 const MAX_DURABLE_OPERATIONS = 65_536;
 /** The default timeout of a write. */
 const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;

@@ -82,7 +82,10 @@ interface OpenMap {
   isHeld: boolean;
 }
 
-/** Open maps, sets and counters, as many as the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`, and those of others are not opened. */
+/**
+ * Open maps, sets and counters; the default of `maxStores`. More are refused with `ERR_QUEUE_FULL`,
+ * and further maps of other nodes are not opened.
+ */
 export const MAX_MAPS = 1024;
 /** How often `has` checks whether the node has joined its cluster. */
 const POLL_MS = 50;

@@ -47,7 +47,10 @@ export interface KeyUpdates {
 /** `undefined` while the map has no store. */
 type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
 
-/** UTF-16 units of the key of a request. A longer key is cut: only the value names the map's key. */
+/**
+ * UTF-16 code units in the key of an update's request. A longer key is truncated, which is harmless
+ * because the request's value has the whole key.
+ */
 const MAX_UNITS = 80;
 /** Ends a request that names a policy which the map has replaced since. */
 const OTHER_POLICY = new Error("the policy of the map has changed");

@@ -43,7 +43,7 @@ export interface SnapshotsPorts {
 /** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
 const READ_TIMEOUT_MS = 10_000;
 
-/** Of one node, since it was made. */
+/** Counters of a node's snapshots since the node was created. */
 export interface SnapshotStats {
   /** Snapshots that were written. */
   readonly written: number;

@@ -27,7 +27,10 @@ import type { RunningNode } from "../lifecycle/running-node.ts";
 import { paced, nextTurn } from "./pacing.ts";
 
 // Enough to show a pattern, and done in seconds.
-/** Members that `examine` tries. Of more, it takes suspect and dead ones for half of the trials, and an even sample of the others. */
+/**
+ * Members that `examine` tests. In a larger cluster, half of the tests are reserved for suspect and
+ * dead members, and the rest go to an even sample of the other members.
+ */
 const MAX_TRIED = 64;
 // RFC 6298, section 2: a first timeout of 1 s, which doubles.
 /** TCP itself tries again after one second and after three. */

@@ -94,7 +94,7 @@ export interface NodeStatePorts {
 }
 
 // 2^40, about 35 years, so that sums with times stay exact.
-/** Time to live of a key of state, in ms. A longer one is refused. */
+/** Time to live of a key in `node.state`, in ms. A longer time is refused. */
 const MAX_TTL_MS = 0x100_0000_0000;
 
 export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = callOptionTable<{

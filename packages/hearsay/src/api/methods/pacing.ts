@@ -9,7 +9,7 @@ import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 
 // A faster pace shortens the examination, and delays acks.
-/** Members that an examination asks at once. The others wait. */
+/** Members that `examine` tests concurrently. The other members wait. */
 const MAX_AT_ONCE = 16;
 /** Ms between the starts of two workers. If a start is late by half of that, the process is busy, and it is skipped. */
 const STAGGER_MS = 100;

@@ -23,7 +23,7 @@ export interface MetadataCodec<Metadata> {
 /** The tag that carries the text. */
 export const METADATA_TAG = "md";
 
-/** A codec that takes the values of `JSON.parse` as they are, unchecked. */
+/** A JSON codec that does not validate the parsed values. */
 export function jsonCodec<Metadata>(): MetadataCodec<Metadata> {
   return {
     encode: metadataJson,

@@ -30,8 +30,8 @@ interface Message {
 type Watcher = (changes: readonly PresenceChange[]) => void;
 
 /**
- * Memory of the entries of presence that one node tracks. More are refused with `ERR_QUEUE_FULL`.
- * Room for about 80,000 small entries.
+ * Bytes of memory for the presence entries that one node tracks. Further entries are refused with
+ * `ERR_QUEUE_FULL`. About 80,000 small entries fit.
  */
 const MAX_TRACKED_BYTES: number = 32 << 20;
 /**

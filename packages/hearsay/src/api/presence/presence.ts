@@ -41,9 +41,11 @@ export interface Tracked<Meta = unknown> {
   untrack(): void;
 }
 
-/** Bytes of the name of a room, and of a key of presence. The same as for a map's key. */
+/**
+ * Bytes of the name of a presence room, and of a presence key. Keys of maps have the same limit.
+ */
 const MAX_PRESENCE_KEY_BYTES = 1024;
-/** Characters of the meta of an entry of presence, as JSON. Every member stores every entry. */
+/** Characters of the `meta` of a presence entry, as JSON. Every member stores every entry. */
 const MAX_META_LENGTH = 16_384;
 
 /**

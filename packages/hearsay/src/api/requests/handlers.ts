@@ -235,7 +235,7 @@ export class Handlers {
     const limit = this.#ports.maxValueBytes();
     if (payload === undefined || payload.length <= limit) return undefined;
     const what = `an answer of ${payload.length} bytes does not fit into ${limit}`;
-    return `${what}: answer in parts, by an async generator`;
+    return `${what}: stream the response with an async generator`;
   }
 
   #refuse(

@@ -17,13 +17,12 @@ type Pace = (names: readonly string[], ask: (name: string) => Promise<void>) => 
 const HALT_REQUESTS = "hearsay.halts";
 const ANSWER_MS = 2 * RESPONSE_MS;
 /**
- * Members that `node.halts` asks in turn. It also asks so many of those that had a halt the last
- * time. The cost must not grow with the cluster.
+ * Members that one call of `node.halts` asks, in rotation, so that its cost does not grow with the
+ * cluster. The call also asks up to this many members that reported a halt the last time.
  */
 const MAX_ASKED_FOR_HALTS = 16;
 /**
  * Halts of one member, and missing members of one halt, that `node.halts` lists. More are left out.
- * More than a person reads.
  */
 const MAX_LISTED_HALTS = 64;
 /** Characters of a text in an answer. Far above any message that a node writes. */

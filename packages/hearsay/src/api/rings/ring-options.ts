@@ -86,10 +86,13 @@ const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>([
   "oldest",
   "none",
 ]);
-/** The quorum of a policy. A larger one is refused. Above any cluster. */
+/** The quorum of a policy. A larger quorum is refused. */
 const MAX_QUORUM = 65_536;
 
-/** Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The same as for a topic. */
+/**
+ * Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The limit is the same as for a
+ * topic.
+ */
 const MAX_RING_BYTES = 128;
 
 const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;

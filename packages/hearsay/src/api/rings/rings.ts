@@ -47,8 +47,8 @@ interface OpenRing {
 }
 
 /**
- * Open rings. More are refused with `ERR_QUEUE_FULL`. A program needs a few, so this catches a
- * leak.
+ * Open rings. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the limit
+ * catches a leak.
  */
 const MAX_RINGS = 1024;
 

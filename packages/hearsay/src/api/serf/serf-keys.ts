@@ -177,7 +177,7 @@ export class SerfKeys {
       throw new HearsayError("ERR_KEY", "Keyring is empty (encryption not enabled)");
     }
     if (this.#rules?.verifyIncoming === true && this.#rules.verifyOutgoing) return this.#keyring;
-    const message = "refused while packets in clear are accepted or sent";
+    const message = "refused while unencrypted packets are accepted or sent";
     throw new HearsayError("ERR_KEY", message);
   }
 

@@ -57,7 +57,7 @@ export interface ResolvedSerfOptions {
 // Below it, the fixed fields leave no room for a name.
 const MIN_BYTES = 64;
 
-/** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to; Serf's `UserEventSizeLimit`. */
+/** Bytes that `maxEventBytes` and `maxQueryBytes` may be set to: Serf's `UserEventSizeLimit`. */
 const MAX_BYTES = 9216;
 
 const LISTED_MS = option.rule<number>(

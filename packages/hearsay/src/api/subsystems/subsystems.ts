@@ -31,8 +31,8 @@ import type { Topics } from "../topics/topics.ts";
  */
 const REPEAT_MS = 60_000;
 /**
- * Ways of breaking a schema that are reported in a minute; values that break it in further ways are
- * only counted. A bound on the log.
+ * Kinds of schema violations that a node reports in one minute. Values with further kinds of
+ * violations are only counted.
  */
 const MAX_KINDS = 16;
 

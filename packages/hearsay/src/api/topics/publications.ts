@@ -39,11 +39,11 @@ const LINK_WAIT_MS = 2 * RESPONSE_MS;
 /** How often congested links are checked. Most links report when they drain, but not all. */
 const POLL_MS = 200;
 /**
- * Publications that wait for links. More are refused with `ERR_QUEUE_FULL`. Only a program that
- * does not await `publish` gets there.
+ * Published messages that wait for links. More are refused with `ERR_QUEUE_FULL`. Only a program
+ * that does not await `publish` reaches this limit.
  */
 const MAX_WAITING_PUBLICATIONS = 65_536;
-/** Bytes of the publications that wait for links. More are refused with `ERR_QUEUE_FULL`. */
+/** Bytes of the published messages that wait for links. More are refused with `ERR_QUEUE_FULL`. */
 const MAX_WAITING_BYTES: number = 64 << 20;
 /**
  * A longer burst is sent in parts, so that subscribers can begin while this node publishes the
