@@ -57,7 +57,7 @@ const GROUPS: readonly Group[] = [
   { title: "encryption", from: [["api/options/encryption-options.ts", "EncryptionOptions"]] },
   {
     title: "membership: timing",
-    intro: "The same on every node. The preset sets them all.",
+    intro: "Use the same values on every node. The preset sets all of them.",
     from: [["protocols/membership/swim/config.ts", "ClusterOptions"]],
     defaults: MEMBERSHIP_PRESETS.lan,
   },
@@ -80,7 +80,8 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "composition",
-    intro: "With `tcpOnly` the defaults are 1,024 links, 1,024 streams, and 768 of one address.",
+    intro:
+      "With `tcpOnly`, the defaults are 1,024 links, 1,024 streams, and 768 streams from one address.",
     from: [["core/composition/config.ts", "CompositionConfig"]],
     defaults: resolveCompositionConfig(),
   },
@@ -140,7 +141,7 @@ const GROUPS: readonly Group[] = [
   {
     title: "maps: limits",
     intro:
-      "Also the option `limits` of the types in `hearsay/crdt`, which count refusals in `refusals`.",
+      "The types in `hearsay/crdt` take the same `limits`, and count rejected rows in `refusals`.",
     from: [["protocols/maps/crdt/limits.ts", "CrdtLimits"]],
     defaults: resolveCrdtLimits(),
   },
@@ -195,7 +196,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "node.request(name, key, value, options)",
-    intro: "Also of `requestTo`, `stream` and `streamFrom`.",
+    intro: "`requestTo`, `stream` and `streamFrom` take the same options.",
     from: [
       ["api/requests/request-options.ts", "RequestOptions"],
       ["core/kernel/waiting.ts", "AbortOptions"],
@@ -305,7 +306,7 @@ function defaultOf(
 test("docs/options.md is made from the options", async () => {
   const page = `# Options
 
-All options of \`createNode({ name, membership: { … }, … })\`, each group with the name of its option. Defaults are those of the preset \`lan\`; other presets are named if they differ. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
+All options of \`createNode({ name, membership: { … }, … })\`. Each heading names the option that contains its group. Defaults are those of the preset \`lan\`; other presets are named if they differ. A name such as \`tooManyMembers\` is a counter in \`stats().drops\`. This page is generated: \`npx vitest run reference -u\`.
 
 ${(await Promise.all(GROUPS.map(section))).join("\n\n")}
 `;

@@ -76,7 +76,7 @@ const PAUSED: Refused<NoOwnerReason> = {
   words: "this node was paused, and has not caught up with the cluster yet",
 };
 
-/** Owners that one call returns. Above any cluster. */
+/** Owners that one call of `ring.owners` returns. */
 const MAX_OWNERS = 65_536;
 
 /** Assigns each key to one live member. Returned by `node.ring`; see docs/ownership.md. */

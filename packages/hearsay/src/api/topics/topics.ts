@@ -34,13 +34,13 @@ import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-o
 import type { TopicOptions } from "./topic-options.ts";
 
 /**
- * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. Room for a topic for each user of
- * a large server.
+ * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. The limit allows one topic for
+ * each user of a large server.
  */
 const MAX_TOPICS = 131_072;
 /**
- * Topics of others that `node.topics()` lists. Further ones are left out. Other nodes must not fill
- * the memory of this one.
+ * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
+ * nodes cannot fill this node's memory.
  */
 const MAX_LISTED_TOPICS = 1024;
 
