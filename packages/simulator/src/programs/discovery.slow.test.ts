@@ -70,6 +70,10 @@ describe("ten instances that start at once, with lists that are empty, partial o
       expect(now).toBe(1);
     },
   );
+
+  test("end with one run if a leader resigns while their rings merge", async () => {
+    expect(await startTogether(519_135_676, "all", true)).toMatchObject({ now: 1 });
+  });
 });
 
 describe("a node with discovery", () => {

@@ -27,7 +27,7 @@ import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
 import { announceTo, askStatus } from "./status-messages.ts";
 import { inheritEnded, watchHolder } from "./tick-memory.ts";
 import { onSaved, onSaveFailed, restoreLate } from "./voter-state.ts";
-import type { Notice, RingMessage, RingStatus, RingWish } from "./wire.ts";
+import type { Notice, RingMessage, RingWish } from "./wire.ts";
 
 export function deadlineOf(ring: RingState): Instant {
   const { campaignAt, leaseUntil = NEVER, lead } = ring;
@@ -101,11 +101,15 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
   switch (message.type) {
     case "canvass":
+      // A leader that campaigns has resigned.
+      if (message.attempt > 0 && trustsAsLeader(step, from))
+        becomeLeaderless(step, step.timing.beatMs);
       return onVoteRequest(step, from, message);
     case "status":
       onStatus(step, from, message);
       if (lead !== undefined && from !== step.self) onOutsiderStatus(step, lead, from, message);
-      else if (deniesLeadership(step, from, message)) becomeLeaderless(step);
+      // An announcement can arrive after its sender has joined another ring.
+      else if (message.coordinator !== from && trustsAsLeader(step, from)) becomeLeaderless(step);
       return;
     case "announce":
       if (isAlike) onAnnounce(step, from, message);
@@ -191,10 +195,9 @@ function hasNoVoteToGiveUp(ring: RingState): boolean {
   return ring.disk.isFailing || (keepsLedger(ring) && isOnlyRestored(ring));
 }
 
-/** An announcement can arrive after its sender has joined another ring. */
-function deniesLeadership({ ring, self }: RingStep, from: string, status: RingStatus): boolean {
-  const isOfCoordinator = from === ring.coordinator && from !== self;
-  return isOfCoordinator && status.coordinator !== from && !isLeased(ring.rule);
+/** Whether this node follows `from` without heartbeats, so that only a message can end its leadership. */
+function trustsAsLeader({ ring, self }: RingStep, from: string): boolean {
+  return from === ring.coordinator && from !== self && !isLeased(ring.rule);
 }
 
 function want(step: RingStep, wanted: RingWish): void {
