@@ -197,3 +197,9 @@ test("wrong options and keys are refused, and a ring can be closed and opened an
     expect(node.ring("jobs", { tags: {} }).owner("x")).toBe("a");
   });
 });
+
+test("the status of a ring names the policy listed-majority", async () => {
+  const node = await new VirtualCluster().launch({ name: "a" });
+  node.ring("jobs", { policy: "listed-majority" });
+  expect(node.rings()).toMatchObject([{ name: "jobs", policy: "listed-majority" }]);
+});

@@ -26,8 +26,8 @@ export interface RingView {
   /** The name of the ring. */
   readonly name: string;
   /**
-   * The ring's policy as a string, such as `all`, `majority`, `oldest`, `none`, `arbiter` or
-   * `quorum 3`. The policy `listed-majority` appears as `majority`.
+   * The ring's policy as a string, such as `all`, `majority`, `listed-majority`, `oldest`, `none`,
+   * `arbiter` or `quorum 3`.
    */
   readonly policy: string;
   /**
@@ -45,9 +45,10 @@ export interface RingView {
 export function ringViewOf(group: Group, forMs: number): RingView {
   const { name, options, state } = group;
   const voters = state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+  const rule = typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule;
   return {
     name,
-    policy: typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule,
+    policy: options.policy === "listed-majority" ? options.policy : rule,
     coordinator: state?.coordinator,
     voters: voters.map((voter) => voter.name),
     halt: group.isHalted ? { ...group.halt, forMs } : undefined,
