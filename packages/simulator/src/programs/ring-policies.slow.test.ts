@@ -119,13 +119,18 @@ test("a node that is cut off while it is paused does not act when it continues",
 });
 
 test("lost packets alone stop no side", async () => {
-  const { cluster, acting } = await startAgreed("majority", 5);
+  const { cluster, doubles, acting } = await startAgreed("majority", 5);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
-  for (let i = 0; i < sized(20, 60); i++) {
+  for (let i = 0; i < 20; i++) {
     await cluster.sleep("1s");
     expect(acting()).toBe("abcde");
   }
+  // Sooner or later, TCP's backoff stalls one connection for 7 s, and that member's lease must end.
+  await cluster.until(() => acting() !== "abcde");
+  expect(acting()).toHaveLength(4);
+  await cluster.until(() => acting() === "abcde", { within: "10s" });
+  expect([...doubles]).toEqual([]);
 });
 
 test.each(["majority", "oldest", "none"] as const)(
