@@ -1,9 +1,10 @@
 /**
- * Runs before each test file: one seed for all property tests, and one patience for all polls.
+ * Runs before each test file: one seed for all property tests, one patience for all polls, and no
+ * simulation that outlives its file.
  * @module
  */
 import fc from "fast-check";
-import { vi } from "vitest";
+import { afterAll, vi } from "vitest";
 import { PATIENCE_MS, SEED } from "./gate.mjs";
 
 fc.configureGlobal({ seed: SEED });
@@ -19,3 +20,20 @@ for (const name of /** @type {const} */ (["waitFor", "waitUntil"])) {
     return wait(look, { timeout: PATIENCE_MS, ...own });
   };
 }
+
+// A simulated cluster advances through a `MessageChannel` while anything waits for it. A loop that a
+// test has left behind would slow down all later files in this process.
+const HostChannel = MessageChannel;
+/** @type {Set<InstanceType<typeof MessageChannel>>} */
+const channels = new Set();
+globalThis.MessageChannel = class extends HostChannel {
+  constructor() {
+    super();
+    channels.add(this);
+    this.port1.addEventListener("close", () => channels.delete(this));
+  }
+};
+afterAll(() => {
+  globalThis.MessageChannel = HostChannel;
+  for (const { port1 } of channels) port1.close();
+});
