@@ -247,3 +247,10 @@ test("a case that fails closes its stage", async () => {
   await expect(runCase("latest write", caching, () => void closed++)).rejects.toThrow("expected");
   expect(closed).toBe(1);
 });
+
+test("the suite finds a write that reports success while the database is down", async () => {
+  const swallowing = inRows((sound) => ({
+    write: (writes) => sound.write(writes).catch(() => ({ items: [], nowMs: 0 })),
+  }));
+  await expect(runCase("ERR_DATABASE", swallowing)).rejects.toThrow(/of write.*success/su);
+});

@@ -55,7 +55,7 @@ export class VirtualTcp implements SegmentReceiver {
     timeline: Timeline,
     network: Network,
     hostAt: (address: Address) => TcpHost | undefined,
-    formerHostAt: (address: Address) => TcpHost | undefined = () => undefined,
+    formerHostAt: (address: Address) => TcpHost | undefined,
   ) {
     this.#timeline = timeline;
     this.#network = network;

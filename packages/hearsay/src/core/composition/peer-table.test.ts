@@ -115,3 +115,9 @@ test("a table that was saved is the same in another: names, namesakes, late ids 
     expect(next).not.toBe(gone);
   }
 });
+
+test("`partsOf` gives the address of a peer in its wire form", () => {
+  const peers = new PeerTable();
+  peers.intern("a", A);
+  expect(peers.partsOf(peers.intern("b", B))).toEqual({ ip: Uint8Array.of(10, 0, 0, 2), port: 1 });
+});

@@ -41,3 +41,22 @@ test("restored collections have their contents, and empty ones stay separate", (
   restored.map.set("b", 2);
   expect(contentsOf(restored)).toEqual([[["b", 2]], [], ["a"], []]);
 });
+
+test("they iterate as a Map and a Set do", () => {
+  const [map, set] = [new LazyMap<string, number>(), new LazySet<string>()];
+  const visits: unknown[][] = [];
+  map.set("b", 1).set("a", 2);
+  set.add("b").add("a");
+  map.forEach((value, key, own) => visits.push([value, key, own === map]));
+  set.forEach((item, key, own) => visits.push([item, key, own === set]));
+  expect(visits.join(" ")).toBe("1,b,true 2,a,true b,b,true a,a,true");
+  const native = new Set(["b", "a"]);
+  for (const view of ["keys", "values", "entries"] as const) {
+    expect([...set[view]()]).toEqual([...native[view]()]);
+  }
+});
+
+test("their tags do not claim the internal slots of a Map or a Set", () => {
+  const tags = [new LazyMap(), new LazySet()].map((it) => Object.prototype.toString.call(it));
+  expect(tags).toEqual(["[object LazyMap]", "[object LazySet]"]);
+});

@@ -74,3 +74,14 @@ describe("origins", () => {
     expect(seen.see("b", 1, 1, at(ORIGIN_SILENT_MS + 1))).toBe("tooManyOrigins");
   });
 });
+
+test.each([5, 2000])("a window with the highest number %i survives a save and restore", (last) => {
+  const [window, restored] = [new SeenWindow(1), new SeenWindow(1)];
+  window.mark(last - 2);
+  window.mark(last);
+  const saved = window.save();
+  window.mark(last - 1);
+  restored.restore(saved);
+  const areNew = [-2, -1, 0, 1].map((offset) => restored.mark(last + offset));
+  expect(areNew).toEqual([false, true, false, true]);
+});

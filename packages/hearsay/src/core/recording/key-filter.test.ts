@@ -61,3 +61,13 @@ test("other bytes are not copied", () => {
   const bytes = Uint8Array.of(0x81, 0xa3, 0x4b, 0x65, 0x79, 0xa2, 1, 2);
   expect(withoutKeys(bytes)).toBe(bytes);
 });
+
+test("a key is overwritten in a packet whose other part is damaged", () => {
+  const key = keyOf(16);
+  const message = inMessage(encodeKeyRequest(key));
+  const part = compress(message);
+  // A compound of two parts, of which the first is empty.
+  const packet = Uint8Array.of(7, 2, 0, 0, 0, part.length, ...part);
+  const filtered = packetWithoutKeys(packet) as Uint8Array;
+  expect(textOf(filtered.subarray(4))).toBe(textOf(message).replace(textOf(key), "A".repeat(16)));
+});

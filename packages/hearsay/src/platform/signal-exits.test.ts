@@ -1,0 +1,188 @@
+/** How and when a process exits after a signal. `process` is a mock, so no real signal is sent. */
+import { channel } from "node:diagnostics_channel";
+import { EventEmitter } from "node:events";
+import { Server } from "node:http";
+import { expect, test, vi } from "vitest";
+import { closeOnSignals, closeSharedNodeOnSignals } from "./signals.ts";
+
+const EXITED = new Error("the process has exited");
+
+class MockProcess extends EventEmitter {
+  readonly acts: string[] = [];
+  readonly env = process.env;
+  readonly getBuiltinModule = process.getBuiltinModule;
+  /** Cancels the count of signal-exit 4, which another test of this process may have loaded. */
+  readonly ["__signal_exit_emitter__"] = {
+    count: -(Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0),
+  };
+  exitCode: number | undefined;
+  readonly #ticks: (() => void)[] = [];
+
+  kill(_: number, signal: string): void {
+    this.acts.push(`raises ${signal}`);
+  }
+
+  exit(status?: number): void {
+    this.acts.push(`exits ${status}`);
+    throw EXITED;
+  }
+
+  emitWarning(warning: unknown): void {
+    this.acts.push(`warns ${warning}`);
+  }
+
+  nextTick(callback: (arg: unknown) => void, arg: unknown): void {
+    this.#ticks.push(() => callback(arg));
+  }
+
+  /** Delivers a signal, and runs the ticks that follow. */
+  receive(signal: string): void {
+    this.emit(signal, signal);
+    for (const tick of this.#ticks.splice(0)) tick();
+  }
+
+  /** Returns the function that reports the end of the node. */
+  node(name: string, isByDefault = false): () => void {
+    return closeOnSignals(() => this.acts.push(`closes ${name}`), isByDefault);
+  }
+}
+
+/** The body is synchronous, so the test runner never sees the mock. */
+function mocked(body: (mock: MockProcess) => void): () => void {
+  return () => {
+    const mock = new MockProcess();
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+    for (const name of ["signals", "framework-exits", "draining-frameworks"]) {
+      vi.stubGlobal(Symbol.for(`hearsay.${name}`), undefined);
+    }
+    vi.stubGlobal("process", mock);
+    try {
+      body(mock);
+    } finally {
+      vi.unstubAllGlobals();
+      vi.useRealTimers();
+    }
+  };
+}
+
+function announceFramework(): void {
+  vi.stubGlobal(Symbol.for("hearsay.framework-exits"), true);
+}
+
+test(
+  "a framework's exit closes all nodes first, and keeps its first status",
+  mocked((mock) => {
+    announceFramework();
+    const [endA, endB] = [mock.node("a", true), mock.node("b", true)];
+    mock.on("SIGTERM", () => mock.exit(143));
+    mock.receive("SIGTERM");
+    mock.exit(0);
+    endA();
+    vi.runAllTimers();
+    expect(mock.acts.splice(0)).toEqual(["closes a", "closes b"]);
+    endB();
+    expect(() => vi.runAllTimers()).toThrow(EXITED);
+    expect(mock.acts).toEqual(["exits 143"]);
+  }),
+);
+
+test(
+  "an exit that reports a failure is not postponed",
+  mocked((mock) => {
+    announceFramework();
+    mock.node("a", true);
+    mock.on("SIGTERM", () => {});
+    mock.receive("SIGTERM");
+    expect(() => mock.exit(1)).toThrow(EXITED);
+    expect(mock.acts).toEqual(["exits 1"]);
+  }),
+);
+
+test.each([
+  ["open", [expect.objectContaining({ name: "HearsayWarning", code: "ERR_STATE" })]],
+  ["closed", []],
+])("an exit after the program's handler warns only of an open node: %s", (state, expected) => {
+  const warnings: unknown[] = [];
+  mocked((mock) => {
+    const end = mock.node("a", true);
+    mock.on("warning", (warning) => warnings.push(warning)).on("SIGINT", () => {});
+    mock.receive("SIGINT");
+    if (state === "closed") end();
+    mock.emit("exit");
+  })();
+  expect(warnings).toEqual(expected);
+});
+
+test(
+  "a `once` listener that runs before ours handles the first signal, but not the second",
+  mocked((mock) => {
+    const end = mock.node("a", true);
+    mock.prependOnceListener("SIGTERM", () => {});
+    mock.receive("SIGTERM");
+    expect(mock.acts).toEqual([]);
+    mock.receive("SIGTERM");
+    end();
+    expect(mock.acts.splice(0)).toEqual(["closes a"]);
+    vi.advanceTimersByTime(0);
+    expect(mock.acts).toEqual(["raises SIGTERM"]);
+  }),
+);
+
+test(
+  "errors of the program during the shutdown do not change the exit status",
+  mocked((mock) => {
+    mock.node("a", true);
+    mock.receive("SIGINT");
+    mock.emit("uncaughtException", Object.assign(new Error("closed"), { code: "ERR_STATE" }));
+    mock.emit("uncaughtException", new Error("a bug"));
+    mock.emit("uncaughtException", null);
+    mock.on("uncaughtException", () => {}).emit("uncaughtException", new Error("handled"));
+    mock.exitCode = 1;
+    mock.emit("exit");
+    expect(mock.exitCode).toBe(130);
+    expect(mock.acts).toEqual([
+      "closes a",
+      "warns Error: a bug",
+      "warns uncaught during shutdown: null",
+      "raises SIGINT",
+    ]);
+  }),
+);
+
+test(
+  "a signal that the program raises again after the last node has closed terminates the process",
+  mocked((mock) => {
+    const end = mock.node("a");
+    mock.once("SIGTERM", () => {});
+    mock.receive("SIGTERM");
+    end();
+    // The pending signal needs one more iteration of the event loop.
+    expect(vi.getTimerCount()).toBe(0);
+    mock.emit("beforeExit");
+    expect(vi.getTimerCount()).toBe(1);
+    vi.runAllTimers();
+    mock.receive("SIGTERM");
+    expect(mock.acts).toEqual(["closes a", "raises SIGTERM"]);
+  }),
+);
+
+test(
+  "the shared node closes after the HTTP server in the remaining time, and the exit waits for it",
+  mocked((mock) => {
+    const end = closeSharedNodeOnSignals((ms) => mock.acts.push(`closes within ${ms}`), 8000);
+    try {
+      const server = new Server();
+      channel("http.server.request.start").publish({ server });
+      mock.on("SIGTERM", () => server.once("close", () => mock.exit(0)));
+      mock.receive("SIGTERM");
+      vi.advanceTimersByTime(1000);
+      expect(mock.acts).toEqual([]);
+      server.emit("close");
+      expect(mock.acts.splice(0)).toEqual(["closes within 7000"]);
+    } finally {
+      end();
+    }
+    expect(() => vi.runAllTimers()).toThrow(EXITED);
+    expect(mock.acts).toEqual(["exits 0"]);
+  }),
+);
