@@ -106,7 +106,7 @@ export function isSameEncoding<T>(
   a: TopicEncoding<T> | undefined,
   b: TopicEncoding<T> | undefined,
 ): boolean {
-  return (schemaOf(a)?.source ?? a) === (schemaOf(b)?.source ?? b);
+  return a === b || (schemaOf(a)?.source ?? a) === (schemaOf(b)?.source ?? b);
 }
 
 export function parseJson(bytes: Uint8Array): Validated<unknown> {
