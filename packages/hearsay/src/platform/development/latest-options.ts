@@ -26,7 +26,7 @@ export class LatestOptions {
   #forwarder(key: string, first: object): unknown {
     const entry = this.#forwarders.get(key) ?? {
       latest: first,
-      forwarder: new Proxy(typeof first === "function" ? () => {} : {}, {
+      forwarder: new Proxy(typeof first === "function" ? first.bind(undefined) : {}, {
         apply: (_, __, args): unknown => entry.latest(...args),
         getPrototypeOf: () => Object.getPrototypeOf(first) as object,
         has: (_, name) => name in first,
