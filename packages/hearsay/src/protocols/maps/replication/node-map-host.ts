@@ -54,11 +54,6 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.listedStores ?? [];
   }
 
-  /** Whether the directory lists another living member that has a store open. */
-  isListed(store: string): boolean {
-    return this.#node.machine()?.isListed(store) === true;
-  }
-
   /** The other living members that have a store open. Without a directory, those that have sent a message about it. */
   replicasOf(store: string): string[] {
     const machine = this.#node.machine();

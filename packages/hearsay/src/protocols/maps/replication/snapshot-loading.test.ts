@@ -1,0 +1,83 @@
+import { expect, test } from "vitest";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { HostedMap } from "./hosted-map.ts";
+import { kindOf } from "./kinds/kinds.ts";
+import type { SavedContents } from "./map-events.ts";
+import type { MapHost } from "./map-host.ts";
+import { indexMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
+import { MapStore } from "./map-store.ts";
+import { Scene } from "./test/scene.ts";
+
+const KIND = kindOf("last-writer-wins");
+const CONFIG = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
+
+test("a waiting snapshot gives up the room of the rows that another node sends, and keeps the others", () => {
+  const scene = new Scene();
+  const ann = scene.node("ann");
+  for (let i = 0; i < 10; i++) scene.write(ann, `shared ${i}`, 1000);
+  const sent = ann.store.map.save();
+  scene.write(ann, "only saved", 1000);
+  // Rows of other nodes have twice this room: enough for the map, but not for two copies of it.
+  const maxMapBytes = Math.ceil(0.75 * ann.store.room.bytes);
+  const store = new MapStore("map", KIND, { ...CONFIG, replica: "bob", maxMapBytes });
+  store.mutate({ type: "load", saved: ann.store.map.save(), patienceMs: Infinity }, scene.turn);
+
+  store.take(sent, scene.turn);
+  expect([store.size, store.room.shortage]).toEqual([10, undefined]);
+  store.mutate({ type: "takeUp" }, scene.turn);
+  expect([...store.keys()].sort()).toEqual([...ann.store.keys()].sort());
+  expect(store.room.bytes).toBe(ann.store.room.bytes);
+});
+
+/** A snapshot that is merged in steps. */
+function encodedSnapshot(scene: Scene, keys: number): SavedContents {
+  const earlier = scene.node("earlier");
+  for (let i = 0; i < keys; i++) scene.write(earlier, `key ${i}`, 1);
+  const bytes = Uint8Array.from(Buffer.concat([...writeMapSnapshot(earlier.store, 0)]));
+  const steps = indexMapSnapshot(earlier.store, bytes, undefined, undefined);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  const { context, floor, pages, rowCount } = step.value;
+  const encoded = { pages, rowCount, weight: earlier.store.room.bytes };
+  return { rows: [], context, floor, encoded };
+}
+
+test("a map that is closed while it merges its snapshot finishes first, and keeps the snapshot", () => {
+  const scene = new Scene();
+  const saved = encodedSnapshot(scene, 1100);
+  const { store } = scene.node("ann");
+  const log: string[] = [];
+  const host: MapHost = {
+    isAlone: true,
+    now: () => 0 as Instant,
+    wallMs: () => scene.turn.wallMs,
+    after: () => () => {},
+    store: () => store,
+    command(command, done) {
+      if (command.type === "mutate") store.mutate(command.mutation, scene.turn);
+      if (command.type === "close") log.push("store closed");
+      done?.();
+    },
+    snapshots: {
+      read: (_, done) => done(saved),
+      write({ size }, done) {
+        log.push(`${size} keys written`);
+        done(true);
+      },
+      delete(_, done) {
+        log.push("deleted");
+        done();
+      },
+    },
+  };
+  const options = { config: CONFIG, replica: () => "ann", searches: false };
+  const map = new HostedMap("map", KIND, host, options, () => {});
+  map.open();
+  store.mutate({ type: "takeUp" }, scene.turn);
+
+  map.close(false, () => log.push("done"));
+  map.loadMore();
+  expect(log).toEqual([]);
+  map.loadMore();
+  expect(log).toEqual(["1100 keys written", "store closed", "done"]);
+});
