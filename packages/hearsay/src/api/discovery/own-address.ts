@@ -154,7 +154,11 @@ class AddressSearch {
     const { name, cluster, bind } = this.#options;
     const port = bind.port || DEFAULT_PORT;
     const [guess] = this.#networks.addresses;
-    const address = advertisedAddress(guess, `0.0.0.0:${port}` as Address, () => guess);
+    const address = advertisedAddress(
+      guess,
+      `0.0.0.0:${port}` as Address,
+      this.#ports.advertisable,
+    );
     // A registry's `find` would publish the guess.
     const find: Discovery["find"] = (query) =>
       provider.peek?.(query) ?? (provider.isRegistry === true ? [] : provider.find(query));

@@ -36,8 +36,8 @@ export interface SnapshotsPorts {
   };
   /** Starts a timer, and returns the function that cancels it. @default reads have no time limit */
   readonly after?: (ms: number, callback: () => void) => () => void;
-  /** Calls back in a later event-loop iteration. @default a large snapshot is checked without a pause */
-  readonly nextTurn?: (callback: () => void) => void;
+  /** Calls back in a later event-loop iteration. */
+  readonly nextTurn: (callback: () => void) => void;
 }
 
 /** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
@@ -72,7 +72,7 @@ export class Snapshots implements MapSnapshots {
 
   constructor(ports: SnapshotsPorts) {
     this.#ports = ports;
-    this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn ?? ((next) => next()));
+    this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn);
     this.#writer = new SnapshotWriter(ports.store, ports.crc32);
   }
 

@@ -196,7 +196,7 @@ export const PING: WireMessage<Ping> = memberlistMessage<Ping>(
     sourcePort: omittable("SourcePort", PORT),
     sourceNode: omittable("SourceNode", NAME),
   },
-  sizeOfPing,
+  undefined,
   fastPing,
 );
 
@@ -221,7 +221,7 @@ export const ACK: WireMessage<Ack> = memberlistMessage<Ack>(
   TYPE_BYTE.ack,
   "ack",
   { seq: named("SeqNo", SEQ), payload: named("Payload", PAYLOAD) },
-  sizeOfAck,
+  undefined,
   fastAck,
 );
 
@@ -324,8 +324,8 @@ const KEY_VERSIONS = /* @__PURE__ */ structKey("Vsn");
 
 /** msgpack's header of a map with up to 15 entries, without their number. */
 const SHORT_MAP = 0x80;
-/** Bytes of the type byte and the map header. */
-const HEAD_BYTES = 2;
+/** Bytes of the map header. */
+const HEAD_BYTES = 1;
 
 function sizeOfPing({ seq, node, sourceAddr, sourcePort, sourceNode }: Ping): number {
   let size = HEAD_BYTES + KEY_SEQ.length + SEQ.sizeOf(seq) + KEY_NODE.length + NAME.sizeOf(node);
@@ -337,7 +337,7 @@ function sizeOfPing({ seq, node, sourceAddr, sourcePort, sourceNode }: Ping): nu
 
 function fastPing(table: Field<Ping>): FastBody<Ping> {
   return {
-    sizeOf: (ping) => table.sizeOf(ping),
+    sizeOf: sizeOfPing,
     read: orTable(table, 5, (reader) => {
       if (!passKey(reader, KEY_NODE)) return undefined;
       const node = NAME.read(reader);
@@ -376,7 +376,7 @@ function sizeOfAck({ seq, payload }: Ack): number {
 
 function fastAck(table: Field<Ack>): FastBody<Ack> {
   return {
-    sizeOf: (ack) => table.sizeOf(ack),
+    sizeOf: sizeOfAck,
     read: orTable(table, 2, (reader) => {
       if (!passKey(reader, KEY_PAYLOAD)) return undefined;
       const payload = PAYLOAD.read(reader);
