@@ -87,3 +87,16 @@ test("stopping the node ends the wait, and aborts the lookup", async () => {
   await expect(own).rejects.toThrow("stopped");
   expect(find.mock.calls[0]?.[0].signal.aborted).toBe(true);
 });
+
+test("a node reports a later list that names another of its addresses", async () => {
+  const { own, troubles } = choose({ discovery: listingAll(() => ["10.9.0.1"]) });
+  const check = async (...hosts: string[]) =>
+    (await own)?.checkList?.(hosts.map((host) => `${host}:7946` as Address));
+  await check("10.9.0.1");
+  await check("10.0.1.2", "172.18.0.2");
+  expect(troubles).toEqual([]);
+  await check("10.9.0.1", "10.0.1.2");
+  expect(troubles).toEqual([
+    expect.stringContaining("172.18.0.2, but discovery by DNS now lists this host as 10.0.1.2"),
+  ]);
+});

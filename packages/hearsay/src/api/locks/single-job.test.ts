@@ -53,3 +53,11 @@ test("a job that awaits its own stop() continues after stopWithinMs", async () =
   await cluster.until(() => isStopped);
   expect([a.jobs(), troubles]).toMatchObject([[], [{ code: "ERR_TIMEOUT" }]]);
 });
+
+test("the deprecated answer names no holder, even where the job runs", async () => {
+  const cluster = new VirtualCluster();
+  const job = (await cluster.launch({ name: "a" })).single("report", () => {});
+  await cluster.until(() => job.isHere);
+  const answer = job.answer({ type: "claim", job: "report" }, new AbortController().signal);
+  expect([await answer, job.isHere]).toEqual([{ holder: undefined, token: 0 }, true]);
+});

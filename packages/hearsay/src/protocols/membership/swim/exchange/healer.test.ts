@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
+import { NEVER, parseAddress, Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Address, ExchangeId, Instant, ProbeSeq } from "../../../../core/kernel/index.ts";
 import { LostMembers } from "../members/lost-members.ts";
+import { Hands } from "../test/hands.ts";
 import { memberNamed } from "../test/members.ts";
 import { Healer } from "./healer.ts";
 
@@ -149,4 +150,13 @@ test("who leaves asks for nobody any more", () => {
   scene.lose("c");
   expect(scene.healer.deadline).toBe(NEVER);
   expect(scene.seeds("s1")).toEqual([]);
+});
+
+test("at most 16 exchanges with seeds are open, and a further one counts as dropped", () => {
+  const hands = new Hands("a");
+  const lines = Array.from({ length: 17 }, (_, i) =>
+    hands.command("a", { type: "askSeeds", addresses: [parseAddress(`10.0.1.${i + 1}:7946`)] }),
+  ).flat();
+  expect(lines.filter((line) => line.startsWith("dial "))).toHaveLength(16);
+  expect(lines.at(-1)).toBe("drop tooManyExchanges");
 });

@@ -56,3 +56,22 @@ test("all effects of the inner protocol reach the node unchanged", () => {
   expect(expected).toHaveLength(16);
   expect(passed.take()).toEqual(expected);
 });
+
+test("with named topics, only a topic that a command has named waits for a gap", () => {
+  const ordered = new Ordered(new Flood({ name: "a", epoch: 1 }), { topics: "named" });
+  const effects = new RecordedEffects();
+  const order = (isOrdered: boolean): void => {
+    const command = { type: "order", topic: "t", isOrdered, history: false } as const;
+    ordered.handle({ type: "command", command }, NOW, new Sfc32(1), effects);
+  };
+  const takeUp = (topic: string, number: number) => {
+    ordered.takeUp({ topic, origin: "b", epoch: 1, number, payload: undefined }, 1, NOW, effects);
+    return effects.take();
+  };
+  order(true);
+  expect(takeUp("t", 2)).toEqual([]);
+  expect(takeUp("other", 4)).toMatchObject([{ event: { number: 4 } }]);
+  expect(takeUp("t", 1)).toMatchObject([{ event: { number: 1 } }, { event: { number: 2 } }]);
+  order(false);
+  expect(takeUp("t", 6)).toMatchObject([{ event: { number: 6 } }]);
+});
