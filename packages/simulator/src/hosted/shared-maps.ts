@@ -180,14 +180,8 @@ export class SharedMaps {
         send(command(++this.#ids));
         done();
       },
-      isAlone: never,
-      isJoining: never,
     };
   }
-}
-
-function never(): boolean {
-  return false;
 }
 
 function concatenated(pieces: readonly Uint8Array[]): Uint8Array {

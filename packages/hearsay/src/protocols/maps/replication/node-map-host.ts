@@ -16,8 +16,9 @@ export interface MapNode extends Required<Pick<MapHost, "now" | "wallMs" | "afte
   send(command: AntiEntropyCommand): void;
   /** Sends a command under a new id, and calls back with its outcome. */
   ask(command: (id: number) => NumberedCommand, done: (error?: Error) => void): void;
-  isAlone(): boolean;
-  isJoining(): boolean;
+  /** Only a node that closes its maps needs these two. */
+  isAlone?(): boolean;
+  isJoining?(): boolean;
 }
 
 export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHost {
@@ -38,11 +39,11 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
   }
 
   get isAlone(): boolean {
-    return this.#node.isAlone();
+    return this.#node.isAlone?.() === true;
   }
 
   get isJoining(): boolean {
-    return this.#node.isJoining();
+    return this.#node.isJoining?.() === true;
   }
 
   get others(): number | undefined {
