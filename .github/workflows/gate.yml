@@ -17,7 +17,7 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ inputs.nightly && 360 || 60 }}
+    timeout-minutes: ${{ inputs.nightly && 150 || 60 }}
     # .ci/run installs Debian's packages, and tests make network namespaces: both need root.
     container:
       image: node:20-bookworm

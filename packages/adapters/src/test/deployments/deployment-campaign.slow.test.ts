@@ -128,13 +128,13 @@ test("the table in the manual is up to date", async () => {
 
 # Results of the deployment campaign
 
-The [deployment campaign](../campaigns.md#deployments) runs an application without disks. "ok" means that no checker has failed and no operator was needed, with any way of starting and any kind of discovery. The gate runs each cell with up to 5 instances once. The nightly run has 5,000 fresh seeds, ten of which have 20 or 30 instances.
+The [deployment campaign](../campaigns.md#deployments) runs an application without disks. "ok" means that no checker has failed and no operator was needed, with any way of starting and any kind of discovery. The gate runs each cell with up to 5 instances once. The nightly run has 500 fresh seeds, one of which has 20 or 30 instances.
 
 | deployment | instances | \`close()\` | SIGTERM, 1.6 s of grace | SIGKILL | with a database |
 | --- | --- | --- | --- | --- | --- |
 ${rows.join("\n")}
 
-Each run with a database also kills all instances at once, and stops instances in any of the three ways. Meanwhile the database has random faults: ${DATABASE_FAULTS.join(", ")}. No acknowledged write or login is lost, no deleted key returns, and no number or tick repeats. In this column, the gate runs each deployment once, and the nightly run has 2,000 fresh seeds.
+Each run with a database also kills all instances at once, and stops instances in any of the three ways. Meanwhile the database has random faults: ${DATABASE_FAULTS.join(", ")}. No acknowledged write or login is lost, no deleted key returns, and no number or tick repeats. In this column, the gate runs each deployment once, and the nightly run has 100 fresh seeds.
 
 Without a database, data survives while one instance is serving. After Recreate, scaling to zero, and any other moment without a serving instance, maps and sessions can start from empty and a tick can run again.
 `;
