@@ -67,7 +67,12 @@ describe("publish and subscribe", () => {
     const { stdout } = await run(1, ["publish", "news", "\u001B[2J", "--json"]);
     expect(JSON.parse(stdout)).toEqual({ topic: "news", bytes: 4 });
     for (const { status, stdout: lines } of [await far, await near]) {
-      expect({ status, lines }).toEqual({ status: 0, lines: "a  it rains\nb  \\u{1b}[2J\n" });
+      // Messages of different publishers have no order.
+      const sorted = lines.split(/(?<=\n)/u).toSorted();
+      expect({ status, sorted }).toEqual({
+        status: 0,
+        sorted: ["a  it rains\n", "b  \\u{1b}[2J\n"],
+      });
     }
   });
 

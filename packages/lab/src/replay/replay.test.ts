@@ -176,7 +176,7 @@ describe("hearsay replay", () => {
     writeFileSync(path, "\u001b[31mnot a recording\n");
     const { status, stderr } = await replay([path]);
     expect(status).toBe(2);
-    expect(stderr).toMatch(/garbage:1: expected eight digits .* \(ERR_RECORDING\)\n$/u);
+    expect(stderr).toMatch(/garbage:1: expected an eight-digit checksum .* \(ERR_RECORDING\)\n$/u);
     expect(stderr).not.toContain("\u001b");
     const missing = await replay([join(folder, "none")]);
     expect(missing.status).toBe(2);
