@@ -11,7 +11,7 @@ import type { StoryEnd, TopicStage } from "../test/topic-story.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const SEEDS = seeds(4, 40).length;
-/** What docs/topics.md promises while nodes crash, ms. */
+/** The longest delay of a message while nodes crash, ms. */
 const LATEST_MS = 500;
 
 /** Whole nodes, with membership and sockets. */

@@ -29,6 +29,8 @@ interface Message {
   readonly sentAt: number;
   readonly publisher: string;
   readonly heard: Map<string, number>;
+  /** Published as the subscribers opened the topic, so before their `ready()`. */
+  readonly isEarly: boolean;
 }
 
 /** A run of a node that gets all messages. */
@@ -57,9 +59,9 @@ export async function playTopics(stage: TopicStage, seed: number): Promise<Story
       heard.set(node, stage.now());
     });
   };
-  const publish = (publisher: string, name: string): void => {
+  const publish = (publisher: string, name: string, isEarly: boolean): void => {
     const id = messages.length;
-    messages.push({ sentAt: stage.now(), publisher, heard: new Map() });
+    messages.push({ sentAt: stage.now(), publisher, heard: new Map(), isEarly });
     // It may die before the links have taken the message.
     void stage
       .topic(publisher, name)
@@ -72,7 +74,7 @@ export async function playTopics(stage: TopicStage, seed: number): Promise<Story
     if (round % 3 === 0) for (const node of stage.live()) open(node, name);
     const publishers = Array.from({ length: 1 + rng.below(5) }, one);
     for (let burst = 1 + rng.below(4); burst > 0; burst--) {
-      for (const node of publishers) if (node !== dead) publish(node, name);
+      for (const node of publishers) if (node !== dead) publish(node, name, round % 3 === 0);
       if (dead === undefined && rng.below(6) === 0) {
         dead = one();
         lastOf(lives.get(dead)).diedAt = stage.now();
@@ -89,7 +91,7 @@ export async function playTopics(stage: TopicStage, seed: number): Promise<Story
   }
   await stage.sleep(END_MS);
   let latestMs = 0;
-  for (const [id, { sentAt, publisher, heard }] of messages.entries()) {
+  for (const [id, { sentAt, publisher, heard, isEarly }] of messages.entries()) {
     const audience = [...lives].filter(([, runs]) => {
       const { since, diedAt } = lastOf(runs);
       return since <= sentAt && diedAt === Infinity;
@@ -102,6 +104,8 @@ export async function playTopics(stage: TopicStage, seed: number): Promise<Story
       const which = `${missing.length} of ${audience.length}, ${missing.slice(0, 5).join(" ")}`;
       wrong.push(`message ${id} of ${publisher} at ${sentAt.toFixed(1)} did not reach ${which}`);
     }
+    // The publisher may have died before it knew all subscribers. The others' periodic repair then delivers the message.
+    if (isEarly && diedSoon === true) continue;
     for (const [node] of audience) latestMs = Math.max(latestMs, (heard.get(node) ?? 0) - sentAt);
   }
   return { wrong, latestMs, messages: messages.length };
