@@ -335,6 +335,8 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
       const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };
       return this.#failAttempt(call, { ...failure, thrown: readThrown(message) }, now, effects);
     }
+    // Only a stream can end without an answer. Any other call keeps its timeout.
+    if (message.type === "end" && !call.command.isStream) return effects.drop("lateAnswer");
     this.#endCall(call, effects);
     if (message.type === "end") return notify({ type: "requestEnded", id }, effects);
     const { payload, isJson } = message;
