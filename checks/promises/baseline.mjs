@@ -23,9 +23,9 @@ import { root } from "../sources.mjs";
 export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "baselines");
 
 /** The versions that today's packages are held to, the oldest first. README.md has their commits. */
-export const BASELINES = ["0.1", "0.2", "0.3"];
+export const BASELINES = ["0.1", "0.2", "0.3", "0.4"];
 
-/** The only earlier version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
+/** The oldest version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
 export const PREVIOUS = "0.3";
 
 const FRAMEWORKS = [
@@ -97,6 +97,11 @@ function addFrameworks(folder) {
   const next = join(folder, "node_modules", "next", "dist", "server", "lib", "cache-handlers");
   mkdirSync(next, { recursive: true });
   writeFileSync(join(next, "default.js"), "");
+  // The same for rate-limiter-flexible, whose adapter extends the base class of its limiters.
+  const limiter = join(folder, "node_modules", "rate-limiter-flexible");
+  mkdirSync(limiter);
+  writeFileSync(join(limiter, "package.json"), '{ "version": "5.0.5" }');
+  writeFileSync(join(limiter, "index.js"), "exports.RateLimiterRedis = class extends class {} {};");
 }
 
 /**

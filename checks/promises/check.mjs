@@ -45,7 +45,9 @@ const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"])
 
 /** @type {(part: string, version: string) => boolean} */
 const applies = (part, version) =>
-  version === PREVIOUS ? part !== "members" : !COOPERATION.has(part);
+  BASELINES.indexOf(version) >= BASELINES.indexOf(PREVIOUS)
+    ? part !== "members"
+    : !COOPERATION.has(part);
 
 const chosen = process.argv.slice(2);
 const names = [...Object.keys(parts), "recordings"];
