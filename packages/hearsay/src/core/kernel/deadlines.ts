@@ -16,12 +16,15 @@ interface Row<K> {
   index: number;
 }
 
+/** Up to this size, searching the heap is faster than maintaining a `Map`. */
+const SMALL_HEAP = 8;
+
 export class Deadlines<K> {
   static {
     stateClass("Deadlines", this);
   }
 
-  /** Created with the first deadline, because most parts of a node never set one. */
+  /** An index of the heap, which a small heap does not need. */
   private rows: Map<K, Row<K>> | undefined;
   private readonly heap: Row<K>[] = [];
   private order = 0;
@@ -39,17 +42,18 @@ export class Deadlines<K> {
 
   /** When `key` is due, or `NEVER`. */
   get(key: K): Instant {
-    return this.rows?.get(key)?.at ?? NEVER;
+    return this.rowOf(key)?.at ?? NEVER;
   }
 
   /** Sets or moves the deadline of `key`. */
   set(key: K, at: Instant): void {
-    const rows = (this.rows ??= new Map<K, Row<K>>());
-    let row = rows.get(key);
+    let row = this.rowOf(key);
     if (row === undefined) {
       row = { key, at, order: this.order++, index: this.heap.length };
-      rows.set(key, row);
       this.heap.push(row);
+      if (this.rows !== undefined) this.rows.set(key, row);
+      else if (this.heap.length > SMALL_HEAP)
+        this.rows = new Map(this.heap.map((one) => [one.key, one]));
     } else {
       row.at = at;
       row.order = this.order++;
@@ -60,9 +64,10 @@ export class Deadlines<K> {
 
   /** Removes a deadline. Returns whether there was one. */
   delete(key: K): boolean {
-    const row = this.rows?.get(key);
+    const row = this.rowOf(key);
     if (row === undefined) return false;
-    this.rows?.delete(key);
+    if (this.heap.length === 1) this.rows = undefined;
+    else this.rows?.delete(key);
     const last = this.heap.pop() as Row<K>;
     if (last !== row) {
       this.place(last, row.index);
@@ -84,6 +89,12 @@ export class Deadlines<K> {
     const { key } = this.heap[0] as Row<K>;
     this.delete(key);
     return key;
+  }
+
+  private rowOf(key: K): Row<K> | undefined {
+    if (this.rows !== undefined) return this.rows.get(key);
+    for (const row of this.heap) if (row.key === key) return row;
+    return undefined;
   }
 
   private rise(row: Row<K>): Row<K> {

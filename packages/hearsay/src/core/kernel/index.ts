@@ -19,6 +19,7 @@ export { Fifo } from "./fifo.ts";
 export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";
 export { LazyMap, LazySet } from "./lazy-collections.ts";
+export { TransientMap } from "./transient-map.ts";
 export * from "./living-members.ts";
 export * from "./message.ts";
 export * from "./options.ts";
