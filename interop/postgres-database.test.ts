@@ -7,11 +7,14 @@ import { postgresDiscovery } from "hearsay/discovery";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { postgresOf } from "../checks/promises/simulated.mjs";
 import { claim, follow, keysOf, put } from "./test/database-calls.ts";
 import { Holders } from "./test/holders.ts";
 import { violations } from "./test/overlaps.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
 import { PostgresServer } from "./test/postgres-server.mjs";
+
+const previous = await postgresOf("0.4");
 
 const failure = (words: string): object => ({
   code: "ERR_DATABASE",
@@ -67,8 +70,11 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     const cases = databaseConformance({
       make: () => {
         let current = pool;
+        const switchable = new Proxy(pool, {
+          get: (_target, name) => Reflect.get(current, name).bind(current),
+        });
         return {
-          connect: () => postgres((text, values) => current.query(text, values)),
+          connect: () => postgres(switchable),
           fail: () => void (current = server.pool({ database: "missing" })),
           holdCommit,
           backup: () => backUp("--clean"),
@@ -105,17 +111,25 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       await admin.query('DROP SCHEMA "Own-1" CASCADE');
     });
 
-    test("an older version is migrated with its rows, and that is no restore", async () => {
-      const changes = await follow(connect());
-      await connect().rows.write([put("a")]);
-      await admin.query("UPDATE hearsay.migrations SET version = 0; DROP TABLE hearsay.ticks");
-      expect(await changes()).toEqual({ keys: ["a"], isRestored: false });
-      expect(await column("SELECT max(version) FROM hearsay.migrations")).toEqual([1]);
-      expect(await column("SELECT count(*)::int FROM hearsay.ticks")).toEqual([0]);
+    test("nodes of 0.4 work before, during and after the migration, which is no restore", async () => {
+      const old = previous.postgres(admin).connect("shop");
+      const changes = await follow(old);
+      const ifStamp = (await old.rows.write([put("a")])).items[0]?.row?.stamp;
+      const [swapped] = (await connect().rows.write([put("a", { ifStamp })])).items;
+      expect(await column("SELECT version FROM hearsay.migrations ORDER BY 1")).toEqual([1, 2]);
+      const writes = [put("a", { ifStamp }), put("b")];
+      expect((await old.rows.write(writes)).items).toMatchObject([
+        { isWritten: false, row: swapped?.row },
+        { isWritten: true },
+      ]);
+      expect(await changes()).toEqual({ keys: ["a", "b"], isRestored: false });
+      const restarted = previous.postgres(admin).connect("shop");
+      expect([await claim(restarted, "old"), await claim(connect(), "new")]).toEqual([true, false]);
     });
 
-    test("a newer version is neither used nor changed", async () => {
+    test("a newer version that does not serve this node is neither used nor changed", async () => {
       await connect().rows.write([put("a")]);
+      await admin.query(postgresSchema().replaceAll("known < 1", "known < 1000"));
       await admin.query("INSERT INTO hearsay.migrations VALUES (1000)");
       const refusal = failure("upgrade this node");
       await expect(connect().rows.write([put("b")])).rejects.toMatchObject(refusal);
@@ -125,8 +139,8 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       expect(await column("SELECT key FROM hearsay.rows")).toEqual(["a"]);
     });
 
-    test("the stored sample of version 1 opens", async () => {
-      await admin.query(stored("schemas/postgres-1.sql"));
+    test.each([1, 2])("the stored sample of version %i opens", async (version) => {
+      await admin.query(stored(`schemas/postgres-${version}.sql`));
       const services = connect("naïve 鍵");
       const { items } = await services.rows.load("m", undefined, 10);
       expect(items.map(({ key, value, stamp }) => [key, value && [...value], stamp])).toEqual([
@@ -237,6 +251,7 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     const everyCall = async (): Promise<void> => {
       const { items } = await services.rows.write([put("a"), put("b", { ifStamp: 0 })]);
       await services.rows.write([put("a", { ifStamp: items[0]?.row?.stamp })]);
+      await services.rows.read([put("a")]);
       await services.rows.read([put("a"), put("b")]);
       await services.rows.load("m", "a", 2);
       await services.rows.cleanUp(3_600_000);

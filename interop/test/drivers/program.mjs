@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { postgres } from "hearsay/postgres";
+import { postgres, postgresSchema } from "hearsay/postgres";
 import { Pool } from "pg";
 
 const { driver, line, directUrl, bouncerUrl } = JSON.parse(process.argv[2]);
@@ -76,10 +76,10 @@ async function useAllServices({ arbiter, claimTick, discovery, rows }) {
   await discovery.withdraw(query);
   assert.equal((await admin.query("SELECT FROM hearsay_nodes")).rowCount, 0);
 
-  await admin.query("INSERT INTO hearsay.migrations VALUES (1000)");
+  await admin.query(postgresSchema().replaceAll("known < 1", "known < 1000"));
   const refusal = { code: "ERR_DATABASE", mayHaveRun: false, message: /upgrade this node/u };
   await assert.rejects(rows.write([put("a")]), refusal);
-  await admin.query("DELETE FROM hearsay.migrations WHERE version = 1000");
+  await admin.query(postgresSchema());
 }
 
 /** Connections that were made while the database was read-only stay so, like those to a demoted primary. */

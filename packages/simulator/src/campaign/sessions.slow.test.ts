@@ -80,7 +80,7 @@ describe("a planted fault is found:", () => {
   });
 
   test("a request counts as taken back, though it was sent", async () => {
-    const posted = { tenant: 0, ticket: 0, order: 0, isBegun: false, isLingering: false };
+    const posted = { tenant: 0, ticket: 0, order: 0, isBegun: false };
     vi.spyOn(SendQueue.prototype, "recall").mockReturnValue({ ...posted, bytes: Uint8Array.of(0) });
     await expect(campaign("mild", 3, 0)).rejects.toThrow("ran: ");
   });

@@ -46,6 +46,32 @@ describe("writes", () => {
       expect(arrivals.size).toBeLessThan(5);
     }));
 
+  test("of a long burst reach each replica once and within 20 ms, and precede each request", () =>
+    simulate(async ({ cluster, database, three }) => {
+      const [a, b, c] = await three();
+      const otherOf = (name: string) => cluster.node(name).map<number>("other", { durable: true });
+      const [otherA, otherB] = [otherOf("a"), otherOf("b")];
+      await Promise.all([otherA.ready(), otherB.ready()]);
+      database.delayMs = 0.1;
+      cluster.node("b").handle("read", () => [b.get("k"), otherB.get("k")]);
+      await cluster.node("a").requestTo("b", "read");
+      const [atB, writtenAt, delays] = [changesOf(b), [] as number[], [] as number[]];
+      c.watch(({ value }) => delays.push(cluster.now() - Number(writtenAt[value as number])));
+      const answers = [];
+      for (const i of range(500)) {
+        await Promise.all([a.set("k", i), otherA.set("k", i)]);
+        writtenAt.push(cluster.now());
+        if (i % 50 === 0) answers.push(cluster.node("a").requestTo("b", "read"));
+      }
+      await cluster.sleep(50);
+      const behind = (await Promise.all(answers)).filter(
+        (read, i) => Math.min(...(read as number[])) < 50 * i,
+      );
+      expect([behind, atB]).toEqual([[], range(500).map((i) => `k=${i}`)]);
+      expect(Math.max(...delays) - Math.min(...delays)).toBeGreaterThan(10);
+      expect(Math.max(...delays) - Number(delays[0])).toBeLessThan(22);
+    }));
+
   test("of one iteration share a statement, across maps and in the order of each key", () =>
     simulate(async ({ cluster, database, replica }) => {
       const map = await replica("a");

@@ -3,7 +3,7 @@
  * @module
  */
 import { CONVERGENCE_MS, HearsayError, optionError } from "../../core/kernel/index.ts";
-import { within } from "../../core/kernel/index.ts";
+import { TransientMap, within } from "../../core/kernel/index.ts";
 import type { NodeEvent, Waiter } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { DurableCommand, DurableEvent } from "../../protocols/maps/durable/index.ts";
@@ -15,6 +15,7 @@ import type {
   MapsConfig,
   NodeMapHost,
 } from "../../protocols/maps/replication/index.ts";
+import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
@@ -29,6 +30,7 @@ import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 export interface DurablePorts {
   readonly node: Pick<SubsystemHost, "running" | "need" | "trouble">;
   readonly host: NodeMapHost<Snapshots>;
+  readonly soon: Clock["soon"];
   readonly hosted: HostedMaps;
   readonly config: MapsConfig;
   /** Resolves when the node has tried each instance that discovery lists. */
@@ -65,7 +67,7 @@ export class DurableMaps {
   readonly #ports: DurablePorts;
   readonly #limits: DurableLimits;
   readonly #entries = new Map<string, Entry>();
-  readonly #waiting = new Map<number, Waiter<DurableResult> & { readonly map: string }>();
+  readonly #waiting = new TransientMap<number, Waiter<DurableResult> & { readonly map: string }>();
   readonly #confirmations = new Map<string, Promise<DurableResult>>();
   #count = 0;
   #isStarted = false;
@@ -267,7 +269,7 @@ export class DurableMaps {
     operation: Operation,
     timeoutMs: number,
   ): Promise<DurableResult> {
-    const { node, host } = this.#ports;
+    const { node, host, soon } = this.#ports;
     const machine = node.need().durable as DurableProtocol;
     if (machine.table(map) === undefined) {
       throw new HearsayError(
@@ -280,7 +282,11 @@ export class DurableMaps {
       const message = `${MAX_DURABLE_OPERATIONS} operations are already waiting for the database: await some of them`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    if (!this.#isFlushDue) host.nextTurn(this.#flush);
+    if (!this.#isFlushDue) {
+      // An idle node sends at once. A busy node collects the operations of all sockets first.
+      if (machine.isBusy || soon === undefined) host.nextTurn(this.#flush);
+      else soon(this.#flush);
+    }
     this.#isFlushDue = true;
     return this.#ask(map, (id) => ({ type: "operate", id, map, key, operation, timeoutMs }));
   }
@@ -328,8 +334,7 @@ export class DurableMaps {
   }
 
   #settle({ id, result = {}, failure }: Extract<DurableEvent, { type: "durableSettled" }>): void {
-    const waiter = this.#waiting.get(id);
-    this.#waiting.delete(id);
+    const waiter = this.#waiting.take(id);
     if (failure === undefined) return waiter?.resolve(result);
     const { code, message, mayHaveRun } = failure;
     waiter?.reject(Object.assign(new HearsayError(code, message), { mayHaveRun }));
@@ -344,9 +349,9 @@ export class DurableMaps {
   }
 
   #abandon(map: string, cause: Error): void {
-    for (const [id, waiter] of this.#waiting) {
+    for (const [id, waiter] of this.#waiting.entries()) {
       if (waiter.map !== map) continue;
-      this.#waiting.delete(id);
+      this.#waiting.take(id);
       const message = `${cause.message} before the database had answered. A write may have happened`;
       waiter.reject(Object.assign(new HearsayError("ERR_STATE", message), { mayHaveRun: true }));
     }

@@ -55,6 +55,7 @@ export interface MapsPorts extends ClosingPorts {
   readonly snapshots: Snapshots | undefined;
   /** The node, if it has a database. */
   readonly durableNode: DurablePorts["node"] | undefined;
+  readonly soon?: DurablePorts["soon"];
   readonly rng: Rng;
   readonly readiness: Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
@@ -131,6 +132,7 @@ export class Maps implements Subsystem {
       ports.durableNode &&
       new DurableMaps({
         node: ports.durableNode,
+        soon: ports.soon,
         host,
         hosted: this.#hosted,
         config: options.config,

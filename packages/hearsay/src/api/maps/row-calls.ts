@@ -3,12 +3,18 @@
  * @module
  */
 import { assertNever, describeThrown, HearsayError } from "../../core/kernel/index.ts";
-import { REPORT_INTERVAL_MS, Throttle } from "../../core/kernel/index.ts";
-import type { AbortOptions, NodeEvent, RowStore } from "../../core/kernel/index.ts";
+import { REPORT_INTERVAL_MS, Throttle, TransientMap } from "../../core/kernel/index.ts";
+import type {
+  AbortOptions,
+  AbortSignalLike,
+  NodeEvent,
+  RowStore,
+} from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { RowStoreCall, DurableCommand } from "../../protocols/maps/durable/index.ts";
 import type { DurableEvent } from "../../protocols/maps/durable/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { noop } from "../noop.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 
@@ -16,9 +22,7 @@ export class RowCalls implements Subsystem {
   readonly #rows: RowStore;
   readonly #node: SubsystemHost;
   readonly #clock: Clock;
-  readonly #open = new Map<number, AbortController>();
-  /** The controller of a call that has ended without an abort. Reusing it saves time for each write. */
-  #spare: AbortController | undefined;
+  readonly #open = new TransientMap<number, CallSignal>();
   readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
 
   constructor(rows: RowStore, node: SubsystemHost, clock: Clock) {
@@ -56,30 +60,25 @@ export class RowCalls implements Subsystem {
   }
 
   close(): void {
-    for (const call of this.#open.keys()) this.#abort(call);
+    for (const [call] of this.#open.entries()) this.#abort(call);
   }
 
   async #perform(call: number, request: RowStoreCall): Promise<void> {
-    const controller = this.#spare ?? new AbortController();
-    this.#spare = undefined;
-    this.#open.set(call, controller);
+    const signal = new CallSignal();
+    this.#open.set(call, signal);
     let outcome: DurableCommand;
     try {
-      const answer = await this.#send(request, { signal: controller.signal });
+      const answer = await this.#send(request, { signal });
       outcome = { type: "answered", call, answer };
     } catch (error) {
       const mayHaveRun = (error as { mayHaveRun?: unknown } | undefined)?.mayHaveRun !== false;
       outcome = { type: "failed", call, message: describeThrown(error).message, mayHaveRun };
     }
-    if (!this.#open.delete(call)) return;
-    this.#spare = controller;
-    this.#node.running?.driver.command(DURABLE, outcome);
+    if (this.#open.take(call) !== undefined) this.#node.running?.driver.command(DURABLE, outcome);
   }
 
   #abort(call: number): void {
-    const controller = this.#open.get(call);
-    this.#open.delete(call);
-    controller?.abort();
+    this.#open.take(call)?.abort();
   }
 
   #send(request: RowStoreCall, options: AbortOptions): Promise<unknown> {
@@ -98,5 +97,27 @@ export class RowCalls implements Subsystem {
       default:
         return assertNever(request);
     }
+  }
+}
+
+/** Costs far less than an `AbortSignal`, and each write needs one. */
+class CallSignal implements AbortSignalLike {
+  aborted = false;
+  reason: Error | undefined;
+  readonly #listeners: (() => void)[] = [];
+
+  addEventListener(_: "abort", listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  removeEventListener(_: "abort", listener: () => void): void {
+    const index = this.#listeners.indexOf(listener);
+    if (index >= 0) this.#listeners[index] = noop;
+  }
+
+  abort(): void {
+    this.aborted = true;
+    this.reason = new HearsayError("ERR_DATABASE", "the node no longer waits for this call");
+    for (const listener of this.#listeners) listener();
   }
 }

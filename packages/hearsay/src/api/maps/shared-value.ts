@@ -279,7 +279,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       throw optionError("prefix", "text", undefined);
     this.checkOpen();
     const stampOf = (key: string): number =>
-      this.#table?.row(key)?.stamp ?? this.store?.map.rowsAt(key)[0]?.order ?? 0;
+      this.#table?.stamp(key) ?? this.store?.map.rowsAt(key)[0]?.order ?? 0;
     const keys = [...this.#keysWith(prefix)];
     const stamps = keys.map(stampOf);
     for (let first = 0; first < keys.length; first += CLEARED_AT_ONCE) {

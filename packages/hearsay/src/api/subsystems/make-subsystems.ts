@@ -161,6 +161,7 @@ function makeMaps(
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
     durableNode: database && host,
+    soon: ports.clock.soon?.bind(ports.clock),
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,

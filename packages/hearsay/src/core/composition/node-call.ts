@@ -9,7 +9,7 @@
  * @module
  */
 import { invariant, NEVER } from "../kernel/index.ts";
-import type { DirectoryEffects, DirectoryInput, Instant, Rng } from "../kernel/index.ts";
+import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
 import type { NodeEffects } from "./host.ts";
@@ -25,6 +25,7 @@ type Input =
   | TenantInput
   | { readonly type: "event"; readonly event: NodeEvent }
   | { readonly type: "session"; readonly news: SessionInput }
+  | { readonly type: "release"; readonly peer: PeerId }
   | { readonly type: "directory"; readonly news: DirectoryInput };
 
 interface Pending {
@@ -44,6 +45,8 @@ export class NodeCall {
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;
+  /** Index of the tenant with `releaseMessages`, or -1. */
+  readonly #holder: number;
   /** Each tenant's deadline. It only changes while the tenant handles an input. */
   readonly #deadlines: Float64Array;
   readonly #pending: Pending[] = [];
@@ -55,6 +58,7 @@ export class NodeCall {
     this.#drops = drops;
     this.#tenants = tenants;
     this.#upper = tenants.find((tenant): tenant is UpperTenant => "interestIn" in tenant);
+    this.#holder = tenants.findIndex((tenant) => tenant.releaseMessages !== undefined);
     this.#deadlines = Float64Array.from(tenants, ({ deadline }) => deadline);
     this.deadline = this.#earliest();
   }
@@ -99,6 +103,13 @@ export class NodeCall {
   /** The same for an event of a session. */
   deliverSession(tenant: number, news: SessionInput): void {
     this.deliver(tenant, { type: "session", news });
+  }
+
+  /** A tenant has posted a message, which must not overtake the messages that another tenant delays. */
+  posted(tenant: number, peer: PeerId): void {
+    const holder = this.#holder;
+    if (holder < 0 || holder === tenant || this.#tenants[holder]?.holdsMessages !== true) return;
+    this.deliver(holder, { type: "release", peer });
   }
 
   /** Delivers an input to `handleDirectory` of all tenants except the sender. */
@@ -160,6 +171,7 @@ export class NodeCall {
       if (input.type === "session") machine.handleSession?.(input.news, now, rng, effects);
       else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
       else if (input.type === "event") this.#upper?.handleEvent(input.event, now, effects);
+      else if (input.type === "release") machine.releaseMessages?.(input.peer, now, effects);
       else machine.handle(input, now, rng, effects);
     } finally {
       const { deadline } = machine;

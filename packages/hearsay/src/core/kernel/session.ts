@@ -31,11 +31,7 @@ export interface SessionUse {
    * @default 512
    */
   readonly maxLinks?: number;
-  /**
-   * After a message of the main flow, further small ones wait up to this time to share a frame. They
-   * leave earlier with any other message to the peer, and ahead of it.
-   * @internal
-   */
+  /** @deprecated Has no effect: a tenant that wants batches holds its messages itself. @internal */
   readonly lingerMs?: number;
   /**
    * The sender waits for no acknowledgement unless it flushes, so more messages may share one.

@@ -56,6 +56,10 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
   handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
   /** Handles an event of a session, like `handle`. Required with `wire.sessions`. */
   handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M>): void;
+  /** Whether the tenant delays messages that must not be overtaken by those of other tenants. @internal */
+  readonly holdsMessages?: boolean;
+  /** With `holdsMessages`: another tenant has posted a message to this peer, which is not sent yet. @internal */
+  releaseMessages?(peer: PeerId, now: Instant, effects: SessionEffects<M>): void;
   /** Handles an input of or for the directory, like `handle`. @internal */
   handleDirectory?(
     input: DirectoryInput,

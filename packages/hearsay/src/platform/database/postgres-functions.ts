@@ -1,8 +1,8 @@
 /**
  * The PL/pgSQL functions behind durable maps and ticks. PostgreSQL caches their plans for each
- * connection, which a client behind a transaction pooler cannot do with prepared statements.
+ * connection, also behind a transaction pooler.
  *
- * Each function takes the schema version that its caller knows, and returns one string: records of
+ * Each function takes the schema version that its caller needs, and returns one string: records of
  * tab-separated fields, of which the first record starts with the server's clock.
  * @see docs/decisions/0067-postgres-schema.md
  * @module
@@ -12,6 +12,9 @@ import { SQLSTATE } from "../services/postgres-errors.ts";
 
 /** Turns the body of a function into an SQL string. */
 export type Quote = (body: string) => string;
+
+/** The functions refuse callers that need an earlier schema. Those of the previous release must be served, for rolling upgrades. */
+const OLDEST_SERVED = 1;
 
 /** Expired rows and ticks that one clean-up removes from PostgreSQL, of each kind. */
 const MAX_CLEANED_ROWS = 5000;
@@ -29,9 +32,14 @@ const NOW_US = "(date_part('epoch', clock_timestamp()) * 1000000)::bigint";
 const INDEX_SCANS =
   "SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off";
 
+/** The same for a function that finds rows only by their primary key. Each setting costs time. */
+const KEY_LOOKUPS = "SET enable_seqscan = off";
+
 /** The row `r` as a record. The prefix tells an empty value from a deletion. */
 const RECORD = `concat(r.map, chr(9), coalesce(r.long_key, r.key), chr(9), r.stamp, chr(9), r.writer,
       chr(9), r.expires_at, chr(9), '=' || encode(r.value, 'base64'))`;
+
+const IS_THE_KEY = "r.cluster = in_cluster AND r.map = in_map AND r.key = in_key";
 
 /** `pg_restore` creates indexes after it has copied the rows, so without the index the table may be incomplete. */
 export const lacksRows = (schema: string): string => `to_regclass('${schema}.rows_by_xid') IS NULL`;
@@ -39,28 +47,34 @@ export const lacksRows = (schema: string): string => `to_regclass('${schema}.row
 export const RAISE_LOST_TABLES: string = `RAISE 'the tables were dropped, or are being restored' USING ERRCODE = '${SQLSTATE.lostTables}'`;
 
 /** @param schema quoted */
-export function postgresFunctions(schema: string, quote: Quote): string {
-  const define = (name: string, parameters: string, variables: string, body: string): string => {
+export function postgresFunctions(schema: string, version: number, quote: Quote): string {
+  const define = ({
+    name,
+    parameters,
+    variables = "",
+    settings = INDEX_SCANS,
+    body,
+  }: Definition): string => {
     const source = `
 DECLARE
   now_us bigint := ${NOW_US};
-  now_ms bigint := now_us / 1000;
-  installed int := (SELECT max(version) FROM ${schema}.migrations);${variables}
+  now_ms bigint := now_us / 1000;${variables}
 BEGIN
-  IF ${IS_READ_ONLY} THEN
-    RAISE 'this server is a standby or read-only' USING ERRCODE = '${SQLSTATE.readOnlyTransaction}';
-  ELSIF installed IS DISTINCT FROM known THEN
-    RAISE 'the schema has version %, and this node needs version %', installed, known USING ERRCODE =
-      CASE WHEN installed > known THEN '${SQLSTATE.newerSchema}' ELSE '${SQLSTATE.olderSchema}' END;
-  ELSIF ${lacksRows(schema)} THEN
+  IF ${IS_READ_ONLY} OR known < ${OLDEST_SERVED} OR known > ${version} OR ${lacksRows(schema)} THEN
+    IF ${IS_READ_ONLY} THEN
+      RAISE 'this server is a standby or read-only' USING ERRCODE = '${SQLSTATE.readOnlyTransaction}';
+    ELSIF known < ${OLDEST_SERVED} OR known > ${version} THEN
+      RAISE 'the schema has version ${version}, and this node needs version %', known USING ERRCODE =
+        CASE WHEN known > ${version} THEN '${SQLSTATE.olderSchema}' ELSE '${SQLSTATE.newerSchema}' END;
+    END IF;
     ${RAISE_LOST_TABLES};
   END IF;${body}
 END `;
     return `CREATE OR REPLACE FUNCTION ${schema}.${name}(known int, in_cluster text, ${parameters})
-RETURNS text LANGUAGE plpgsql ${INDEX_SCANS} AS ${quote(source)};`;
+RETURNS text LANGUAGE plpgsql ${settings} AS ${quote(source)};`;
   };
-  return [write, read, load, changes, cleanUp, claimTick]
-    .map((part) => define(...part(schema)))
+  return [writeOne, write, readOne, read, load, changes, cleanUp, claimTick]
+    .map((part) => define(part(schema)))
     .concat(adoption(schema, quote))
     .join("\n\n");
 }
@@ -75,45 +89,80 @@ IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = '${schema}.rows'::regclass
 END IF;`;
 }
 
-type Definition = [name: string, parameters: string, variables: string, body: string];
+interface Definition {
+  readonly name: string;
+  /** Those behind the version and the cluster. */
+  readonly parameters: string;
+  readonly variables?: string;
+  readonly settings?: string;
+  readonly body: string;
+}
+
+/**
+ * Writes the row that the variables `in_…` describe. Sets `answer` to its stamp and expiry or, if the
+ * write is refused, to the current row.
+ */
+function writeRow(schema: string, longKey: string, imported: string): string {
+  const expiry = "CASE WHEN in_value IS NULL THEN now_ms ELSE now_ms + in_ttl END";
+  const isLater = `(${imported} IS NULL OR ${imported} > r.stamp)`;
+  const returning = "RETURNING concat(r.stamp, chr(9), r.expires_at) INTO answer";
+  return `
+    IF if_stamp > 0 THEN
+      UPDATE ${schema}.rows r SET stamp = coalesce(${imported}, greatest(now_us, r.stamp + 1)),
+        writer = in_writer, value = in_value, xid = pg_current_xact_id(),
+        expires_at = ${expiry}
+      WHERE ${IS_THE_KEY} AND r.stamp = if_stamp AND ${isLater}
+      ${returning};
+    ELSE
+      INSERT INTO ${schema}.rows AS r (cluster, map, key, long_key, stamp, writer, value, expires_at)
+      VALUES (in_cluster, in_map, in_key, ${longKey}, coalesce(${imported}, now_us), in_writer, in_value,
+        ${expiry})
+      ON CONFLICT (cluster, map, key) DO UPDATE SET stamp = greatest(excluded.stamp, r.stamp + 1),
+        writer = excluded.writer, value = excluded.value, expires_at = excluded.expires_at, xid = excluded.xid
+      WHERE if_stamp IS NULL AND ${isLater}
+      ${returning};
+    END IF;
+    IF NOT FOUND THEN
+      answer := coalesce((SELECT ${RECORD} FROM ${schema}.rows r WHERE ${IS_THE_KEY}), '');
+    END IF;`;
+}
+
+/** The usual write. Splitting a batch would take a tenth of its time. */
+function writeOne(schema: string): Definition {
+  return {
+    name: "write_row",
+    parameters:
+      "in_map text, in_key text, in_writer text, in_value bytea, in_ttl bigint, if_stamp bigint",
+    variables: `
+  answer text := ${DURABLE_COMMIT};`,
+    settings: KEY_LOOKUPS,
+    body: `${writeRow(schema, "NULL", "NULL::bigint")}
+  RETURN concat(now_ms, chr(30), answer);`,
+  };
+}
 
 /** The caller sorts the batch, so that concurrent batches lock their rows in the same order. */
 function write(schema: string): Definition {
   const variables = `
-  line text; f text[]; answers text[] := ARRAY[now_ms::text];
-  durability text := ${DURABLE_COMMIT};
-  new_value bytea; new_expiry bigint; if_stamp bigint; imported bigint; new_stamp bigint;`;
+  line text; f text[]; answer text; answers text[] := ARRAY[now_ms::text];
+  in_map text; in_key text; in_writer text; in_value bytea; in_ttl bigint; if_stamp bigint; imported bigint;`;
   const body = `
+  PERFORM ${DURABLE_COMMIT};
   FOREACH line IN ARRAY string_to_array(batch, chr(30)) LOOP
-    -- map, key, long key, writer, value, time to live, expected stamp, imported stamp
-    f := string_to_array(line, chr(9));
-    new_value := decode(substr(nullif(f[5], ''), 2), 'base64');
-    new_expiry := CASE WHEN new_value IS NULL THEN now_ms ELSE now_ms + nullif(f[6], '')::bigint END;
-    if_stamp := nullif(f[7], '')::bigint;
-    imported := nullif(f[8], '')::bigint;
-    IF if_stamp > 0 THEN
-      UPDATE ${schema}.rows r SET stamp = coalesce(imported, greatest(now_us, r.stamp + 1)),
-        writer = f[4], value = new_value, expires_at = new_expiry, xid = pg_current_xact_id()
-      WHERE r.cluster = in_cluster AND r.map = f[1] AND r.key = f[2]
-        AND r.stamp = if_stamp AND (imported IS NULL OR imported > r.stamp)
-      RETURNING r.stamp INTO new_stamp;
-    ELSE
-      INSERT INTO ${schema}.rows AS r (cluster, map, key, long_key, stamp, writer, value, expires_at)
-      VALUES (in_cluster, f[1], f[2], nullif(f[3], ''), coalesce(imported, now_us), f[4], new_value, new_expiry)
-      ON CONFLICT (cluster, map, key) DO UPDATE SET stamp = greatest(excluded.stamp, r.stamp + 1),
-        writer = excluded.writer, value = excluded.value, expires_at = excluded.expires_at, xid = excluded.xid
-      WHERE if_stamp IS NULL AND (imported IS NULL OR imported > r.stamp)
-      RETURNING r.stamp INTO new_stamp;
-    END IF;
-    IF FOUND THEN
-      answers := answers || concat(new_stamp, chr(9), new_expiry);
-    ELSE
-      answers := answers || coalesce((SELECT ${RECORD}
-        FROM ${schema}.rows r WHERE r.cluster = in_cluster AND r.map = f[1] AND r.key = f[2]), '');
-    END IF;
+    f := string_to_array(line, chr(9), '');
+    in_map := coalesce(f[1], ''); in_key := coalesce(f[2], ''); in_writer := coalesce(f[4], '');
+    in_value := decode(substr(f[5], 2), 'base64');
+    in_ttl := f[6]; if_stamp := f[7]; imported := f[8];${writeRow(schema, "f[3]", "imported")}
+    answers := answers || answer;
   END LOOP;
   RETURN array_to_string(answers, chr(30));`;
-  return ["write_rows", "batch text", variables, body];
+  return { name: "write_rows", parameters: "batch text", variables, settings: KEY_LOOKUPS, body };
+}
+
+function readOne(schema: string): Definition {
+  const body = `
+  RETURN concat_ws(chr(30), now_ms, (SELECT ${RECORD} FROM ${schema}.rows r WHERE ${IS_THE_KEY}));`;
+  return { name: "read_row", parameters: "in_map text, in_key text", settings: KEY_LOOKUPS, body };
 }
 
 /** `LIMIT` keeps the planner from joining the keys with all rows of the cluster. */
@@ -123,7 +172,7 @@ function read(schema: string): Definition {
     FROM unnest(string_to_array(batch, chr(30))) line, LATERAL (
       SELECT * FROM ${schema}.rows WHERE cluster = in_cluster
         AND map = split_part(line, chr(9), 1) AND key = split_part(line, chr(9), 2) LIMIT 1) r));`;
-  return ["read_rows", "batch text", "", body];
+  return { name: "read_rows", parameters: "batch text", body };
 }
 
 function load(schema: string): Definition {
@@ -131,7 +180,7 @@ function load(schema: string): Definition {
   RETURN concat_ws(chr(30), now_ms, (SELECT string_agg(${RECORD}, chr(30) ORDER BY r.key)
     FROM (SELECT * FROM ${schema}.rows WHERE cluster = in_cluster AND map = in_map AND key >= first_key
       ORDER BY key LIMIT max_rows) r));`;
-  return ["load_rows", "in_map text, first_key text, max_rows bigint", "", body];
+  return { name: "load_rows", parameters: "in_map text, first_key text, max_rows bigint", body };
 }
 
 /**
@@ -183,7 +232,7 @@ function changes(schema: string): Definition {
   END IF;
   RETURN concat_ws(chr(30), concat_ws(chr(9), now_ms, is_restored::text, (total > max_rows)::text, witness,
     CASE WHEN total > max_rows THEN concat_ws(chr(9), seen, target, page_end) ELSE target::text END), records);`;
-  return ["changed_rows", "in_cursor text, max_rows bigint", variables, body];
+  return { name: "changed_rows", parameters: "in_cursor text, max_rows bigint", variables, body };
 }
 
 /** Skips locked rows, so it cannot deadlock with a batch or with another clean-up. */
@@ -198,7 +247,7 @@ function cleanUp(schema: string): Definition {
     remove("ticks", "expires_at < now_ms"),
     "\n  RETURN now_ms;",
   ];
-  return ["clean_up", "keep_ms bigint", "", body.join("")];
+  return { name: "clean_up", parameters: "keep_ms bigint", body: body.join("") };
 }
 
 function claimTick(schema: string): Definition {
@@ -210,5 +259,6 @@ function claimTick(schema: string): Definition {
   SET claimant = excluded.claimant, expires_at = greatest(t.expires_at, excluded.expires_at)
   WHERE t.claimant = excluded.claimant OR t.expires_at < now_ms;
   RETURN concat(now_ms, chr(9), FOUND::text);`;
-  return ["claim_tick", "in_ring text, in_key text, in_claimant text, keep_ms bigint", "", body];
+  const parameters = "in_ring text, in_key text, in_claimant text, keep_ms bigint";
+  return { name: "claim_tick", parameters, body };
 }

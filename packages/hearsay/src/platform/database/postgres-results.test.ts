@@ -80,7 +80,9 @@ test("the SQL for migrations encloses the body of each function in dollar quotes
   const definitions = postgresSchema({ schema: "app" }).split("CREATE OR REPLACE FUNCTION ");
   const quoted = /^"app"\.(\w+)\([^$]+AS \$function\$[^$]*BEGIN[^$]+END \$function\$;/u;
   expect(definitions.slice(1).map((definition) => quoted.exec(definition)?.[1])).toEqual([
+    "write_row",
     "write_rows",
+    "read_row",
     "read_rows",
     "load_rows",
     "changed_rows",

@@ -13,13 +13,11 @@ import type {
 } from "../../core/kernel/index.ts";
 import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
-import type { PostgresDatabase } from "../services/postgres-database.ts";
+import { functionCall } from "../services/pg-pool.ts";
+import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
+import { FIELD, RECORD, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
-
-/** Escaped strings and base64 contain neither separator. */
-const FIELD = "\t";
-const RECORD = "\u001E";
 
 /** Longer keys are indexed by their hash: with cluster and map, they must fit into the 2,704 bytes of an index entry. */
 const INDEXED_KEY_LENGTH = 512;
@@ -27,12 +25,14 @@ const INDEXED_KEY_LENGTH = 512;
 /** Over 30,000 years, and still a safe integer when added to the clock. */
 const FOREVER_MS = 1e15;
 
-interface Result {
-  readonly nowMs: number;
-  /** The fields behind the clock. */
-  readonly head: readonly string[];
-  readonly records: readonly string[];
-}
+const TEXT = "$::text";
+const NUMBER = "nullif($::text, '')::bigint";
+/** The prefix of a value tells an empty value from a deletion. */
+const VALUE = "decode(substr(nullif($::text, ''), 2), 'base64')";
+
+type BytesOf = (base64: string) => Uint8Array;
+
+type Call = (values: string[], options: AbortOptions | undefined) => Promise<ResultReader>;
 
 /** @param schema quoted */
 export function rowsIn(
@@ -40,71 +40,105 @@ export function rowsIn(
   schema: string,
   cluster: string,
 ): Pick<DatabaseServices, "rows" | "claimTick"> {
-  const statements: Record<string, string> = {};
-  const call = async (
-    name: string,
-    values: readonly (string | number)[],
-    options: AbortOptions = {},
-  ): Promise<Result> => {
-    const all = [escapeText(cluster), ...values];
-    const text = (statements[name] ??= statementOf(schema, name, all));
-    const [row] = await postgres.rows(text, all.map(String), options);
-    if (typeof row?.["result"] !== "string") throw resultError("no row with a result");
-    const records = row["result"].split(RECORD);
-    const [nowMs, ...head] = (records.shift() ?? "").split(FIELD);
-    return { nowMs: Number(nowMs), head, records };
+  const id = escapeText(cluster);
+  const define = (name: string, ...parameters: string[]): Call => {
+    const list = [TEXT, ...parameters].map((cast, i) => cast.replace("$", () => `$${i + 1}`));
+    const text = `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${list.join(", ")}) AS result`;
+    const statement = functionCall(text);
+    return (values, options = {}) => postgres.rows(statement, values, options).then(resultOf);
   };
+  const writeRow = define("write_row", TEXT, TEXT, TEXT, VALUE, NUMBER, NUMBER);
+  const writeRows = define("write_rows", TEXT);
+  const readRow = define("read_row", TEXT, TEXT);
+  const readRows = define("read_rows", TEXT);
+  const loadRows = define("load_rows", TEXT, TEXT, NUMBER);
+  const changedRows = define("changed_rows", TEXT, NUMBER);
+  const cleanUp = define("clean_up", NUMBER);
+  const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
+
+  async function writeBatch(
+    writes: readonly RowWrite[],
+    options?: AbortOptions,
+  ): Promise<RowAnswer<WriteOutcome>> {
+    const sorted = writes
+      .map((write, index) => ({ write, index, line: encodeWrite(write) }))
+      .toSorted((a, b) => (a.line < b.line ? -1 : 1));
+    const result = await writeRows([id, sorted.map(({ line }) => line).join(RECORD)], options);
+    const items: WriteOutcome[] = [];
+    for (const { write, index } of sorted) items[index] = decodeOutcome(write, result);
+    return { items, nowMs: result.nowMs };
+  }
+
   return {
     rows: {
       async write(writes, options) {
-        const sorted = writes
-          .map((write, index) => ({ write, index, line: encodeWrite(write) }))
-          .toSorted((a, b) => (a.line < b.line ? -1 : 1));
-        const batch = sorted.map(({ line }) => line).join(RECORD);
-        const { nowMs, records } = await call("write_rows", [batch], options);
-        const items: WriteOutcome[] = [];
-        for (const [i, { write, index }] of sorted.entries()) {
-          items[index] = decodeOutcome(write, records[i] ?? "");
-        }
-        return { items, nowMs };
+        const write = writes.length === 1 ? writes[0] : undefined;
+        if (write === undefined || write.stamp !== undefined) return writeBatch(writes, options);
+        const key = escapeText(write.key);
+        if (key.length > INDEXED_KEY_LENGTH) return writeBatch(writes, options);
+        const { map, writer, value, ttlMs, ifStamp } = write;
+        const result = await writeRow(
+          [
+            id,
+            escapeText(map),
+            key,
+            escapeText(writer),
+            base64(value),
+            whole(ttlMs),
+            `${ifStamp ?? ""}`,
+          ],
+          options,
+        );
+        return { items: [decodeOutcome(write, result)], nowMs: result.nowMs };
       },
       async read(keys, options) {
+        const only = keys.length === 1 ? keys[0] : undefined;
+        if (only !== undefined) {
+          return decodeRows(await readRow([id, escapeText(only.map), indexed(only.key)], options));
+        }
         const lines = keys.map(({ map, key }) => escapeText(map) + FIELD + indexed(key));
-        return decodeRows(await call("read_rows", [lines.join(RECORD)], options));
+        return decodeRows(await readRows([id, lines.join(RECORD)], options));
       },
       async load(map, after, limit, options) {
         // The space is the lowest character of an escaped key.
         const first = after === undefined ? "" : `${indexed(after)} `;
-        return decodePage(await call("load_rows", [escapeText(map), first, whole(limit)], options));
+        const result = await loadRows([id, escapeText(map), first, whole(limit)], options);
+        return decodeRows(result, sharedBytes(result.length));
       },
       async changes(cursor, limit, options) {
-        const result = await call("changed_rows", [cursor ?? "", whole(limit)], options);
-        const [isRestored, hasMore, ...next] = result.head;
+        const result = await changedRows([id, cursor ?? "", whole(limit)], options);
+        const isRestored = result.field() === "true";
+        const hasMore = result.field() === "true";
+        const next = detached(result.rest());
         return {
-          ...decodeRows(result),
-          cursor: next.join(FIELD),
-          hasMore: hasMore === "true",
-          isRestored: isRestored === "true",
+          ...decodeRows(result, sharedBytes(result.length)),
+          cursor: next,
+          hasMore,
+          isRestored,
         };
       },
-      cleanUp: async (keepMs, options) => void (await call("clean_up", [whole(keepMs)], options)),
+      cleanUp: async (keepMs, options) => void (await cleanUp([id, whole(keepMs)], options)),
     },
     async claimTick({ ring, key, claimant, keepMs }, options) {
-      const values = [indexed(ring), indexed(key), escapeText(claimant), whole(keepMs)];
-      return (await call("claim_tick", values, options)).head[0] === "true";
+      const values = [id, indexed(ring), indexed(key), escapeText(claimant), whole(keepMs)];
+      return (await claimTick(values, options)).field() === "true";
     },
   };
 }
 
-function statementOf(schema: string, name: string, values: readonly (string | number)[]): string {
-  const parameters = values.map((value, i) =>
-    typeof value === "number" ? `$${i + 1}::text::bigint` : `$${i + 1}::text`,
-  );
-  return `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${parameters.join(", ")}) AS result`;
+function resultOf(rows: readonly PostgresRow[]): ResultReader {
+  const result = rows[0]?.["result"];
+  if (typeof result !== "string") throw resultError("no row with a result");
+  return new ResultReader(result);
 }
 
-function whole(amount: number): number {
-  return Math.min(Math.ceil(amount), FOREVER_MS);
+function whole(amount: number | undefined): string {
+  return amount === undefined ? "" : `${Math.min(Math.ceil(amount), FOREVER_MS)}`;
+}
+
+function base64(value: Uint8Array | undefined): string {
+  if (value === undefined) return "";
+  return `=${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("base64")}`;
 }
 
 /** No escaped key starts with `%#`. */
@@ -116,50 +150,51 @@ function indexed(key: string): string {
 
 function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrite): string {
   const id = indexed(key);
-  const bytes = value && Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   return [
     escapeText(map),
     id,
     id.startsWith("%#") ? escapeText(key) : "",
     escapeText(writer),
-    bytes === undefined ? "" : `=${bytes.toString("base64")}`,
-    ttlMs === undefined ? "" : whole(ttlMs),
+    base64(value),
+    whole(ttlMs),
     ifStamp ?? "",
     stamp ?? "",
   ].join(FIELD);
 }
 
 /** A successful write returns only its stamp and expiry; a refused one returns the current row, if any. */
-function decodeOutcome({ map, key, writer, value }: RowWrite, record: string): WriteOutcome {
-  if (record === "") return { isWritten: false, row: undefined };
-  const [stamp, expiry, more] = record.split(FIELD);
-  if (more !== undefined) return { isWritten: false, row: decodeRow(record, ownBytes) };
-  const expiresAt = value === undefined || expiry === "" ? undefined : Number(expiry);
-  return { isWritten: true, row: { map, key, stamp: Number(stamp), writer, value, expiresAt } };
+function decodeOutcome({ map, key, writer, value }: RowWrite, result: ResultReader): WriteOutcome {
+  result.nextRecord();
+  const first = result.field();
+  if (!result.hasField) return { isWritten: false, row: undefined };
+  const second = result.field();
+  if (result.hasField) return { isWritten: false, row: decodeRow(first, second, result, ownBytes) };
+  const expiresAt = value === undefined || second === "" ? undefined : Number(second);
+  return { isWritten: true, row: { map, key, stamp: Number(first), writer, value, expiresAt } };
 }
 
-function decodeRows({ nowMs, records }: Result): RowAnswer<DatabaseRow> {
-  return { items: records.map((record) => decodeRow(record, ownBytes)), nowMs };
+function decodeRows(result: ResultReader, bytesOf: BytesOf = ownBytes): RowAnswer<DatabaseRow> {
+  const items: DatabaseRow[] = [];
+  while (result.nextRecord())
+    items.push(decodeRow(result.field(), result.field(), result, bytesOf));
+  return { items, nowMs: result.nowMs };
 }
 
-/** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses during a load. */
-function decodePage({ nowMs, records }: Result): RowAnswer<DatabaseRow> {
-  let digits = 0;
-  for (const record of records) digits += record.length - record.lastIndexOf(FIELD);
-  const page = Buffer.alloc(Math.ceil((digits * 3) / 4));
+/** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses. */
+function sharedBytes(characters: number): BytesOf {
+  const page = Buffer.alloc(Math.ceil((characters * 3) / 4));
   const { buffer, byteOffset } = page;
   let used = 0;
-  const sharedBytes = (base64: string): Uint8Array => {
-    const length = page.write(base64, used, "base64");
+  return (digits) => {
+    const length = page.write(digits, used, "base64");
     used += length;
     return new Uint8Array(buffer, byteOffset + used - length, length);
   };
-  return { items: records.map((record) => decodeRow(record, sharedBytes)), nowMs };
 }
 
 /** The copy keeps a small value from retaining a slab of Buffer's pool. */
-function ownBytes(base64: string): Uint8Array {
-  return new Uint8Array(Buffer.from(base64, "base64"));
+function ownBytes(digits: string): Uint8Array {
+  return new Uint8Array(Buffer.from(digits, "base64"));
 }
 
 /** V8 keeps a part of a string as a view, so each key would retain its whole page. */
@@ -167,8 +202,12 @@ function detached(part: string): string {
   return ` ${part}`.slice(1);
 }
 
-function decodeRow(record: string, bytesOf: (base64: string) => Uint8Array): DatabaseRow {
-  const [map = "", key = "", stamp, writer = "", expiry, value = ""] = record.split(FIELD);
+/** `map` and `key` are the first two fields of the current record. */
+function decodeRow(map: string, key: string, result: ResultReader, bytesOf: BytesOf): DatabaseRow {
+  const stamp = result.field();
+  const writer = result.field();
+  const expiry = result.field();
+  const value = result.rest();
   return {
     map: unescapeText(map),
     key: detached(unescapeText(key)),

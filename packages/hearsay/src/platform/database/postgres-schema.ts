@@ -15,12 +15,10 @@ import { POSTGRES_SCHEMA_OPTIONS } from "./postgres-options.ts";
 import type { PostgresSchemaOptions } from "./postgres-options.ts";
 
 /**
- * Step n leads to version n. All steps run in each migration, which also replaces dropped tables,
- * so they must be idempotent. Add a step whenever a table or a function changes.
+ * Raise it whenever a table or a function changes. A migration replaces all functions, and creates
+ * whatever is missing, which includes dropped tables.
  */
-const MIGRATIONS: readonly ((schema: string) => string)[] = [firstTables];
-
-export const SCHEMA_VERSION: number = MIGRATIONS.length;
+export const SCHEMA_VERSION = 2;
 
 /**
  * Returns the SQL that creates or migrates the tables of `postgres(pool)`, for use in your own
@@ -74,9 +72,9 @@ END IF;
 IF (SELECT max(version) FROM ${schema}.migrations) > ${SCHEMA_VERSION} THEN
   RAISE 'the schema is newer than version ${SCHEMA_VERSION}' USING ERRCODE = '${SQLSTATE.newerSchema}';
 END IF;
-${MIGRATIONS.map((step) => step(schema)).join("\n")}
+${tables(schema)}
 
-${postgresFunctions(schema, quote)}
+${postgresFunctions(schema, SCHEMA_VERSION, quote)}
 
 INSERT INTO ${schema}.migrations (version) VALUES (${SCHEMA_VERSION}) ON CONFLICT DO NOTHING;
 END `;
@@ -87,7 +85,7 @@ END `;
  * those functions cannot create a second table later. The secondary indexes are on an expression, so
  * that the planner never prefers them to the primary key.
  */
-function firstTables(schema: string): string {
+function tables(schema: string): string {
   return `${tableBehindView(schema, "arbiter", ARBITER_COLUMNS)}${tableBehindView(schema, "nodes", NODE_COLUMNS)}
 IF to_regclass('${schema}.rows') IS NULL THEN
   CREATE TABLE ${schema}.rows (

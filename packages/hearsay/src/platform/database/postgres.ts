@@ -78,12 +78,15 @@ export function postgres(
 }
 
 function reading<T>(call: Promise<T>): Promise<T> {
-  return call.catch((error: unknown) => fail(error, false));
+  return call.catch(failRead);
 }
 
 function writing<T>(call: Promise<T>): Promise<T> {
-  return call.catch((error: unknown) => fail(error, true));
+  return call.catch(failWrite);
 }
+
+const failRead = (error: unknown): never => fail(error, false);
+const failWrite = (error: unknown): never => fail(error, true);
 
 /** Anything but a `ServiceFailure` is the reason of the caller's signal. */
 function fail(error: unknown, isWrite: boolean): never {

@@ -3,8 +3,10 @@
  * connections to a standby.
  * @module
  */
-import { abortable, optionError } from "../../core/kernel/index.ts";
+import { optionError, waitFor } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
+import { PgPool } from "./pg-pool.ts";
+import type { FunctionCall } from "./pg-pool.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import {
   creationError,
@@ -22,6 +24,8 @@ import type { PostgresObjects } from "./postgres-errors.ts";
  * SQLSTATE as their `code`, or wrap such an error as ORMs do.
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
+
+type Statement = string | FunctionCall;
 
 export type PostgresRow = Readonly<Record<string, unknown>>;
 
@@ -66,6 +70,7 @@ const REFUSED = /^(?:42|0A)/u;
 
 export class PostgresDatabase {
   readonly #query: PostgresQuery;
+  readonly #pg: PgPool | undefined;
   readonly #objects: PostgresObjects;
   /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
   readonly #isPool: boolean;
@@ -77,6 +82,7 @@ export class PostgresDatabase {
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
     this.#query = queryOf(source);
+    this.#pg = PgPool.of(source);
     this.#objects = objects;
     this.#isPool = !("connectionParameters" in source);
   }
@@ -85,23 +91,30 @@ export class PostgresDatabase {
    * A statement that only reads must return `IS_READ_ONLY` as the string `standby`, or raise an error on a standby.
    * @throws ServiceFailure; the reason of the signal
    */
-  async rows(text: string, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
-    let running: Promise<unknown> | undefined;
-    try {
-      return await abortable(() => (running = this.#run(text, values, options)), options);
-    } catch (error) {
-      if (running !== undefined && options.signal?.aborted === true) this.#abandon(running);
-      throw error;
-    }
+  rows(statement: Statement, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
+    return waitFor(({ resolve, reject }) => {
+      const running = this.#run(statement, values, options);
+      running.then(resolve, reject);
+      return () => void (options.signal?.aborted === true && this.#abandon(running));
+    }, options);
   }
 
-  async #run(text: string, values: string[], { signal }: AbortOptions): Promise<PostgresRow[]> {
+  #send(statement: Statement, values: string[]): PromiseLike<unknown> {
+    if (typeof statement === "string") return this.#query(statement, values);
+    return this.#pg?.call(statement, values) ?? this.#query(statement.text, values);
+  }
+
+  async #run(
+    statement: Statement,
+    values: string[],
+    { signal }: AbortOptions,
+  ): Promise<PostgresRow[]> {
     if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) throw backlogError();
     let creation: { readonly error?: unknown } | undefined;
     let result: unknown;
     for (let attempt = 1; ; attempt++) {
       try {
-        result = await this.#query(text, values);
+        result = await this.#send(statement, values);
         break;
       } catch (error) {
         const { code } = driverError(error);

@@ -42,8 +42,6 @@ export interface Posted {
   /** The bytes that are not sent yet. */
   bytes: Uint8Array;
   isBegun: boolean;
-  /** The message waits for a frame, and shares its flow's turn with the message before it. */
-  readonly isLingering: boolean;
 }
 
 /** A piece without bytes is the end of a flush, and has its ticket. */
@@ -98,15 +96,9 @@ export class SendQueue {
     return this.flows.length + this.flushes.length > 0 && this.sentBytes < WINDOW_BYTES;
   }
 
-  post(
-    tenant: number,
-    flowOfTenant: number,
-    ticket: number,
-    bytes: Uint8Array,
-    isLingering = false,
-  ): void {
+  post(tenant: number, flowOfTenant: number, ticket: number, bytes: Uint8Array): void {
     const order = ++this.posted;
-    const posted = { tenant, ticket, order, bytes, isBegun: false, isLingering };
+    const posted = { tenant, ticket, order, bytes, isBegun: false };
     const number = tenant * FLOWS + flowOfTenant;
     const known = this.flowOf(number);
     if (known !== undefined) return void (known.rest ??= []).push(posted);
@@ -206,8 +198,7 @@ export class SendQueue {
     const bytes = isLast ? first.bytes : first.bytes.subarray(0, most);
     if (isLast) this.shift(flow);
     else Object.assign(first, { bytes: first.bytes.subarray(most), isBegun: true });
-    const keepsTurn = isControl(flow.number) || flow.first.isLingering;
-    if (this.flows.length > 1 && this.flows[0] === flow && !keepsTurn) {
+    if (this.flows.length > 1 && this.flows[0] === flow && !isControl(flow.number)) {
       this.flows.push(this.flows.shift() as Flow);
     }
     return { flow: flow.number, bytes, isLast, tenant: first.tenant, ticket: 0 };

@@ -62,8 +62,6 @@ export interface Session {
   relayedChecks: number;
   /** Whether the next `Sessions.settle` will advance it. */
   isDue: boolean;
-  /** Until then, messages of a tenant with `lingerMs` wait for each other. */
-  lingerUntil: number;
   readonly queue: SendQueue;
   /** By tenant. */
   readonly quotas: Map<number, TenantQuota>;
@@ -89,7 +87,6 @@ export function newSession(peer: PeerId, id: number, now: Instant): Session {
     queue: new SendQueue(),
     quotas: new Map(),
     isDue: false,
-    lingerUntil: -Infinity,
   };
 }
 

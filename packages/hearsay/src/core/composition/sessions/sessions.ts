@@ -79,9 +79,6 @@ const MAX_ACK_DELAY_MS = 250;
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
 
-/** A message of this size fills a packet, and gains little from waiting for others. */
-const LINGER_BYTES = 1400;
-
 const NO_COUNTS = { received: 0, count: 0 };
 
 export class Sessions {
@@ -107,9 +104,6 @@ export class Sessions {
   /** Peers with a delayed acknowledgement, and when it is sent. */
   private readonly delayedAcks = new Set<PeerId>();
   private ackAt: Instant = NEVER;
-  /** Sessions with messages that wait for further ones, and when they are sent. */
-  private readonly lingering = new LazySet<Session>();
-  private lingerAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
 
   constructor(
@@ -140,7 +134,7 @@ export class Sessions {
   }
 
   get deadline(): Instant {
-    const timers = earlier(this.routes.deadline, earlier(this.ackAt, this.lingerAt));
+    const timers = earlier(this.routes.deadline, this.ackAt);
     return earlier(timers, earlier(this.pool.deadline, this.sweepAt));
   }
 
@@ -153,12 +147,9 @@ export class Sessions {
   // Called by tenants.
 
   post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
-    const session = this.sessions.get(peer) ?? this.#begin(peer);
-    const { lingerMs } = this.#useOf(tenant);
-    const mayLinger = lingerMs !== undefined && flow === MAIN_FLOW && message.length < LINGER_BYTES;
-    const lingers = mayLinger && this.#linger(session, lingerMs);
-    if (!lingers) this.#wake(session);
-    session.queue.post(tenant, flow, ticket, message, lingers);
+    const session = this.#use(peer);
+    session.queue.post(tenant, flow, ticket, message);
+    this.#call.posted(tenant, peer);
     if (this.#charge(session, tenant, message.length)) return;
     this.#deferred.push(() => this.#end(session, "overLimit"));
   }
@@ -244,7 +235,6 @@ export class Sessions {
   timeout(): void {
     const { now } = this.#call;
     if (this.ackAt <= now) this.#sendDelayedAcks();
-    if (this.lingerAt <= now) this.#sendLingering();
     this.routes.timeout();
     if (this.sweepAt <= now) this.#sweep();
   }
@@ -271,23 +261,6 @@ export class Sessions {
     const session = this.sessions.get(peer) ?? this.#begin(peer);
     this.#wake(session);
     return session;
-  }
-
-  /** Whether a message has to wait. The first one after a pause does not. */
-  #linger(session: Session, lingerMs: number): boolean {
-    const { now } = this.#call;
-    const isBusy = now < session.lingerUntil;
-    session.lingerUntil = later(now, lingerMs);
-    if (!isBusy) return false;
-    this.lingering.add(session);
-    this.lingerAt = earlier(this.lingerAt, later(now, lingerMs));
-    return true;
-  }
-
-  #sendLingering(): void {
-    this.lingerAt = NEVER;
-    for (const session of this.lingering) this.#wake(session);
-    this.lingering.clear();
   }
 
   #accept(peer: PeerId): Session | undefined {

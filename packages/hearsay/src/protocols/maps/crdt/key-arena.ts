@@ -162,6 +162,12 @@ export function hasValueAt(bytes: Uint8Array, start: number): boolean {
   return read16(bytes, start + 7) !== NO_VALUE;
 }
 
+/** @internal */
+export function valueLengthAt(bytes: Uint8Array, start: number): number | undefined {
+  const length = read16(bytes, start + 7);
+  return length === NO_VALUE ? undefined : length;
+}
+
 /** A view of a record's value. Its `byteOffset` is never 0. @internal */
 export function valueAt(bytes: Uint8Array, start: number): Uint8Array | undefined {
   const length = read16(bytes, start + 7);

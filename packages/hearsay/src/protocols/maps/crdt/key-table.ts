@@ -12,7 +12,7 @@
  */
 import { stateClass } from "../../../core/kernel/index.ts";
 import { codeAt, commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
-import { keyAt, keyLengthAt, valueAt } from "./key-arena.ts";
+import { keyAt, keyLengthAt, valueAt, valueLengthAt } from "./key-arena.ts";
 import type { Chunk } from "./key-arena.ts";
 import { NumberColumn } from "./number-column.ts";
 import { LEAF_KEYS, PrefixTrie } from "./prefix-trie.ts";
@@ -133,6 +133,12 @@ export class KeyTable {
 
   hasValueAt(slot: number): boolean {
     return hasValueAt(this.bytesOf(slot), this.field(slot, OFFSET)) || this.largeValues.has(slot);
+  }
+
+  /** The length of the value, if there is one. */
+  lengthAt(slot: number): number | undefined {
+    const packed = valueLengthAt(this.bytesOf(slot), this.field(slot, OFFSET));
+    return packed ?? this.largeValues.get(slot)?.length;
   }
 
   /** The bytes never change. With a `byteOffset` above 0, they are a view that keeps other records alive. */

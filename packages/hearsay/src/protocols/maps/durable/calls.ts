@@ -21,10 +21,8 @@ export function callDatabase(step: Step, request: RowStoreCall, purpose: CallPur
 }
 
 export function endCall({ state }: Step, id: number): OpenCall | undefined {
-  const call = state.calls.get(id);
-  state.calls.delete(id);
   state.callTimeouts.delete(id);
-  return call;
+  return state.calls.take(id);
 }
 
 /** The database has read its clock between the start of the call and now. */

@@ -13,11 +13,12 @@ import type {
 import type { PeerId, Rng, RowAnswer, DatabaseChanges, Saved } from "../../../core/kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput, TenantWire } from "../../../core/kernel/index.ts";
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
+import { sendBatches, sendBatchesTo } from "./batches.ts";
 import { CALL_TIMEOUT_MS, databaseMs, endCall, noteAnswer, noteFailure } from "./calls.ts";
 import { DURABLE } from "./events.ts";
 import type { DurableCommand } from "./events.ts";
 import { confirm, endConfirmation, MIN_KEEP_MS, onConfirmed, onRows } from "./gossip.ts";
-import { reportChanges } from "./gossip.ts";
+import { reportRemoved } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
 import { onPeerFailed } from "./migration.ts";
@@ -30,7 +31,7 @@ import type { DurableTable } from "./table.ts";
 import { DURABLE_MESSAGES, MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage } from "./wire.ts";
 import { endYield, enqueue, flush, onClaim, onRead, onStatementFailed } from "./writes.ts";
-import { onWritten, settleOperation } from "./writes.ts";
+import { failOperation, onWritten } from "./writes.ts";
 
 type Effects = Step["effects"];
 
@@ -39,8 +40,6 @@ type Effects = Step["effects"];
  * polling (`peerFull`).
  */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
-/** Back-to-back writes share their gossip, because a packet to each replica costs more than the commit. */
-const LINGER_MS = 5;
 const TWO_32 = 0x1_0000_0000;
 const NO_ANSWER = `the database has not answered within ${CALL_TIMEOUT_MS} ms`;
 
@@ -48,7 +47,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   readonly name: string = DURABLE;
   readonly wire: TenantWire<DurableMessage> = wiring({
     messages: DURABLE_MESSAGES,
-    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES, lingerMs: LINGER_MS },
+    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES },
   });
   readonly #parts: DurableParts;
   private readonly state: DurableState = newState();
@@ -58,8 +57,18 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   }
 
   get deadline(): Instant {
-    const { timeouts, callTimeouts, retryAt, tickAt, cleanUpAt, workAt: at } = this.state;
-    return Math.min(timeouts.next, callTimeouts.next, retryAt, tickAt, cleanUpAt, at) as Instant;
+    const { timeouts, callTimeouts, retryAt, tickAt, cleanUpAt, batchesAt } = this.state;
+    const timers = Math.min(timeouts.next, callTimeouts.next, batchesAt);
+    return Math.min(timers, retryAt, tickAt, cleanUpAt, this.state.workAt) as Instant;
+  }
+
+  get holdsMessages(): boolean {
+    return this.state.batches.size > 0;
+  }
+
+  /** Whether a statement for operations is in flight. */
+  get isBusy(): boolean {
+    return this.state.statements > 0;
   }
 
   /** The estimated memory of all tables. */
@@ -146,6 +155,10 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     if (input.type !== "sessionDown" || input.reason !== "refused") return;
     state.exited.add(input.peer);
     state.failed.delete(input.peer);
+  }
+
+  releaseMessages(peer: PeerId, now: Instant, effects: Effects): void {
+    sendBatchesTo({ parts: this.#parts, state: this.state, now, effects }, peer);
   }
 
   handleDirectory(input: DirectoryInput, now: Instant, _rng: Rng, effects: Effects): void {
@@ -248,9 +261,9 @@ function close(step: Step, { name }: DurableMap): void {
   const { state } = step;
   state.maps.delete(name);
   declare(step, name, false);
-  for (const { id, map } of state.pending.values()) {
+  for (const [id, { map }] of state.pending.entries()) {
     if (map !== name) continue;
-    state.pending.delete(id);
+    state.pending.take(id);
     state.timeouts.delete(id);
   }
   if (state.maps.size > 0) return;
@@ -289,7 +302,7 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   } else {
     const map = state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
-    if (purpose.type === "load") onPage(step, map, call, rows);
+    if (purpose.type === "load") onPage(step, map, call, purpose.limit, rows);
     else if (purpose.type === "readMark") onMark(step, map, purpose, rows.items);
     else {
       const outcomes = (answer as RowAnswer<WriteOutcome>).items;
@@ -321,7 +334,7 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
   } else if (purpose.type !== "verify") {
     const map = step.state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
-    if (purpose.type === "load") onPage(step, map, call, undefined);
+    if (purpose.type === "load") onPage(step, map, call, purpose.limit, undefined);
     else onMark(step, map, purpose, undefined);
   }
 }
@@ -350,6 +363,7 @@ function onTimeout(step: Step): void {
     if (pending === undefined) endConfirmation(step, id);
     else timeOut(step, pending);
   }
+  if (now >= state.batchesAt) sendBatches(step);
   if (now >= state.cleanUpAt) cleanUp(step);
   if (now < earlier(earlier(state.retryAt, state.tickAt), state.workAt)) return;
   if (now >= state.retryAt) state.retryAt = NEVER;
@@ -381,7 +395,7 @@ function tick(step: Step): void {
 function work(step: Step, map: DurableMap): void {
   const { now } = step;
   const nowMs = databaseMs(step);
-  reportChanges(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS), false);
+  reportRemoved(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS));
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
   continueLoad(step, map);
   migrate(step, map);
@@ -390,6 +404,7 @@ function work(step: Step, map: DurableMap): void {
     if (left > 0 && now < at) workAt(step, at);
     else {
       map.drains.delete(id);
+      sendBatches(step);
       notify(step, { type: "durableSettled", id, result: { isDrained: left === 0 } });
     }
   }
@@ -402,14 +417,12 @@ function timeOut(step: Step, pending: Pending): void {
   const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
   if (map.blocked.delete(pending)) {
     const message = `${what}, and did not run: ${describeWait(step, map)}`;
-    return settleOperation(step, pending, {
-      failure: { code: "ERR_TIMEOUT", message, mayHaveRun },
-    });
+    return failOperation(step, pending, { code: "ERR_TIMEOUT", message, mayHaveRun });
   }
   const why = step.state.outage?.message ?? "the database is slow, or the key is contended";
   const advice = mayHaveRun
     ? "The write may have happened: read the key before you repeat it"
     : "Nothing was written, so it is safe to repeat";
   const message = `${what}: ${why}. ${advice}`;
-  settleOperation(step, pending, { failure: { code: "ERR_DATABASE", message, mayHaveRun } });
+  failOperation(step, pending, { code: "ERR_DATABASE", message, mayHaveRun });
 }

@@ -1,20 +1,16 @@
 /**
- * Committed rows enter the tables here, and go from their writer to the other replicas. Gossip is only for speed: polling finds
- * every row that it misses.
+ * Committed rows enter the tables here, from the database or from their writer. Gossip is only for speed: polling finds every row
+ * that it misses.
  * @module
  */
-import {
-  CONTROL_FLOW,
-  later,
-  MAIN_FLOW,
-  MINUTE_MS,
-  ROUND_TRIP_MS,
-} from "../../../core/kernel/index.ts";
+import { later, MINUTE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
+import type { MapRowChange } from "../replication/index.ts";
+import { sendBatches } from "./batches.ts";
 import { databaseMs } from "./calls.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
-import type { DurableMessage, Rows, SentRow } from "./wire.ts";
+import type { Rows, SentRow } from "./wire.ts";
 
 /** The shortest time for which deletions are kept, whatever `maps.forgetAfterMs` is. */
 export const MIN_KEEP_MS: number = MINUTE_MS;
@@ -22,6 +18,12 @@ export const MIN_KEEP_MS: number = MINUTE_MS;
 const GOSSIP_AGE_MS = MIN_KEEP_MS / 4;
 /** How long `copies: "all"` waits for a replica, as for other maps. */
 const CONFIRM_MS = 3 * ROUND_TRIP_MS;
+
+interface Changes {
+  readonly map: DurableMap;
+  readonly changes: MapRowChange[];
+  readonly isLocal: boolean;
+}
 
 /** Merges the rows of an answer of the database, which may belong to any maps. */
 export function mergeAnswer(
@@ -33,23 +35,21 @@ export function mergeAnswer(
   const { state } = step;
   const isFresh = call.generation === state.generation;
   if (!isFresh && nowMs < state.restoredMs) return;
-  const own = `${state.run}.`;
-  for (const [name, group] of byMap(rows)) {
-    const map = state.maps.get(name);
+  const isUnpolled = call.purpose.type === "write" || call.purpose.type === "read";
+  let changed: Changes | undefined;
+  for (const row of rows) {
+    const map = state.maps.get(row.map);
     if (map === undefined) continue;
-    const isOwn = ({ writer }: DatabaseRow): boolean => writer.startsWith(own);
-    const others = group.filter((row) => !isOwn(row));
-    if (call.purpose.type === "write" || call.purpose.type === "read")
-      noteUnpolled(step, map, group);
-    merge(step, map, others, isFresh, false);
-    if (others.length < group.length) merge(step, map, group.filter(isOwn), isFresh, true);
+    const change = merge(step, map, row, isFresh, isUnpolled);
+    if (change === undefined) continue;
+    const isLocal = row.writer.startsWith(state.run);
+    if (changed?.map === map && changed.isLocal === isLocal) changed.changes.push(change);
+    else {
+      if (changed !== undefined) reportChanges(step, changed);
+      changed = { map, changes: [change], isLocal };
+    }
   }
-}
-
-/** Sends rows that this node has committed. */
-export function spreadRows(step: Step, committed: readonly DatabaseRow[], nowMs: number): void {
-  for (const [map, rows] of byMap(committed))
-    postToAll(step, map, { type: "rows", map, nowMs, rows });
+  if (changed !== undefined) reportChanges(step, changed);
 }
 
 export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
@@ -57,41 +57,27 @@ export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
   const map = state.maps.get(name);
   // Without a cursor, the load is still to come.
   if (map === undefined || state.polling.cursor === undefined) return;
-  if (nowMs >= Math.max(state.restoredMs, databaseMs(step) - GOSSIP_AGE_MS)) {
-    noteUnpolled(step, map, rows);
-    merge(step, map, rows, false, false);
-  } else step.effects.drop("staleRows");
-}
-
-/** Posts to the members that have declared this name. */
-export function postToAll(step: Step, name: string, message: DurableMessage): void {
-  const { parts, state, effects } = step;
-  // Messages of the main flow may wait for each other.
-  const flow = message.type === "claim" ? CONTROL_FLOW : MAIN_FLOW;
-  for (const peer of parts.directory.membersWith("durable", name)) {
-    if (state.full.has(peer)) effects.drop("peerFull");
-    else effects.post(peer, message, flow);
+  if (nowMs < Math.max(state.restoredMs, databaseMs(step) - GOSSIP_AGE_MS)) {
+    return step.effects.drop("staleRows");
   }
+  const changes: MapRowChange[] = [];
+  for (const row of rows) {
+    const change = merge(step, map, row, false, true);
+    if (change !== undefined) changes.push(change);
+  }
+  if (changes.length > 0) reportChanges(step, { map, changes, isLocal: false });
 }
 
-/** Tells the watchers, and a migration, about changed keys. */
-export function reportChanges(
-  step: Step,
-  map: DurableMap,
-  keys: readonly string[],
-  isLocal: boolean,
-): void {
-  if (keys.length === 0) return;
-  const changes = keys.map((key) => ({ key, values: map.table.values(key) }));
-  notify(step, { type: "durableChanged", map: map.name, changes, isLocal });
-  if (map.migration?.phase !== "comparing") return;
-  for (const key of keys) map.migration[isLocal ? "changed" : "delayed"].add(key);
-  if (isLocal) workAt(step, step.now);
+/** Reports keys that have expired, or that a reload has not found. */
+export function reportRemoved(step: Step, map: DurableMap, keys: readonly string[]): void {
+  const changes = keys.map((key) => ({ key, values: [] }));
+  if (changes.length > 0) reportChanges(step, { map, changes, isLocal: false });
 }
 
 /** Waits until the other replicas have read all that this node has sent them. */
 export function confirm(step: Step, id: number, map: DurableMap): void {
   const { parts, state, now, effects } = step;
+  sendBatches(step);
   const awaited = new Map<PeerId, string>();
   const unconfirmed = [...map.plain.values()];
   for (const peer of parts.directory.membersWith("durable", map.name)) {
@@ -125,35 +111,27 @@ export function endConfirmation(step: Step, id: number): void {
   });
 }
 
-function noteUnpolled({ now }: Step, map: DurableMap, rows: readonly SentRow[]): void {
-  for (const { key, stamp } of rows) {
-    if (stamp > (map.table.row(key)?.stamp ?? 0)) map.unpolled.set(key, now);
-  }
-}
-
+/** Returns the change, if watchers must be told. `isUnpolled`: the row has not come from a poll or a load. */
 function merge(
   step: Step,
-  map: DurableMap,
-  rows: readonly SentRow[],
+  { table, unpolled }: DurableMap,
+  row: SentRow,
   isFresh: boolean,
-  isLocal: boolean,
-): void {
-  const { table } = map;
+  isUnpolled: boolean,
+): MapRowChange | undefined {
+  const { key, stamp, value, expiresAt } = row;
   const nowMs = databaseMs(step);
-  const keys: string[] = [];
-  for (const row of rows) {
-    if (table.merge(row, step.state.generation, isFresh, nowMs)) keys.push(row.key);
-  }
-  reportChanges(step, map, keys, isLocal);
-  workAt(step, step.now + Math.ceil(table.nextExpiryMs - nowMs));
+  if (isUnpolled && stamp > table.stamp(key)) unpolled.set(key, step.now);
+  if (!table.merge(row, step.state.generation, isFresh, nowMs)) return undefined;
+  if (value === undefined || (expiresAt ?? Infinity) <= nowMs) return { key, values: [] };
+  if (expiresAt !== undefined) workAt(step, step.now + Math.ceil(expiresAt - nowMs));
+  return { key, values: [value] };
 }
 
-function byMap(rows: readonly DatabaseRow[]): Map<string, DatabaseRow[]> {
-  const groups = new Map<string, DatabaseRow[]>();
-  for (const row of rows) {
-    const group = groups.get(row.map);
-    if (group === undefined) groups.set(row.map, [row]);
-    else group.push(row);
-  }
-  return groups;
+/** Tells the watchers, and a migration. */
+function reportChanges(step: Step, { map, changes, isLocal }: Changes): void {
+  notify(step, { type: "durableChanged", map: map.name, changes, isLocal });
+  if (map.migration?.phase !== "comparing") return;
+  for (const { key } of changes) map.migration[isLocal ? "changed" : "delayed"].add(key);
+  if (isLocal) workAt(step, step.now);
 }

@@ -8,18 +8,24 @@
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, RowAnswer } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
-import { mergeAnswer, reportChanges } from "./gossip.ts";
+import { mergeAnswer, reportRemoved } from "./gossip.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 
-/** Parsing and merging a page blocks the event loop for a few milliseconds. */
-const PAGE_ROWS = 500;
+/**
+ * A page should block the event loop for only a few milliseconds. The first rows of a process take ten times as long as later
+ * rows, because V8 has not compiled the code yet. So the pages grow with the rows that the node has loaded.
+ */
+function pageRows({ state }: Step): number {
+  return Math.min(300, 40 + Math.floor(state.loadedRows / 16));
+}
 
 export function continueLoad(step: Step, { name, opening, load }: DurableMap): void {
   const { polling, retryAt } = step.state;
   if (load?.isBusy !== false || polling.cursor === undefined || retryAt !== NEVER) return;
   load.isBusy = true;
-  const request = { method: "load", map: name, after: load.after, limit: PAGE_ROWS } as const;
-  callDatabase(step, request, { type: "load", map: name, opening });
+  const limit = pageRows(step);
+  const request = { method: "load", map: name, after: load.after, limit } as const;
+  callDatabase(step, request, { type: "load", map: name, opening, limit });
 }
 
 /** `page` is `undefined` if the call has failed. */
@@ -27,6 +33,7 @@ export function onPage(
   step: Step,
   map: DurableMap,
   call: OpenCall,
+  limit: number,
   page: RowAnswer<DatabaseRow> | undefined,
 ): void {
   const { generation } = step.state;
@@ -34,12 +41,12 @@ export function onPage(
   map.load.isBusy = false;
   if (page === undefined) return;
   map.load.after = page.items.at(-1)?.key;
-  // The next page is on its way while the watchers run.
-  if (page.items.length >= PAGE_ROWS) continueLoad(step, map);
+  step.state.loadedRows += page.items.length;
+  if (page.items.length >= limit) continueLoad(step, map);
   else map.load = undefined;
   mergeAnswer(step, call, page.items, page.nowMs);
   if (map.load !== undefined || generation === 0) return;
-  reportChanges(step, map, map.table.sweep(generation), false);
+  reportRemoved(step, map, map.table.sweep(generation));
 }
 
 export function reloadAll(step: Step): void {

@@ -16,8 +16,9 @@ import type {
   RowAnswer,
   DatabaseChanges,
 } from "../../../core/kernel/index.ts";
+import { postToAll } from "./batches.ts";
 import { callDatabase } from "./calls.ts";
-import { mergeAnswer, postToAll } from "./gossip.ts";
+import { mergeAnswer } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
 import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
@@ -115,7 +116,7 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
     message.isRestored ||
     heads.some(({ map, key, stamp }) => {
       const table = state.maps.get(map)?.table;
-      return table !== undefined && (table.row(key)?.stamp ?? 0) < stamp;
+      return table !== undefined && table.stamp(key) < stamp;
     });
   if (polling.isBehind) return poll(step);
   if (polling.isBusy) return;
@@ -136,7 +137,7 @@ export function verifyUnpolled(step: Step): void {
   for (const { name, table, unpolled } of maps.values()) {
     for (const [key, at] of unpolled) {
       if (polling.syncedAt - at < SILENCE_MS || heads.length === MAX_STATEMENT_ROWS) continue;
-      heads.push({ map: name, key, stamp: table.row(key)?.stamp ?? 0 });
+      heads.push({ map: name, key, stamp: table.stamp(key) });
     }
   }
   if (heads.length === 0) return;
@@ -165,7 +166,7 @@ export function onVerified(
 function notePolled({ state }: Step, heads: readonly RowHead[]): void {
   for (const { map: name, key, stamp } of heads) {
     const map = state.maps.get(name);
-    if (map !== undefined && stamp >= (map.table.row(key)?.stamp ?? 0)) map.unpolled.delete(key);
+    if (map !== undefined && stamp >= map.table.stamp(key)) map.unpolled.delete(key);
   }
 }
 

@@ -2,13 +2,13 @@
  * What a node keeps for its durable maps, as plain data, and the step in which one input changes it.
  * @module
  */
-import { Deadlines, NEVER } from "../../../core/kernel/index.ts";
+import { Deadlines, Fifo, NEVER, TransientMap } from "../../../core/kernel/index.ts";
 import type { DirectoryEffects, DirectoryView, Instant } from "../../../core/kernel/index.ts";
 import type { PeerId, Peers, RowKey, RowWrite, UpperEffects } from "../../../core/kernel/index.ts";
 import type { AntiEntropy } from "../anti-entropy/index.ts";
 import type { DurableEvent, Operation, Version } from "./events.ts";
 import { DurableTable } from "./table.ts";
-import type { DurableMessage, Polled, RowHead } from "./wire.ts";
+import type { DurableMessage, Polled, RowHead, SentRow } from "./wire.ts";
 
 /** An operation of the application that is not settled yet. */
 export interface Pending extends RowKey {
@@ -38,6 +38,8 @@ export interface KeyQueue extends RowKey {
   attempt: Attempt | undefined;
   /** The reads in flight. */
   reads: readonly Pending[];
+  /** Whether it is in `due`. */
+  isDue: boolean;
   isBusy: boolean;
   needsRead: boolean;
   /** What the database has just shown. The next write uses it instead of the table. */
@@ -51,7 +53,7 @@ export interface DurableMap {
   /** Distinguishes it from an earlier opening of the name. */
   readonly opening: number;
   readonly table: DurableTable;
-  readonly queues: Map<string, KeyQueue>;
+  readonly queues: TransientMap<string, KeyQueue>;
   /** When rows arrived by gossip or by a write of this node, until a poll shows them. */
   readonly unpolled: Map<string, Instant>;
   /** The load in progress. */
@@ -116,7 +118,12 @@ export interface Migration {
 /** What a call of the database is for. */
 export type CallPurpose =
   | { readonly type: "write" | "read"; readonly queues: readonly KeyQueue[] }
-  | { readonly type: "load"; readonly map: string; readonly opening: number }
+  | {
+      readonly type: "load";
+      readonly map: string;
+      readonly opening: number;
+      readonly limit: number;
+    }
   | {
       readonly type: "readMark" | "writeMark";
       readonly mark: Mark;
@@ -155,21 +162,36 @@ export interface Confirmation {
   copies: number;
 }
 
+/** Rows of one map that this node has committed, and has not yet sent to all replicas. */
+export interface Batch {
+  readonly rows: SentRow[];
+  bytes: number;
+  /** The database's clock at the oldest commit. */
+  nowMs: number;
+  /** How many of the rows a replica has been sent ahead of the others. */
+  sent: Map<PeerId, number> | undefined;
+}
+
 export interface DurableState {
   /** Unique for this process; the prefix of its writers. */
   run: string;
   /** Numbers writes, calls and openings. */
   count: number;
   readonly maps: Map<string, DurableMap>;
-  readonly pending: Map<number, Pending>;
+  readonly pending: TransientMap<number, Pending>;
   /** The timeouts of operations and confirmations, by id. */
   readonly timeouts: Deadlines<number>;
   /** Keys that can go into the next statement. */
-  readonly due: Set<KeyQueue>;
+  readonly due: Fifo<KeyQueue>;
   /** Keys that this node leaves to a starving replica, by map and key. */
   readonly yielded: Map<string, RowKey & { readonly peer: PeerId; readonly until: Instant }>;
   readonly confirmations: Map<number, Confirmation>;
-  readonly calls: Map<number, OpenCall>;
+  /** By map. */
+  readonly batches: Map<string, Batch>;
+  batchesAt: Instant;
+  /** The first and the latest of this node's back-to-back commits. */
+  readonly burst: { firstAt: number; lastAt: number };
+  readonly calls: TransientMap<number, OpenCall>;
   readonly callTimeouts: Deadlines<number>;
   /** Calls in flight for operations. */
   statements: number;
@@ -179,6 +201,8 @@ export interface DurableState {
   retryAt: Instant;
   /** The database's clock when this node's clock was 0. */
   origin: number | undefined;
+  /** Rows of all loads so far. */
+  loadedRows: number;
   /** Counts the reloads of all maps. */
   generation: number;
   /** Rows that were read before this time of the database may be from a lost history. */
@@ -219,17 +243,21 @@ export function newState(): DurableState {
     run: "",
     count: 0,
     maps: new Map(),
-    pending: new Map(),
+    pending: new TransientMap(),
     timeouts: new Deadlines(),
-    due: new Set(),
+    due: new Fifo(),
     yielded: new Map(),
     confirmations: new Map(),
-    calls: new Map(),
+    batches: new Map(),
+    batchesAt: NEVER,
+    burst: { firstAt: -Infinity, lastAt: -Infinity },
+    calls: new TransientMap(),
     callTimeouts: new Deadlines(),
     statements: 0,
     outage: undefined,
     retryAt: NEVER,
     origin: undefined,
+    loadedRows: 0,
     generation: 0,
     restoredMs: 0,
     polling: {
@@ -255,7 +283,7 @@ export function newMap(name: string, opening: number): DurableMap {
     name,
     opening,
     table: new DurableTable(),
-    queues: new Map(),
+    queues: new TransientMap(),
     unpolled: new Map(),
     load: { after: undefined, isBusy: false },
     isReady: false,

@@ -53,6 +53,16 @@ export class DurableTable {
     return { stamp, value: this.rows.valueAt(slot), expiresAt: this.expiryTimes.get(slot) };
   }
 
+  /** 0 if the key has no row. */
+  stamp(key: string): number {
+    return this.stamps.get(this.rows.find(key)) ?? 0;
+  }
+
+  hasValue(key: string): boolean {
+    const slot = this.rows.find(key);
+    return slot !== 0 && this.rows.hasValueAt(slot);
+  }
+
   /** The value of a key, as a list of at most one. */
   values(key: string): readonly Uint8Array[] {
     const value = this.rows.read(key);
@@ -66,7 +76,7 @@ export class DurableTable {
 
   /** How many bytes a write would add. */
   growth(key: string, value: Uint8Array, expires: boolean): number {
-    return weightOf(key, value, expires) - this.weight(key);
+    return weightOf(key, value.length, expires) - this.weight(key, this.rows.find(key));
   }
 
   /**
@@ -87,12 +97,12 @@ export class DurableTable {
     }
     const hadValue = known !== 0 && rows.hasValueAt(known);
     const value = expiresAt !== undefined && expiresAt <= nowMs ? undefined : row.value;
-    if (known !== 0) this.release(key);
+    if (known !== 0) this.release(key, known);
     const slot = rows.set(key, value);
     rows.setTag(slot, generation);
     this.stamps.set(slot, stamp);
     this.expiryTimes.set(slot, expiresAt);
-    this.bytes += weightOf(key, value, expiresAt !== undefined);
+    this.bytes += weightOf(key, value?.length, expiresAt !== undefined);
     if (value === undefined) this.deletions.set(key, nowMs);
     else if (expiresAt !== undefined) this.expiries.set(slot, expiresAt);
     return value !== undefined || hadValue;
@@ -105,9 +115,9 @@ export class DurableTable {
       const slot = this.expiries.takeDue(nowMs);
       if (slot === undefined) break;
       const key = this.rows.keyAt(slot);
-      this.release(key);
+      this.release(key, slot);
       this.rows.set(key, undefined);
-      this.bytes += this.weight(key);
+      this.bytes += this.weight(key, slot);
       this.deletions.set(key, nowMs);
       keys.push(key);
     }
@@ -118,7 +128,7 @@ export class DurableTable {
   forget(beforeMs: number): void {
     for (const [key, atMs] of this.deletions) {
       if (atMs >= beforeMs) return;
-      this.release(key);
+      this.release(key, this.rows.find(key));
       this.rows.delete(key);
     }
   }
@@ -130,26 +140,27 @@ export class DurableTable {
       if (this.rows.tagAt(slot) === generation) continue;
       const key = this.rows.keyAt(slot);
       if (this.rows.hasValueAt(slot)) keys.push(key);
-      this.release(key);
+      this.release(key, slot);
       this.rows.delete(key);
     }
     return keys;
   }
 
-  private weight(key: string): number {
-    const row = this.row(key);
-    return row === undefined ? 0 : weightOf(key, row.value, row.expiresAt !== undefined);
+  private weight(key: string, slot: number): number {
+    if (slot === 0) return 0;
+    return weightOf(key, this.rows.lengthAt(slot), this.expiryTimes.get(slot) !== undefined);
   }
 
-  private release(key: string): void {
-    this.bytes -= this.weight(key);
-    this.deletions.delete(key);
-    this.expiries.set(this.rows.find(key), undefined);
+  private release(key: string, slot: number): void {
+    this.bytes -= this.weight(key, slot);
+    if (!this.rows.hasValueAt(slot)) this.deletions.delete(key);
+    else if (this.expiryTimes.get(slot) !== undefined) this.expiries.set(slot, undefined);
   }
 }
 
-function weightOf(key: string, value: Uint8Array | undefined, expires: boolean): number {
-  const row = STAMP_BYTES + packedWeight(key, value?.length ?? 0);
-  if (value === undefined) return row + DELETION_BYTES + key.length;
+/** `length` is that of the value, if there is one. */
+function weightOf(key: string, length: number | undefined, expires: boolean): number {
+  const row = STAMP_BYTES + packedWeight(key, length ?? 0);
+  if (length === undefined) return row + DELETION_BYTES + key.length;
   return expires ? row + EXPIRY_BYTES : row;
 }

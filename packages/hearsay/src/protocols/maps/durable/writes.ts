@@ -14,11 +14,20 @@ import { describeThrown, later, NEVER, RESPONSE_MS } from "../../../core/kernel/
 import type { DatabaseRow, PeerId, RowAnswer, RowKey } from "../../../core/kernel/index.ts";
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { sumOf } from "../replication/index.ts";
+import { postToAll, spreadRows } from "./batches.ts";
 import { callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
-import { mergeAnswer, postToAll, spreadRows } from "./gossip.ts";
+import { mergeAnswer } from "./gossip.ts";
 import { idOf, notify, workAt } from "./state.ts";
-import type { Attempt, DurableMap, KeyQueue, OpenCall, Pending, Step } from "./state.ts";
+import type {
+  Attempt,
+  DurableMap,
+  DurableState,
+  KeyQueue,
+  OpenCall,
+  Pending,
+  Step,
+} from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { KeyTurnClaim } from "./wire.ts";
 
@@ -46,6 +55,7 @@ export function queueOf({ state }: Step, map: DurableMap, key: string): KeyQueue
       imported: undefined,
       attempt: undefined,
       reads: [],
+      isDue: false,
       isBusy: false,
       needsRead: false,
       known: undefined,
@@ -53,18 +63,27 @@ export function queueOf({ state }: Step, map: DurableMap, key: string): KeyQueue
     };
     map.queues.set(key, queue);
   }
-  if (!queue.isBusy) state.due.add(queue);
+  if (!queue.isBusy) markDue(state, queue);
   return queue;
 }
 
-export function settleOperation(
-  step: Step,
-  { id }: Pending,
-  outcome: { result: DurableResult } | { failure: DurableFailure },
-): void {
-  if (!step.state.pending.delete(id)) return;
-  step.state.timeouts.delete(id);
-  notify(step, { type: "durableSettled", id, ...outcome });
+function markDue({ due }: DurableState, queue: KeyQueue): void {
+  if (!queue.isDue) due.push(queue);
+  queue.isDue = true;
+}
+
+function settleOperation(step: Step, { id }: Pending, result: DurableResult): void {
+  if (endOperation(step, id)) notify(step, { type: "durableSettled", id, result });
+}
+
+export function failOperation(step: Step, { id }: Pending, failure: DurableFailure): void {
+  if (endOperation(step, id)) notify(step, { type: "durableSettled", id, failure });
+}
+
+/** Returns false if the operation has already timed out. */
+function endOperation({ state }: Step, id: number): boolean {
+  state.timeouts.delete(id);
+  return state.pending.take(id) !== undefined;
 }
 
 /** Starts statements for the keys that are due. */
@@ -74,8 +93,8 @@ export function flush(step: Step): void {
     const writing: KeyQueue[] = [];
     const reading: KeyQueue[] = [];
     let bytes = 0;
-    for (const queue of state.due) {
-      state.due.delete(queue);
+    for (let queue; (queue = state.due.shift()) !== undefined;) {
+      queue.isDue = false;
       const next = prepare(step, queue);
       if (next === undefined) continue;
       queue.isBusy = true;
@@ -104,12 +123,12 @@ export function onWritten(
   queues: readonly KeyQueue[],
   { items, nowMs }: RowAnswer<WriteOutcome>,
 ): void {
-  const outcomes = queues.map((queue, i) => ({ queue, row: items[i]?.row }));
-  publish(step, call, outcomes, nowMs);
-  for (const { queue, row } of outcomes) {
-    if (row === undefined) queue.needsRead = true;
-    else onRow(step, call, queue, row, nowMs);
-  }
+  const rows = items.map(({ row }) => row);
+  publish(step, call, queues, rows, nowMs);
+  queues.forEach((queue, i) => {
+    if (rows[i] === undefined) queue.needsRead = true;
+    else onRow(step, call, queue, rows[i], nowMs);
+  });
   release(step, queues);
 }
 
@@ -119,15 +138,15 @@ export function onRead(
   queues: readonly KeyQueue[],
   { items, nowMs }: RowAnswer<DatabaseRow>,
 ): void {
-  const rows = new Map(items.map((row) => [idOf(row), row]));
-  const outcomes = queues.map((queue) => ({ queue, row: rows.get(idOf(queue)) }));
-  publish(step, call, outcomes, nowMs);
-  for (const { queue, row } of outcomes) {
+  const found = queues.length === 1 ? undefined : new Map(items.map((row) => [idOf(row), row]));
+  const rows = found === undefined ? items : queues.map((queue) => found.get(idOf(queue)));
+  publish(step, call, queues, rows, nowMs);
+  queues.forEach((queue, i) => {
     queue.needsRead = false;
-    const version = versionOf(row, nowMs);
-    for (const read of queue.reads) settleOperation(step, read, { result: { version } });
-    onRow(step, call, queue, row, nowMs);
-  }
+    const version = versionOf(rows[i], nowMs);
+    for (const read of queue.reads) settleOperation(step, read, { version });
+    onRow(step, call, queue, rows[i], nowMs);
+  });
   release(step, queues);
 }
 
@@ -168,7 +187,7 @@ export function endYield(step: Step, key: RowKey, peer: PeerId): void {
   if (yielded.get(idOf(key))?.peer !== peer) return;
   yielded.delete(idOf(key));
   const map = maps.get(key.map);
-  if (map?.queues.has(key.key) === true) queueOf(step, map, key.key);
+  if (map?.queues.get(key.key) !== undefined) queueOf(step, map, key.key);
 }
 
 /** Decides the next statement of a key. Removes its queue if nothing is left. */
@@ -176,7 +195,7 @@ function prepare(step: Step, queue: KeyQueue): "write" | "read" | undefined {
   const { state } = step;
   const map = state.maps.get(queue.map);
   if (map?.queues.get(queue.key) !== queue) return undefined;
-  const isOpen = ({ id }: Pending): boolean => state.pending.has(id);
+  const isOpen = ({ id }: Pending): boolean => state.pending.get(id) !== undefined;
   queue.operations = queue.operations.filter(isOpen);
   queue.reads = [];
   const { attempt, imported, known } = queue;
@@ -193,7 +212,7 @@ function prepare(step: Step, queue: KeyQueue): "write" | "read" | undefined {
   }
   const type = queue.operations[0]?.operation.type;
   if (type === undefined) {
-    map.queues.delete(queue.key);
+    map.queues.take(queue.key);
     if (map.drains.size > 0) workAt(step, step.now);
     return undefined;
   }
@@ -236,9 +255,7 @@ function attemptOf(
       } catch (error) {
         if (!isCurrent) return void (queue.needsRead = true);
         const { message } = describeThrown(error);
-        settleOperation(step, pending, {
-          failure: { code: "ERR_HANDLER", message, mayHaveRun: false },
-        });
+        failOperation(step, pending, { code: "ERR_HANDLER", message, mayHaveRun: false });
         continue;
       }
     } else value = operation.value;
@@ -249,27 +266,28 @@ function attemptOf(
   }
   if (operations.length === 0) return undefined;
   const { map, key } = queue;
-  const writer = `${state.run}.${(++state.count).toString(36)}`;
+  const writer = `${state.run}.${++state.count}`;
   const write = { map, key, writer, value, ttlMs, ifStamp };
   return { write, operations, sums, isUncertain: false };
 }
 
-/** The rows are readable here, and on their way to the other replicas, before their writes resolve. */
+/** The rows are readable here, and precede later messages to the other replicas, before their writes resolve. */
 function publish(
   step: Step,
   call: OpenCall,
-  outcomes: readonly { queue: KeyQueue; row: DatabaseRow | undefined }[],
+  queues: readonly KeyQueue[],
+  rows: readonly (DatabaseRow | undefined)[],
   nowMs: number,
 ): void {
-  const rows: DatabaseRow[] = [];
+  const found: DatabaseRow[] = [];
   const own: DatabaseRow[] = [];
-  for (const { queue, row } of outcomes) {
-    if (row === undefined) continue;
-    rows.push(row);
-    if (row.writer === queue.attempt?.write.writer) own.push(row);
-  }
-  spreadRows(step, own, nowMs);
-  mergeAnswer(step, call, rows, nowMs);
+  rows.forEach((row, i) => {
+    if (row === undefined) return;
+    found.push(row);
+    if (row.writer === queues[i]?.attempt?.write.writer) own.push(row);
+  });
+  if (own.length > 0) spreadRows(step, own, nowMs);
+  mergeAnswer(step, call, found, nowMs);
 }
 
 /** The database has shown the row of a key after its attempt. */
@@ -293,15 +311,15 @@ function onRow(
   }
   if (row?.writer === write.writer) {
     queue.losses = 0;
-    for (const [i, pending] of operations.entries()) {
+    operations.forEach((pending, i) => {
       const sum = sums[i];
-      settleOperation(step, pending, { result: sum === undefined ? {} : { sum } });
-    }
+      settleOperation(step, pending, sum === undefined ? {} : { sum });
+    });
   } else if (version.stamp === write.ifStamp) queue.attempt = attempt;
   else if (attempt.isUncertain) {
     const message = `the reply to a write of ${JSON.stringify(key)} in map ${JSON.stringify(map)} was lost, and the key does not have that write now. The write may have happened: read the key before you repeat it`;
     const failure = { code: "ERR_DATABASE", message, mayHaveRun: true } as const;
-    for (const pending of operations) settleOperation(step, pending, { failure });
+    for (const pending of operations) failOperation(step, pending, failure);
   } else onLoss(step, call, queue, attempt, version);
 }
 
@@ -317,7 +335,7 @@ function onLoss(
   const losses = ++queue.losses;
   queue.known = version;
   setMayHaveRun(attempt, false);
-  if (first.operation.type === "swap") settleOperation(step, first, { result: { version } });
+  if (first.operation.type === "swap") settleOperation(step, first, { version });
   if (first.operation.type === "put" || losses < STARVING_LOSSES) return;
   // The time grows with the losses, because the function of an update may be slow.
   const ms = Math.ceil(YIELD_STATEMENTS * (step.now - sentAt + 1) * (losses - 1));
@@ -328,7 +346,7 @@ function release({ state }: Step, queues: readonly KeyQueue[]): void {
   state.statements--;
   for (const queue of queues) {
     queue.isBusy = false;
-    state.due.add(queue);
+    markDue(state, queue);
   }
 }
 

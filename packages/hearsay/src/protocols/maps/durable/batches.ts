@@ -1,0 +1,92 @@
+/**
+ * Sends committed rows to the other replicas. Back-to-back writes share a message, because a packet to each replica costs more than
+ * a commit.
+ *
+ *     commit ──▶ batch of its map ──▶ all replicas      at once after a pause; during a burst, within `LONGEST_DELAY_MS`
+ *                       └───────────▶ one replica       ahead of any other message to it, such as a request that reads the key
+ *
+ * @module
+ */
+import { CONTROL_FLOW, later, MAIN_FLOW, NEVER } from "../../../core/kernel/index.ts";
+import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
+import type { Step } from "./state.ts";
+import { MAX_STATEMENT_ROWS } from "./wire.ts";
+import type { DurableMessage } from "./wire.ts";
+
+/** Commits with shorter gaps are a burst. */
+const PAUSE_MS = 5;
+const LONGEST_DELAY_MS = 20;
+/** Limits how long a batch can delay the message that it precedes. */
+const BATCH_BYTES = 16 << 10;
+
+/** The delay grows with the length of a burst, so a few writes in a row wait only `PAUSE_MS`. */
+export function spreadRows(step: Step, committed: readonly DatabaseRow[], nowMs: number): void {
+  const { state, now } = step;
+  const { burst } = state;
+  for (const row of committed) addToBatch(step, row, nowMs);
+  if (now - burst.lastAt >= PAUSE_MS) burst.firstAt = now;
+  burst.lastAt = now;
+  if (burst.firstAt === now) sendBatches(step);
+  else if (state.batchesAt === NEVER && state.batches.size > 0) {
+    state.batchesAt = later(
+      now,
+      Math.min(Math.max(now - burst.firstAt, PAUSE_MS), LONGEST_DELAY_MS),
+    );
+  }
+}
+
+function addToBatch(step: Step, row: DatabaseRow, nowMs: number): void {
+  const { batches } = step.state;
+  let batch = batches.get(row.map);
+  if (batch === undefined) {
+    if (step.parts.directory.membersWith("durable", row.map).length === 0) return;
+    batch = { rows: [], bytes: 0, nowMs, sent: undefined };
+    batches.set(row.map, batch);
+  }
+  batch.rows.push(row);
+  batch.bytes += row.key.length + (row.value?.length ?? 0);
+  batch.nowMs = Math.min(batch.nowMs, nowMs);
+  if (batch.rows.length === MAX_STATEMENT_ROWS || batch.bytes >= BATCH_BYTES) sendBatches(step);
+}
+
+export function sendBatches(step: Step): void {
+  const { state, parts } = step;
+  if (state.batches.size === 0) return;
+  for (const [map, { rows, nowMs, sent }] of state.batches) {
+    const message = { type: "rows", map, nowMs, rows } as const;
+    for (const peer of parts.directory.membersWith("durable", map)) {
+      const count = sent?.get(peer) ?? 0;
+      if (count === 0) post(step, peer, message, MAIN_FLOW);
+      else if (count < rows.length)
+        post(step, peer, { ...message, rows: rows.slice(count) }, MAIN_FLOW);
+    }
+  }
+  state.batches.clear();
+  state.batchesAt = NEVER;
+}
+
+/** Another protocol has posted a message to this peer. The control flow overtakes that message. */
+export function sendBatchesTo(step: Step, peer: PeerId): void {
+  for (const [map, batch] of step.state.batches) {
+    const { rows, nowMs } = batch;
+    const count = batch.sent?.get(peer) ?? 0;
+    if (count === rows.length) continue;
+    if (!step.parts.directory.membersWith("durable", map).includes(peer)) continue;
+    (batch.sent ??= new Map()).set(peer, rows.length);
+    post(step, peer, { type: "rows", map, nowMs, rows: rows.slice(count) }, CONTROL_FLOW);
+  }
+}
+
+/** Posts to the members that have declared this name, after the rows that this node has committed. */
+export function postToAll(step: Step, name: string, message: DurableMessage): void {
+  sendBatches(step);
+  // Messages of the main flow may wait for each other.
+  const flow = message.type === "claim" ? CONTROL_FLOW : MAIN_FLOW;
+  for (const peer of step.parts.directory.membersWith("durable", name))
+    post(step, peer, message, flow);
+}
+
+function post({ state, effects }: Step, peer: PeerId, message: DurableMessage, flow: number): void {
+  if (state.full.has(peer)) effects.drop("peerFull");
+  else effects.post(peer, message, flow);
+}
