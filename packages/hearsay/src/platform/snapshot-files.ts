@@ -26,10 +26,10 @@ const OWNER_ONLY = 0o600;
 /** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
 const ABANDONED_MS = HOUR_MS;
 /**
- * Pieces are gathered until there are so many bytes: fewer, larger writes. 256 KiB cost little
- * memory.
+ * Pieces are gathered into fewer, larger writes, and encoding them blocks the event loop. The first
+ * writes are small, because V8 has not compiled the encoder yet.
  */
-const WRITE_BYTES = 1 << 18;
+const WRITE_BYTES = { first: 1 << 14, most: 1 << 17 } as const;
 
 export class SnapshotFiles implements SnapshotStore {
   readonly directory: string;
@@ -212,15 +212,17 @@ async function exists(path: string): Promise<boolean> {
 async function writeAll(file: FileHandle, pieces: Iterable<Uint8Array>): Promise<void> {
   let gathered: Uint8Array[] = [];
   let bytes = 0;
+  let written = 0;
   const flush = async (): Promise<void> => {
     if (bytes > 0) await file.writeFile(Buffer.concat(gathered));
     gathered = [];
+    written += bytes;
     bytes = 0;
   };
   for (const piece of pieces) {
     gathered.push(piece);
     bytes += piece.length;
-    if (bytes >= WRITE_BYTES) await flush();
+    if (bytes >= Math.min(WRITE_BYTES.first + written / 16, WRITE_BYTES.most)) await flush();
   }
   await flush();
 }

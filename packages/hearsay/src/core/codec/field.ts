@@ -123,6 +123,19 @@ export function bytes(maxBytes: number, slab?: Slab): Field<Uint8Array | undefin
   };
 }
 
+/** Like `bytes`, but a value is a view into the reader's bytes. @internal */
+export function viewedBytes(maxBytes: number): Field<Uint8Array | undefined> {
+  const copied = bytes(maxBytes);
+  return {
+    ...copied,
+    read(reader) {
+      if (read.isArray(reader.bytes[reader.at] ?? 0)) return copied.read(reader);
+      const length = read.readRawHeader(reader, maxBytes);
+      return length < 0 ? undefined : reader.view(length);
+    },
+  };
+}
+
 /** A required byte array with one of the given lengths. */
 export function fixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
   const maybe = optionalFixedBytes(...lengths);

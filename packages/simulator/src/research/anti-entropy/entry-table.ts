@@ -6,10 +6,7 @@
  * About a hundred bytes an entry beside its key and value: there may be millions.
  * @module
  */
-import {
-  FingerprintTree,
-  grown,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { FingerprintTree } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
 import { positionOf, versionOf } from "./entry.ts";
 import type { Certificate, Entry } from "./entry.ts";
 import { TimeIndex } from "./time-index.ts";
@@ -149,4 +146,10 @@ export class EntryTable<V> {
     this.stamps = grown(this.stamps, new Float64Array(capacity));
     this.originOf = grown(this.originOf, new Uint32Array(capacity));
   }
+}
+
+/** A larger array with the contents of the smaller one. */
+function grown<T extends Uint32Array | Int32Array | Float64Array>(from: T, to: T): T {
+  to.set(from);
+  return to;
 }

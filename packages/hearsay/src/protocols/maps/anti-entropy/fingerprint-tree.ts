@@ -28,24 +28,28 @@ const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
 /** In the place of a slot, where there is none. */
 export const NO_SLOT = -1;
-/** The successor of a slot that is not in use. */
-const UNUSED = -2;
 const FIRST_CAPACITY = 64;
+/** Slots are in pages, because copying a million of them would block the event loop. */
+const PAGE_BITS = 12;
+const PAGE_MASK = (1 << PAGE_BITS) - 1;
+
+// A node and a slot have four fields each, which share a cache line.
+const FIELDS = 4;
+/** A node has a count where a slot has a position. */
+const COUNT = 0;
+const POSITION = 0;
+const HIGH = 1;
+const LOW = 2;
+/** The first slot of a leaf, or the successor of a slot, plus `LINK_OFFSET`. It is 0 in an empty leaf and in an unused slot. */
+const LINK = 3;
+const LINK_OFFSET = 2;
 
 export class FingerprintTree {
   readonly #maxDepth: number;
   private levels = MIN_DEPTH;
-  // Nodes as in a heap: the root is 1, the children of i are 2i and 2i + 1.
-  private counts = new Uint32Array(2 << MIN_DEPTH);
-  private highs = new Uint32Array(2 << MIN_DEPTH);
-  private lows = new Uint32Array(2 << MIN_DEPTH);
-  /** First slot of each leaf. */
-  private heads = new Int32Array(1 << MIN_DEPTH).fill(NO_SLOT);
-  // By slot.
-  private positions = new Uint32Array(FIRST_CAPACITY);
-  private slotHighs = new Uint32Array(FIRST_CAPACITY);
-  private slotLows = new Uint32Array(FIRST_CAPACITY);
-  private next = new Int32Array(FIRST_CAPACITY).fill(UNUSED);
+  /** As in a heap: the root is 1, and the children of i are 2i and 2i + 1. */
+  private nodes = new Uint32Array(FIELDS * (2 << MIN_DEPTH));
+  private readonly pages: Uint32Array[] = [new Uint32Array(FIELDS * FIRST_CAPACITY)];
 
   constructor(maxDepth: number) {
     this.#maxDepth = Math.max(MIN_DEPTH, maxDepth);
@@ -63,72 +67,74 @@ export class FingerprintTree {
 
   /** Number of items. */
   get size(): number {
-    return this.counts[1] as number;
+    return this.#countOf(1);
   }
 
   /** The sum of all items. */
   get total(): Sum {
-    return this.#node(1);
+    const { nodes } = this;
+    const [high, low] = [nodes[FIELDS + HIGH] as number, nodes[FIELDS + LOW] as number];
+    return { count: this.size, high, low };
   }
 
   /** The position of the item in a slot. */
   positionOf(slot: number): number {
-    return this.positions[slot] as number;
+    return this.#field(slot, POSITION);
   }
 
   /** The first 32 bits of the item's fingerprint. */
   highOf(slot: number): number {
-    return this.slotHighs[slot] as number;
+    return this.#field(slot, HIGH);
   }
 
   /** The last 32 bits of the item's fingerprint. */
   lowOf(slot: number): number {
-    return this.slotLows[slot] as number;
+    return this.#field(slot, LOW);
   }
 
   /** Adds an item. */
   add(slot: number, position: number, high: number, low: number): void {
-    if (slot >= this.positions.length) this.#makeRoom(slot + 1);
     if (this.size >= SLOTS_PER_LEAF << this.levels && this.levels < this.#maxDepth) this.#deepen();
-    this.positions[slot] = position;
-    this.slotHighs[slot] = high;
-    this.slotLows[slot] = low;
+    const page = this.#pageWithRoom(slot);
+    const at = FIELDS * (slot & PAGE_MASK);
+    page[at + POSITION] = position;
+    page[at + HIGH] = high;
+    page[at + LOW] = low;
     const leaf = this.#leafOf(position);
-    this.next[slot] = this.heads[leaf] as number;
-    this.heads[leaf] = slot;
+    this.#chain(page, slot, leaf);
     this.#climb(leaf, 1, high, low);
   }
 
   /** Removes an item. */
   delete(slot: number): void {
     const leaf = this.#leafOf(this.positionOf(slot));
-    const next = this.next;
-    if (this.heads[leaf] === slot) this.heads[leaf] = next[slot] as number;
+    const link = this.#field(slot, LINK);
+    let before = this.#firstOf(leaf);
+    if (before === slot) this.nodes[FIELDS * leaf + LINK] = link;
     else {
-      let before = this.heads[leaf] as number;
-      while (next[before] !== slot) before = next[before] as number;
-      next[before] = next[slot] as number;
+      while (this.nextNear(before) !== slot) before = this.nextNear(before);
+      this.#setField(before, LINK, link);
     }
-    next[slot] = UNUSED;
+    this.#setField(slot, LINK, 0);
     this.#climb(leaf, -1, -this.highOf(slot), -this.lowOf(slot));
   }
 
   /** An item has another fingerprint now, at the same position. */
   change(slot: number, high: number, low: number): void {
-    const [highBefore, lowBefore] = [this.highOf(slot), this.lowOf(slot)];
-    this.slotHighs[slot] = high;
-    this.slotLows[slot] = low;
-    this.#climb(this.#leafOf(this.positionOf(slot)), 0, high - highBefore, low - lowBefore);
+    const leaf = this.#leafOf(this.positionOf(slot));
+    this.#climb(leaf, 0, high - this.highOf(slot), low - this.lowOf(slot));
+    this.#setField(slot, HIGH, high);
+    this.#setField(slot, LOW, low);
   }
 
   /** The first slot of the leaf that holds a position, or `NO_SLOT`. */
   firstNear(position: number): number {
-    return this.heads[this.#leafOf(position)] as number;
+    return this.#firstOf(this.#leafOf(position));
   }
 
   /** The next slot of the same leaf, or `NO_SLOT`. */
   nextNear(slot: number): number {
-    return this.next[slot] as number;
+    return this.#field(slot, LINK) - LINK_OFFSET;
   }
 
   /** Of the positions in `[from, to)`. */
@@ -151,18 +157,16 @@ export class FingerprintTree {
     if (from >= to) return;
     const last = this.#leafOf(to - 1);
     for (let leaf = this.#leafOf(from); leaf <= last; leaf++) {
-      let slot = this.heads[leaf] as number;
-      while (slot !== NO_SLOT) {
-        const position = this.positions[slot] as number;
+      for (let slot = this.#firstOf(leaf); slot !== NO_SLOT; slot = this.nextNear(slot)) {
+        const position = this.positionOf(slot);
         if (position >= from && position < to) visit(slot);
-        slot = this.next[slot] as number;
       }
     }
   }
 
   /** Where the leaf ends that holds a position: ranges that are cut there are read without looking at anything twice. */
   leafEnd(position: number): number {
-    return (this.#leafOf(position) + 1) * this.leafWidth;
+    return ((position >>> (32 - this.levels)) + 1) * this.leafWidth;
   }
 
   /** The position of the slot that has `rank` others before it, counted from the least position of all. */
@@ -171,17 +175,15 @@ export class FingerprintTree {
     let left = rank;
     for (let depth = 0; depth < this.levels; depth++) {
       node *= 2;
-      const count = this.counts[node] as number;
+      const count = this.#countOf(node);
       if (left >= count) {
         left -= count;
         node++;
       }
     }
     const positions: number[] = [];
-    let slot = this.heads[node - (1 << this.levels)] as number;
-    while (slot !== NO_SLOT) {
-      positions.push(this.positions[slot] as number);
-      slot = this.next[slot] as number;
+    for (let slot = this.#firstOf(node); slot !== NO_SLOT; slot = this.nextNear(slot)) {
+      positions.push(this.positionOf(slot));
     }
     positions.sort((a, b) => a - b);
     return positions[left] ?? POSITIONS;
@@ -192,26 +194,36 @@ export class FingerprintTree {
     return this.sum(0, position).count;
   }
 
+  /** The node that holds a position. */
   #leafOf(position: number): number {
-    return position >>> (32 - this.levels);
+    return (1 << this.levels) + (position >>> (32 - this.levels));
   }
 
-  #node(node: number): Sum {
-    return {
-      count: this.counts[node] as number,
-      high: this.highs[node] as number,
-      low: this.lows[node] as number,
-    };
+  #countOf(node: number): number {
+    return this.nodes[FIELDS * node + COUNT] as number;
   }
 
-  /** Adds along the path from a leaf to the root; the arrays keep 32 bits of each sum. */
+  #firstOf(leaf: number): number {
+    return Math.max(NO_SLOT, (this.nodes[FIELDS * leaf + LINK] as number) - LINK_OFFSET);
+  }
+
+  #field(slot: number, field: number): number {
+    const page = this.pages[slot >>> PAGE_BITS] as Uint32Array;
+    return page[FIELDS * (slot & PAGE_MASK) + field] as number;
+  }
+
+  #setField(slot: number, field: number, value: number): void {
+    (this.pages[slot >>> PAGE_BITS] as Uint32Array)[FIELDS * (slot & PAGE_MASK) + field] = value;
+  }
+
+  #chain(page: Uint32Array, slot: number, leaf: number): void {
+    page[FIELDS * (slot & PAGE_MASK) + LINK] = this.#firstOf(leaf) + LINK_OFFSET;
+    this.nodes[FIELDS * leaf + LINK] = slot + LINK_OFFSET;
+  }
+
+  /** Adds along the path from a leaf to the root. */
   #climb(leaf: number, count: number, high: number, low: number): void {
-    const [counts, highs, lows] = [this.counts, this.highs, this.lows];
-    for (let node = (1 << this.levels) + leaf; node > 0; node >>>= 1) {
-      counts[node] = (counts[node] as number) + count;
-      highs[node] = (highs[node] as number) + high;
-      lows[node] = (lows[node] as number) + low;
-    }
+    for (let node = leaf; node > 0; node >>>= 1) addTo(this.nodes, node, count, high | 0, low | 0);
   }
 
   #gather(
@@ -222,11 +234,11 @@ export class FingerprintTree {
     to: number,
     sum: { count: number; high: number; low: number },
   ): void {
-    if (this.counts[node] === 0 || to <= start || from >= start + width) return;
+    if (this.#countOf(node) === 0 || to <= start || from >= start + width) return;
     if (from <= start && to >= start + width) {
-      sum.count += this.counts[node] as number;
-      sum.high = (sum.high + (this.highs[node] as number)) | 0;
-      sum.low = (sum.low + (this.lows[node] as number)) | 0;
+      sum.count += this.#countOf(node);
+      sum.high = (sum.high + (this.nodes[FIELDS * node + HIGH] as number)) | 0;
+      sum.low = (sum.low + (this.nodes[FIELDS * node + LOW] as number)) | 0;
     } else if (node >= 1 << this.levels) {
       for (const slot of this.slots(Math.max(from, start), Math.min(to, start + width))) {
         sum.count++;
@@ -241,40 +253,41 @@ export class FingerprintTree {
 
   /** One level more: every leaf is divided. */
   #deepen(): void {
-    const [next, positions] = [this.next, this.positions];
-    const [slotHighs, slotLows] = [this.slotHighs, this.slotLows];
-    const depth = ++this.levels;
-    const first = 1 << depth;
+    this.levels++;
     // The sums of the nodes above the new leaves stay as they are.
-    const counts = (this.counts = grown(this.counts, new Uint32Array(2 * first)));
-    const highs = (this.highs = grown(this.highs, new Uint32Array(2 * first)));
-    const lows = (this.lows = grown(this.lows, new Uint32Array(2 * first)));
-    const heads = new Int32Array(first).fill(NO_SLOT);
+    const nodes = (this.nodes = grown(this.nodes, 2 * this.nodes.length));
     // In the order of the slots: following the chains would miss the cache at every step.
-    for (let slot = 0; slot < next.length; slot++) {
-      if (next[slot] === UNUSED) continue;
-      const leaf = (positions[slot] as number) >>> (32 - depth);
-      next[slot] = heads[leaf] as number;
-      heads[leaf] = slot;
-      const node = first + leaf;
-      counts[node] = (counts[node] as number) + 1;
-      highs[node] = (highs[node] as number) + (slotHighs[slot] as number);
-      lows[node] = (lows[node] as number) + (slotLows[slot] as number);
+    for (const [number, page] of this.pages.entries()) {
+      for (let at = 0; at < page.length; at += FIELDS) {
+        if (page[at + LINK] === 0) continue;
+        const leaf = this.#leafOf(page[at + POSITION] as number);
+        this.#chain(page, (number << PAGE_BITS) + at / FIELDS, leaf);
+        addTo(nodes, leaf, 1, (page[at + HIGH] as number) | 0, (page[at + LOW] as number) | 0);
+      }
     }
-    this.heads = heads;
   }
 
-  #makeRoom(slots: number): void {
-    const capacity = Math.ceil(1.5 * slots);
-    this.positions = grown(this.positions, new Uint32Array(capacity));
-    this.slotHighs = grown(this.slotHighs, new Uint32Array(capacity));
-    this.slotLows = grown(this.slotLows, new Uint32Array(capacity));
-    this.next = grown(this.next, new Int32Array(capacity).fill(UNUSED));
+  /** The first page starts small, because most maps are small. */
+  #pageWithRoom(slot: number): Uint32Array {
+    const { pages } = this;
+    const number = slot >>> PAGE_BITS;
+    while (pages.length <= number) pages.push(new Uint32Array(FIELDS << PAGE_BITS));
+    const page = pages[number] as Uint32Array;
+    if (FIELDS * (slot & PAGE_MASK) < page.length) return page;
+    return (pages[number] = grown(page, FIELDS * Math.min(PAGE_MASK + 1, Math.ceil(1.5 * slot))));
   }
 }
 
-/** A larger array with the contents of the smaller one. */
-export function grown<T extends Uint32Array | Int32Array | Float64Array>(from: T, to: T): T {
-  to.set(from);
-  return to;
+/** The array keeps 32 bits of each sum. */
+function addTo(nodes: Uint32Array, node: number, count: number, high: number, low: number): void {
+  const at = FIELDS * node;
+  nodes[at + COUNT] = (nodes[at + COUNT] as number) + count;
+  nodes[at + HIGH] = (nodes[at + HIGH] as number) + high;
+  nodes[at + LOW] = (nodes[at + LOW] as number) + low;
+}
+
+function grown(array: Uint32Array, length: number): Uint32Array<ArrayBuffer> {
+  const larger = new Uint32Array(length);
+  larger.set(array);
+  return larger;
 }

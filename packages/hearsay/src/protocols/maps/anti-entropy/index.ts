@@ -60,7 +60,7 @@ export type {
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
 export type { RangeStore } from "./range-answer.ts";
-export { FingerprintTree, grown, NO_SLOT } from "./fingerprint-tree.ts";
+export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "./fingerprint.ts";
 export { readField, writeField, writeTagged } from "./field-bytes.ts";
 export { HASHER } from "./fingerprint.ts";

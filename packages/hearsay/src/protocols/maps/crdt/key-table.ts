@@ -61,7 +61,7 @@ export class KeyTable {
   /** Slots in use or free. */
   private slotCount = 1;
   /** The first slot of each bucket. */
-  private readonly buckets: Int32Array[] = [new Int32Array(2)];
+  private buckets: (Int32Array | undefined)[] = [new Int32Array(2)];
   private bucketCount = 1;
   /** Free slots are linked by `CHAIN`. */
   private firstFree = 0;
@@ -81,9 +81,8 @@ export class KeyTable {
   reserve(keys: number): void {
     const wanted = BUCKETS_PER_SLOT * keys;
     if (this.size > 0 || wanted <= Math.max(this.bucketCount, PAGE_MASK)) return;
-    for (let page = 0; page <= wanted >>> PAGE_BITS; page++) {
-      this.buckets[page] = new Int32Array(PAGE_MASK + 1);
-    }
+    // The pages are allocated when they are used, because 2,000 allocations would block the event loop.
+    this.buckets = Array.from({ length: (wanted >>> PAGE_BITS) + 1 }, () => undefined);
     this.bucketCount = wanted;
   }
 
@@ -312,11 +311,12 @@ export class KeyTable {
   }
 
   private firstOf(bucket: number): number {
-    return (this.buckets[bucket >>> PAGE_BITS] as Int32Array)[bucket & PAGE_MASK] as number;
+    return this.buckets[bucket >>> PAGE_BITS]?.[bucket & PAGE_MASK] ?? 0;
   }
 
   private setFirst(bucket: number, slot: number): void {
-    (this.buckets[bucket >>> PAGE_BITS] as Int32Array)[bucket & PAGE_MASK] = slot;
+    const page = (this.buckets[bucket >>> PAGE_BITS] ??= new Int32Array(PAGE_MASK + 1));
+    page[bucket & PAGE_MASK] = slot;
   }
 
   private place(slot: number, start: number): void {
@@ -349,7 +349,7 @@ export class KeyTable {
 }
 
 /** Makes room for the next entry. The first page starts small, because most maps are small. */
-function makeRoom(pages: Int32Array[], entry: number, fields: number): void {
+function makeRoom(pages: (Int32Array | undefined)[], entry: number, fields: number): void {
   const page = pages[entry >>> PAGE_BITS];
   if (page !== undefined && page.length > (entry & PAGE_MASK) * fields) return;
   const larger = new Int32Array(Math.min(PAGE_MASK + 1, 2 * entry) * fields);

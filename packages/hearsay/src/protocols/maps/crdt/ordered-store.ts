@@ -159,9 +159,11 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   protected join(fresh: readonly Row<V>[]): string[] {
     const only = fresh.length === 1 ? fresh[0] : undefined;
     if (only !== undefined) return this.#take(only) ? [only.key] : [];
-    const changed = new Set<string>();
-    for (const row of fresh) if (this.#take(row)) changed.add(row.key);
-    return [...changed];
+    const before = this.#rows.size;
+    const changed: string[] = [];
+    for (const row of fresh) if (this.#take(row)) changed.push(row.key);
+    // If each row has added a key, no key is listed twice.
+    return this.#rows.size - before === changed.length ? changed : [...new Set(changed)];
   }
 
   /** Puts a row in the place of a smaller one, or of none. Returns whether that has changed anything. */

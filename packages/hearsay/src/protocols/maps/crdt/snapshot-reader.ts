@@ -55,6 +55,8 @@ const MAX_SEARCHED_BYTES = 1 << 26;
 const STEP_WORK = 1 << 20;
 const ROW_WORK = 384;
 const OFFSET_WORK = 16;
+/** Until so many rows are decoded, a step decodes only one record. */
+const COLD_ROWS = 8192;
 
 /**
  * Yields after each step. Bytes that are no snapshot count as damage.
@@ -118,7 +120,8 @@ class Indexer<V> {
     bytes: Uint8Array,
     { value, limits, crc32 = tableCrc32, keeps = () => true }: SnapshotForm<V>,
   ) {
-    this.#bytes = bytes;
+    // The views of a Buffer cost more than those of a plain array.
+    this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#crc32 = crc32;
     this.#keeps = keeps;
@@ -244,7 +247,9 @@ class Indexer<V> {
 
   /** Whether a step is over. */
   #isDue(): boolean {
-    if (this.#work - this.#pausedAt < STEP_WORK) return false;
+    // The first rows take much longer, because V8 has not compiled the code yet.
+    const isCold = this.#rowCount > 0 && this.#rowCount < COLD_ROWS;
+    if (!isCold && this.#work - this.#pausedAt < STEP_WORK) return false;
     this.#pausedAt = this.#work;
     return true;
   }

@@ -76,7 +76,8 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   store.mutate({ type: "takeUp" }, scene.turn);
 
   map.close(false, () => log.push("done"));
-  map.loadMore();
+  // A step merges one of the five pages.
+  for (let page = 2; page < 5; page++) map.loadMore();
   expect(log).toEqual([]);
   map.loadMore();
   expect(log).toEqual(["1100 keys written", "store closed", "done"]);

@@ -9,9 +9,9 @@
  * @module
  */
 import type { StoreTurn } from "../anti-entropy/index.ts";
-import { bytes } from "../../../core/codec/index.ts";
+import { viewedBytes } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
-import { later, Slab } from "../../../core/kernel/index.ts";
+import { later } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { deltaField, DotSet, rowsOfPage } from "../crdt/index.ts";
 import type {
@@ -80,8 +80,8 @@ interface Loaded {
   hasRefused: boolean;
 }
 
-/** Pages that one step merges, and keys that it checks. Each takes a few ms. */
-const STEP = { pages: 2, keys: 2048 } as const;
+/** A step merges one page, or checks so many keys. Each takes a few ms. */
+const STEP_KEYS = 2048;
 /** The bits of a small integer in V8. */
 const WORD_BITS = 30;
 
@@ -177,7 +177,7 @@ export class SnapshotLoading {
     const { pages } = loaded;
     const covered = loaded.rows.filter((row) => map.covers(row));
     if (covered.length > 0) loaded.rows = loaded.rows.filter((row) => !map.covers(row));
-    for (let left = pages.length; left > 0 && covered.length < STEP.keys; left--) {
+    for (let left = pages.length; left > 0 && covered.length < STEP_KEYS; left--) {
       const at = loaded.prunedPage++ % pages.length;
       const page = pages[at] as SnapshotPage;
       const skipped = new Set(page.skipped);
@@ -196,7 +196,7 @@ export class SnapshotLoading {
   #merge(loaded: Loaded, turn: StoreTurn): void {
     const store = this.#store;
     const { map, folding } = store;
-    const pages = loaded.pages.splice(loaded.isStepped ? -STEP.pages : 0).toReversed();
+    const pages = loaded.pages.splice(loaded.isStepped ? -1 : 0).toReversed();
     const given = loaded.rows.concat(...pages.map((page) => this.#rowsOf(page)));
     const isLast = loaded.pages.length === 0;
     loaded.rows = [];
@@ -243,7 +243,7 @@ export class SnapshotLoading {
       for (let i = 0; i < loaded.checked; i++) this.#unchecked.next();
     }
     const rows: Row<unknown>[] = [];
-    for (; rows.length < STEP.keys || !loaded.isStepped; loaded.checked++) {
+    for (; rows.length < STEP_KEYS || !loaded.isStepped; loaded.checked++) {
       const next = this.#unchecked.next();
       if (next.done === true) {
         this.#unchecked = undefined;
@@ -264,7 +264,8 @@ export class SnapshotLoading {
 
   #rowsOf(page: SnapshotPage): readonly Row<unknown>[] {
     this.#delta ??= deltaField(loadedValue(this.#store.kind), this.#store.map.limits);
-    return rowsOfPage(page, this.#delta);
+    // Values may be views, and a row that is retained must not retain the whole file.
+    return rowsOfPage({ ...page, bytes: new Uint8Array(page.bytes) }, this.#delta);
   }
 
   #weightOf(rows: readonly Row<unknown>[]): number {
@@ -276,7 +277,7 @@ export class SnapshotLoading {
 
 /** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
 export function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
-  return label === "last-writer-wins" ? (maxBytes) => bytes(maxBytes, new Slab()) : value;
+  return label === "last-writer-wins" ? viewedBytes : value;
 }
 
 function addDot(dots: DotBits, { replica, number }: Dot): void {
