@@ -8,7 +8,7 @@
 import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agreement/index.ts";
 import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
 import { MAX_CLAIMS, oldMembersHalt } from "../../protocols/locks/agreement/index.ts";
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
@@ -73,7 +73,7 @@ export class Group {
   readonly #groups: GroupContext;
   /** `undefined` if its votes are kept in memory only. */
   readonly #file: VoterFile | undefined;
-  readonly #claims = new Map<number, Claim>();
+  readonly #claims = new LazyMap<number, Claim>();
   readonly #watchers = new Set<() => void>();
   #beforeRetiring: () => void = noop;
   #phase: "new" | "loading" | "open" | "closed" = "new";

@@ -49,13 +49,7 @@ export class LockCall {
 
   /** Settles as the function does, unless the function ignores its signal for too long. */
   hold<Result>(fn: (run: SingleRun) => Result | Promise<Result>, token: number): Promise<Result> {
-    const signalOf = (): AbortSignal => this.#signal;
-    const run = {
-      get signal(): AbortSignal {
-        return signalOf();
-      },
-      token,
-    };
+    const run = new LockRun(this, token);
     this.#phase = "holding";
     return new Promise((resolve, reject) => {
       this.reject = reject;
@@ -70,7 +64,7 @@ export class LockCall {
     this.#endWork();
   }
 
-  get #signal(): AbortSignal {
+  get signal(): AbortSignal {
     this.#controller ??= new AbortController();
     if (this.reason !== undefined) this.#controller.abort(this.reason);
     return this.#controller.signal;
@@ -82,5 +76,29 @@ export class LockCall {
       host.trouble(overdueError(`lock ${this.#name}`, STOP_WITHIN_MS));
       this.reject(this.reason);
     });
+  }
+}
+
+/**
+ * `signal` is an own property, so that a function can spread its argument. All runs share one getter: V8 allocates each new getter
+ * in the old generation, where it would keep the whole call alive until a full collection.
+ */
+class LockRun implements SingleRun {
+  static readonly #SIGNAL: PropertyDescriptor = {
+    configurable: true,
+    enumerable: true,
+    get(this: LockRun): AbortSignal {
+      return this.#call.signal;
+    },
+  };
+
+  declare readonly signal: AbortSignal;
+  readonly token: number;
+  readonly #call: LockCall;
+
+  constructor(call: LockCall, token: number) {
+    this.token = token;
+    this.#call = call;
+    Object.defineProperty(this, "signal", LockRun.#SIGNAL);
   }
 }

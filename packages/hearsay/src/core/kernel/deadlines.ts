@@ -5,6 +5,7 @@
  * which they were set, so runs are deterministic.
  * @module
  */
+import { LazyMap } from "./lazy-collections.ts";
 import { stateClass } from "./saved.ts";
 import { NEVER } from "./time.ts";
 import type { Instant } from "./time.ts";
@@ -52,8 +53,10 @@ export class Deadlines<K> {
       row = { key, at, order: this.order++, index: this.heap.length };
       this.heap.push(row);
       if (this.rows !== undefined) this.rows.set(key, row);
-      else if (this.heap.length > SMALL_HEAP)
-        this.rows = new Map(this.heap.map((one) => [one.key, one]));
+      else if (this.heap.length > SMALL_HEAP) {
+        this.rows = new LazyMap();
+        for (const one of this.heap) this.rows.set(one.key, one);
+      }
     } else {
       row.at = at;
       row.order = this.order++;

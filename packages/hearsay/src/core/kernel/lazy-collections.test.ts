@@ -60,3 +60,30 @@ test("their tags do not claim the internal slots of a Map or a Set", () => {
   const tags = [new LazyMap(), new LazySet()].map((it) => Object.prototype.toString.call(it));
   expect(tags).toEqual(["[object LazyMap]", "[object LazySet]"]);
 });
+
+test.each([
+  [
+    "LazyMap",
+    () =>
+      Object.assign(new LazyMap<number, number>(), {
+        add(key: number) {
+          (this as never as Map<number, number>).set(key, key);
+        },
+      }),
+  ],
+  ["LazySet", () => new LazySet<number>()],
+])("a %s keeps its order and its iterators through many deletions", (_, make) => {
+  const collection = make();
+  const churn = (first: number): void => {
+    for (let key = first; key < first + 500; key++) {
+      collection.add(key);
+      if (key % 200 !== 0) collection.delete(key);
+    }
+  };
+  churn(0);
+  const keys = collection.keys();
+  expect(keys.next().value).toBe(0);
+  churn(500);
+  collection.delete(400);
+  expect([...keys]).toEqual([200, 600, 800]);
+});

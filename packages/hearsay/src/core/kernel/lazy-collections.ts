@@ -2,9 +2,14 @@
  * A `Map` and a `Set` that allocate their hash table at the first write.
  *
  * A node has hundreds of collections, and most stay empty, because a program uses only some
- * features. An empty `Map` takes 184 bytes, and an empty `LazyMap` 32. Use them for fields of the
- * parts that every node has, but not for collections that programs get, or that each message reads.
+ * features. An empty `Map` takes 184 bytes, and an empty `LazyMap` 40. Use them for fields of the
+ * parts that every node has, but not for collections that programs get.
  * `saveState` saves them as a `Map` and a `Set`.
+ *
+ * Use them also for calls in flight. If entries are added and deleted all the time, V8 keeps
+ * replacing the hash table, and each old table refers to the next. Once one of the tables is in the
+ * old generation, all later tables and their entries survive until a full collection. These classes
+ * break that chain by replacing their inner collection from time to time, unless it was iterated.
  * @module
  */
 
@@ -12,9 +17,15 @@
 const NO_ENTRIES = /* @__PURE__ */ new Map<never, never>();
 const NO_ITEMS = /* @__PURE__ */ new Set<never>();
 
+/** Deletions after which the inner collection is replaced, beyond twice its size. */
+const RENEWAL = 32;
+/** In place of the number of deletions: an iterator may still use the inner collection. */
+const ITERATED = -1;
+
 /** @internal */
 export class LazyMap<K, V> implements Map<K, V> {
   #map: Map<K, V> = NO_ENTRIES;
+  #deletions = 0;
 
   get size(): number {
     return this.#map.size;
@@ -35,7 +46,12 @@ export class LazyMap<K, V> implements Map<K, V> {
   }
 
   delete(key: K): boolean {
-    return this.#map.delete(key);
+    if (!this.#map.delete(key)) return false;
+    if (this.#deletions !== ITERATED && ++this.#deletions > RENEWAL + 2 * this.size) {
+      this.#map = new Map(this.#map);
+      this.#deletions = 0;
+    }
+    return true;
   }
 
   clear(): void {
@@ -43,33 +59,39 @@ export class LazyMap<K, V> implements Map<K, V> {
   }
 
   forEach(visit: (value: V, key: K, map: Map<K, V>) => void): void {
-    for (const [key, value] of this.#map) visit(value, key, this);
+    for (const [key, value] of this.#iterated()) visit(value, key, this);
   }
 
   keys(): MapIterator<K> {
-    return this.#map.keys();
+    return this.#iterated().keys();
   }
 
   values(): MapIterator<V> {
-    return this.#map.values();
+    return this.#iterated().values();
   }
 
   entries(): MapIterator<[K, V]> {
-    return this.#map.entries();
+    return this.#iterated().entries();
   }
 
   [Symbol.iterator](): MapIterator<[K, V]> {
-    return this.#map.entries();
+    return this.#iterated().entries();
   }
 
   get [Symbol.toStringTag](): string {
     return "LazyMap";
+  }
+
+  #iterated(): Map<K, V> {
+    if (this.#map !== NO_ENTRIES) this.#deletions = ITERATED;
+    return this.#map;
   }
 }
 
 /** @internal */
 export class LazySet<T> implements Set<T> {
   #set: Set<T> = NO_ITEMS;
+  #deletions = 0;
 
   get size(): number {
     return this.#set.size;
@@ -86,7 +108,12 @@ export class LazySet<T> implements Set<T> {
   }
 
   delete(item: T): boolean {
-    return this.#set.delete(item);
+    if (!this.#set.delete(item)) return false;
+    if (this.#deletions !== ITERATED && ++this.#deletions > RENEWAL + 2 * this.size) {
+      this.#set = new Set(this.#set);
+      this.#deletions = 0;
+    }
+    return true;
   }
 
   clear(): void {
@@ -94,26 +121,31 @@ export class LazySet<T> implements Set<T> {
   }
 
   forEach(visit: (item: T, key: T, set: Set<T>) => void): void {
-    for (const item of this.#set) visit(item, item, this);
+    for (const item of this.#iterated()) visit(item, item, this);
   }
 
   keys(): SetIterator<T> {
-    return this.#set.values();
+    return this.#iterated().values();
   }
 
   values(): SetIterator<T> {
-    return this.#set.values();
+    return this.#iterated().values();
   }
 
   entries(): SetIterator<[T, T]> {
-    return this.#set.entries();
+    return this.#iterated().entries();
   }
 
   [Symbol.iterator](): SetIterator<T> {
-    return this.#set.values();
+    return this.#iterated().values();
   }
 
   get [Symbol.toStringTag](): string {
     return "LazySet";
+  }
+
+  #iterated(): Set<T> {
+    if (this.#set !== NO_ITEMS) this.#deletions = ITERATED;
+    return this.#set;
   }
 }

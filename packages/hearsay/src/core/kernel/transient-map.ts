@@ -1,10 +1,10 @@
 /**
  * A map for things in flight, of which there is often only one.
  *
- * V8 allocates a new hash table whenever a deletion empties a `Map`, and the old tables keep the new
- * ones alive until the next full collection. So the oldest entry is kept in fields.
+ * V8 allocates a new hash table whenever a deletion empties a `Map`. So the oldest entry is kept in fields.
  * @module
  */
+import { LazyMap } from "./lazy-collections.ts";
 import { stateClass } from "./saved.ts";
 
 /** @internal */
@@ -29,7 +29,7 @@ export class TransientMap<K extends string | number, V extends object> {
     if (key === this.key || this.size === 0) {
       this.key = key;
       this.value = value;
-    } else (this.others ??= new Map()).set(key, value);
+    } else (this.others ??= new LazyMap()).set(key, value);
   }
 
   /** Removes an entry, and returns its value. */

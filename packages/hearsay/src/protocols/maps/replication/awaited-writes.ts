@@ -6,7 +6,7 @@
  * Writes that are sent together are confirmed together, under a number of their own.
  * @module
  */
-import { HearsayError } from "../../../core/kernel/index.ts";
+import { HearsayError, LazyMap } from "../../../core/kernel/index.ts";
 import type { AwaitedCopies as Awaited } from "./map-events.ts";
 
 interface Waiting extends Awaited {
@@ -28,7 +28,7 @@ const FIRST_GROUP = 0x80_0000_0000;
 const SPARE_GROUPS = 1024;
 
 export class AwaitedWrites {
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new LazyMap<number, Waiting>();
   /** Tickets that were sent together, by the number of their group. */
   private readonly groups = new Map<number, readonly number[]>();
 
