@@ -135,7 +135,7 @@ export class OwnUpdates implements KeyUpdates {
       return within(promise, { signal, deadline: { clock, at: endsAt, onTimeout } });
     };
     const take = async (): Promise<readonly string[]> =>
-      (await ask({ ...read, turn: "take" }, true)).values;
+      (await ask({ turn: "take", ...read }, true)).values;
     if (signal?.aborted === true) throw signal.reason;
     let before = await (earlier &&
       inTime(earlier, "earlier updates of this node have not finished"));
@@ -157,8 +157,9 @@ export class OwnUpdates implements KeyUpdates {
           hasTurn = true;
           continue;
         }
-        const exchange = { ...read, before, after: value && encodeBase64(value), ttlMs };
-        const result: SwapResult = await ask({ ...exchange, isSlow: hasTurn }, false);
+        const after = value && encodeBase64(value);
+        const swap = { store: this.#store, key, before, isTake, after, ttlMs, isSlow: hasTurn };
+        const result: SwapResult = await ask(swap, false);
         if (result.isDone) return result.values;
         hasTurn = true;
         if (clock.now() >= endsAt) throw tooLate("other nodes kept changing the key");
@@ -189,7 +190,7 @@ export class OwnUpdates implements KeyUpdates {
       const key = cutText(` ${asked.key}`, MAX_UNITS);
       const attempt = limits;
       const send = (route: () => string): Promise<unknown> =>
-        requests.requestVia(route, UPDATE_REQUESTS, key, { ...asked, rule }, attempt);
+        requests.requestVia(route, UPDATE_REQUESTS, key, { rule, ...asked }, attempt);
       try {
         return await (mayStrand && rule !== "all"
           ? this.#stranded.watch(ownerOf, send)

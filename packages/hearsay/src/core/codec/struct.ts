@@ -101,6 +101,7 @@ abstract class SlotField<T extends object> implements Field<T> {
   protected readonly declared: readonly Slot[];
   /** Bit `i` is set when a value without `declared[i]` is malformed. */
   readonly #mandatory: number;
+  readonly #type: string | undefined;
 
   constructor(type: string | undefined, declared: readonly Slot[]) {
     invariant(declared.length <= MAX_FIELDS, `a struct of ${declared.length} fields`);
@@ -112,22 +113,22 @@ abstract class SlotField<T extends object> implements Field<T> {
     }
     this.zero = zero as T;
     this.declared = declared;
+    this.#type = type;
     this.#mandatory = mandatory;
     this.mandatory = mandatory !== 0;
   }
 
   read(reader: Reader): T {
-    const value = { ...this.zero };
+    const isArray = reader.at < reader.end && read.isArray(reader.bytes[reader.at] as number);
+    // Copying the zero value costs as much as reading the fields, and an array replaces them all.
+    const value: Values = isArray ? {} : { ...(this.zero as Values) };
     let seen = 0;
-    if (!read.readNil(reader)) {
-      const head = reader.at < reader.end ? (reader.bytes[reader.at] as number) : 0;
-      const values = value as unknown as Values;
-      seen = read.isArray(head) ? this.#readArray(reader, values) : this.readMap(reader, values);
-    }
+    if (isArray) seen = this.#readArray(reader, value);
+    else if (!read.readNil(reader)) seen = this.readMap(reader, value);
     if ((seen & this.#mandatory) !== this.#mandatory) {
       throw new DecodeError("malformed", "a required field is missing");
     }
-    return value;
+    return value as T;
   }
 
   abstract write(writer: Writer, value: T): void;
@@ -144,9 +145,10 @@ abstract class SlotField<T extends object> implements Field<T> {
     const { declared } = this;
     const count = read.readArrayHeader(reader, MAX_STRUCT_ENTRIES);
     const known = Math.min(count, declared.length);
-    for (let i = 0; i < known; i++) {
+    if (this.#type !== undefined) values["type"] = this.#type;
+    for (let i = 0; i < declared.length; i++) {
       const { property, field } = declared[i] as Slot;
-      values[property] = field.read(reader);
+      values[property] = i < known ? field.read(reader) : field.zero;
     }
     for (let i = known; i < count; i++) read.skipValue(reader);
     return (1 << known) - 1;

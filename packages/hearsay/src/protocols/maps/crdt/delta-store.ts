@@ -371,7 +371,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
         { option: "limits.maxEntries" },
       );
     }
-    return rest === undefined ? written : { ...written, ...rest };
+    return rest === undefined ? written : Object.assign(written, rest);
   }
 
   /** @throws HearsayError `ERR_OPTION` */

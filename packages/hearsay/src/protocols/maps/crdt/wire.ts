@@ -159,9 +159,11 @@ function wireRowOf<V, W>(row: Row<V>, writer: W): WireRow<V, W> {
 /** Nearly all rows arrive when they are written, and have no more than five properties. */
 function rowOf<V>(wireRow: WireRow<V, unknown>, replica: string): Row<V> {
   const { key, number, order, value, arrived, expires, absorbed } = wireRow;
-  const row = { key, replica, number, order, value };
-  if (absorbed !== undefined) return { ...row, arrived, expires, absorbed };
-  return arrived === undefined && expires === undefined ? row : { ...row, arrived, expires };
+  if (absorbed !== undefined)
+    return { key, replica, number, order, value, arrived, expires, absorbed };
+  return arrived === undefined && expires === undefined
+    ? { key, replica, number, order, value }
+    : { key, replica, number, order, value, arrived, expires };
 }
 
 function gapAt(runs: readonly number[], i: number): number {
