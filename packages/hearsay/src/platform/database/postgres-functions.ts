@@ -134,7 +134,8 @@ function writeOne(schema: string): Definition {
     parameters:
       "in_map text, in_key text, in_writer text, in_value bytea, in_ttl bigint, if_stamp bigint",
     variables: `
-  answer text := ${DURABLE_COMMIT};`,
+  durability text := ${DURABLE_COMMIT};
+  answer text;`,
     settings: KEY_LOOKUPS,
     body: `${writeRow(schema, "NULL", "NULL::bigint")}
   RETURN concat(now_ms, chr(30), answer);`,

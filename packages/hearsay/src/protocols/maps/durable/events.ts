@@ -65,7 +65,7 @@ export type DurableCommand =
       readonly operation: Operation;
       readonly timeoutMs: number;
     }
-  /** Sends the operations of this event-loop iteration. */
+  /** Sends the operations that wait. */
   | { readonly type: "flush" }
   /** `durableSettled` follows when the other replicas have the rows that this node has sent. */
   | { readonly type: "confirm"; readonly id: number; readonly map: string }
