@@ -202,7 +202,8 @@ CREATE FUNCTION hearsay.write_row(known integer, in_cluster text, in_map text, i
 DECLARE
   now_us bigint := (date_part('epoch', clock_timestamp()) * 1000000)::bigint;
   now_ms bigint := now_us / 1000;
-  answer text := CASE WHEN current_setting('synchronous_commit') IN ('off', 'local') THEN set_config('synchronous_commit', 'on', true) END;
+  durability text := CASE WHEN current_setting('synchronous_commit') IN ('off', 'local') THEN set_config('synchronous_commit', 'on', true) END;
+  answer text;
 BEGIN
   IF current_setting('transaction_read_only') = 'on' OR known < 1 OR known > 2 OR to_regclass('"hearsay".rows_by_xid') IS NULL THEN
     IF current_setting('transaction_read_only') = 'on' THEN
@@ -330,7 +331,7 @@ CREATE VIEW public.hearsay_nodes AS
    FROM hearsay.nodes;
 INSERT INTO hearsay.arbiter (cluster, name, version, value) VALUES ('', 'job', '3eaf7b2a-ee2e-410d-9d91-61eb909afb8f@9a26fb1d167b9cbc', '1');
 INSERT INTO hearsay.migrations (version, applied) VALUES (1, '2026-12-29 04:13:51.707529+00');
-INSERT INTO hearsay.migrations (version, applied) VALUES (2, '2026-12-29 16:04:13.392709+00');
+INSERT INTO hearsay.migrations (version, applied) VALUES (2, '2026-12-29 16:56:05.652649+00');
 INSERT INTO hearsay.rows (cluster, map, key, long_key, stamp, writer, value, expires_at, xid) VALUES ('na%00efve %9375', 'm', '%#9048f3bf232fc886ad41547eb3d3d8c177a3d58ba8bec3d8740a8f0f7c7686c6', 'long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long long ', 3, 'w', '\x', NULL, '725');
 INSERT INTO hearsay.rows (cluster, map, key, long_key, stamp, writer, value, expires_at, xid) VALUES ('na%00efve %9375', 'm', 'a%0000%d800', NULL, 1, 'w', '\x00ff', NULL, '725');
 INSERT INTO hearsay.rows (cluster, map, key, long_key, stamp, writer, value, expires_at, xid) VALUES ('na%00efve %9375', 'm', 'deleted', NULL, 2, 'w', NULL, 1798517631748, '725');

@@ -18,6 +18,8 @@ export interface FunctionCall {
 type Callback = (error: unknown, result?: unknown) => void;
 
 interface Connection {
+  /** Before pg 8.2, all messages share this buffer, so they cannot be sent together. */
+  readonly writer?: unknown;
   readonly stream: { cork?(): void; uncork?(): void };
   parse(message: { name: string; text: string }): void;
   bind(message: { statement: string; values: string[] }): void;
@@ -89,9 +91,8 @@ export class PgPool {
       };
       client.on("error", end);
       try {
-        if (client.connection === undefined || client.pipeline === true) {
-          client.query(call.text, values, end);
-        } else client.query(new Submittable(name, call.text, values, end));
+        if (takesSubmittables(client)) client.query(new Submittable(name, call.text, values, end));
+        else client.query(call.text, values, end);
       } catch (error) {
         end(error);
       }
@@ -109,6 +110,10 @@ export class PgPool {
     if (isRefused || /prepared statement/iu.test(message)) this.#prepares = false;
     return isRefused;
   }
+}
+
+function takesSubmittables({ connection, pipeline }: Client): boolean {
+  return connection !== undefined && connection.writer === undefined && pipeline !== true;
 }
 
 /** `text`, `values` and `callback` are public, because tracing libraries and `query_timeout` use them. */

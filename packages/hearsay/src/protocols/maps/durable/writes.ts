@@ -271,7 +271,7 @@ function attemptOf(
   return { write, operations, sums, isUncertain: false };
 }
 
-/** The rows are readable here, and precede later messages to the other replicas, before their writes resolve. */
+/** The rows are readable here, and queued for the other replicas, before their writes resolve. */
 function publish(
   step: Step,
   call: OpenCall,
