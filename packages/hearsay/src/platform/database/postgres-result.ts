@@ -5,8 +5,8 @@
  */
 
 /** Escaped strings and base64 contain neither separator. */
-export const FIELD = "\t";
-export const RECORD = "\u001E";
+export const FIELD_END = "\t";
+export const RECORD_END = "\u001E";
 
 export class ResultReader {
   /** The server's clock, with which the first record begins. */
@@ -35,14 +35,14 @@ export class ResultReader {
   nextRecord(): boolean {
     if (this.#recordEnd === this.#text.length) return false;
     this.#at = this.#recordEnd + 1;
-    const end = this.#text.indexOf(RECORD, this.#at);
+    const end = this.#text.indexOf(RECORD_END, this.#at);
     this.#recordEnd = end < 0 ? this.#text.length : end;
     return true;
   }
 
   /** The next field, or an empty string if the record has no more. */
   field(): string {
-    const end = this.#text.indexOf(FIELD, this.#at);
+    const end = this.#text.indexOf(FIELD_END, this.#at);
     return this.#take(end < 0 || end > this.#recordEnd ? this.#recordEnd : end);
   }
 

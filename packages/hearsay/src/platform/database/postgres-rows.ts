@@ -16,7 +16,7 @@ import { escapeText, unescapeText } from "../services/escaping.ts";
 import { functionCall } from "../services/pg-pool.ts";
 import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
-import { FIELD, RECORD, ResultReader } from "./postgres-result.ts";
+import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
 
 /** Longer keys are indexed by their hash: with cluster and map, they must fit into the 2,704 bytes of an index entry. */
@@ -63,7 +63,7 @@ export function rowsIn(
     const sorted = writes
       .map((write, index) => ({ write, index, line: encodeWrite(write) }))
       .toSorted((a, b) => (a.line < b.line ? -1 : 1));
-    const result = await writeRows([id, sorted.map(({ line }) => line).join(RECORD)], options);
+    const result = await writeRows([id, sorted.map(({ line }) => line).join(RECORD_END)], options);
     const items: WriteOutcome[] = [];
     for (const { write, index } of sorted) items[index] = decodeOutcome(write, result);
     return { items, nowMs: result.nowMs };
@@ -96,8 +96,8 @@ export function rowsIn(
         if (only !== undefined) {
           return decodeRows(await readRow([id, escapeText(only.map), indexed(only.key)], options));
         }
-        const lines = keys.map(({ map, key }) => escapeText(map) + FIELD + indexed(key));
-        return decodeRows(await readRows([id, lines.join(RECORD)], options));
+        const lines = keys.map(({ map, key }) => escapeText(map) + FIELD_END + indexed(key));
+        return decodeRows(await readRows([id, lines.join(RECORD_END)], options));
       },
       async load(map, after, limit, options) {
         // The space is the lowest character of an escaped key.
@@ -159,7 +159,7 @@ function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrit
     whole(ttlMs),
     ifStamp ?? "",
     stamp ?? "",
-  ].join(FIELD);
+  ].join(FIELD_END);
 }
 
 /** A successful write returns only its stamp and expiry; a refused one returns the current row, if any. */

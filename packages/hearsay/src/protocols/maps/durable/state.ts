@@ -163,7 +163,7 @@ export interface Confirmation {
 }
 
 /** Rows of one map that this node has committed, and has not yet sent to all replicas. */
-export interface Batch {
+export interface RowBatch {
   readonly rows: SentRow[];
   bytes: number;
   /** The database's clock at the oldest commit. */
@@ -187,7 +187,7 @@ export interface DurableState {
   readonly yielded: Map<string, RowKey & { readonly peer: PeerId; readonly until: Instant }>;
   readonly confirmations: Map<number, Confirmation>;
   /** By map. */
-  readonly batches: Map<string, Batch>;
+  readonly batches: Map<string, RowBatch>;
   batchesAt: Instant;
   /** The first and the latest of this node's back-to-back commits. */
   readonly burst: { firstAt: number; lastAt: number };

@@ -65,6 +65,7 @@ interface Loaded {
   /** What is not merged yet, the next page last. */
   rows: readonly Row<unknown>[];
   readonly pages: SnapshotPage[];
+  steps: number;
   rowCount: number;
   weight: number;
   /** The dots of the rows that are merged or pruned. */
@@ -82,6 +83,8 @@ interface Loaded {
 
 /** A step merges one page, or checks so many keys. Each takes a few ms. */
 const STEP_KEYS = 2048;
+/** The first steps of a large snapshot merge only part of a page, because V8 has not compiled the code yet. */
+const [LARGE_PAGES, FIRST_STEP_ROWS] = [16, 32];
 /** The bits of a small integer in V8. */
 const WORD_BITS = 30;
 
@@ -125,6 +128,7 @@ export class SnapshotLoading {
       isStepped: encoded !== undefined && this.#store.folding === undefined,
       rows,
       pages: encoded?.pages.toReversed() ?? [],
+      steps: 0,
       rowCount,
       weight: this.#weightOf(rows) + (encoded?.weight ?? 0),
       dots: new Map(),
@@ -196,10 +200,8 @@ export class SnapshotLoading {
   #merge(loaded: Loaded, turn: StoreTurn): void {
     const store = this.#store;
     const { map, folding } = store;
-    const pages = loaded.pages.splice(loaded.isStepped ? -1 : 0).toReversed();
-    const given = loaded.rows.concat(...pages.map((page) => this.#rowsOf(page)));
+    const given = this.#nextRows(loaded);
     const isLast = loaded.pages.length === 0;
-    loaded.rows = [];
     this.#release(loaded, given);
     if (isLast) loaded.phase = "checking";
     if (isLast && loaded.endsSearch) store.search.end();
@@ -212,6 +214,16 @@ export class SnapshotLoading {
     if (store.merge(alive, context, turn)) store.custody.accept(turn.now);
     loaded.hasRefused ||= map.refusals !== refusals;
     loaded.ownChanges += store.changes() - changes;
+  }
+
+  /** Takes the rows of one step. */
+  #nextRows(loaded: Loaded): readonly Row<unknown>[] {
+    const { pages, isStepped } = loaded;
+    const isLarge = isStepped && pages.length > LARGE_PAGES;
+    const taken = isLarge && loaded.rows.length > 0 ? [] : pages.splice(isStepped ? -1 : 0);
+    const rows = loaded.rows.concat(...taken.toReversed().map((page) => this.#rowsOf(page)));
+    loaded.rows = isLarge ? rows.splice(FIRST_STEP_ROWS + ++loaded.steps) : [];
+    return rows;
   }
 
   /**
