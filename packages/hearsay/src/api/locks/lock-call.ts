@@ -10,6 +10,16 @@ import { overdueError } from "./job-call.ts";
 import { STOP_WITHIN_MS } from "./single-options.ts";
 import type { SingleRun } from "./single-options.ts";
 
+const SIGNAL_OF: unique symbol = Symbol("signalOf");
+/** All runs share one getter: V8 allocates a new getter in the old generation, where it keeps the whole call alive. */
+const SIGNAL: PropertyDescriptor = {
+  configurable: true,
+  enumerable: true,
+  get(this: { [SIGNAL_OF]: () => AbortSignal }): AbortSignal {
+    return this[SIGNAL_OF]();
+  },
+};
+
 export class LockCall {
   /** Why the call was aborted; `undefined` if it was not. */
   reason: Error | undefined;
@@ -49,7 +59,9 @@ export class LockCall {
 
   /** Settles as the function does, unless the function ignores its signal for too long. */
   hold<Result>(fn: (run: SingleRun) => Result | Promise<Result>, token: number): Promise<Result> {
-    const run = new LockRun(this, token);
+    const run = { token } as SingleRun;
+    Object.defineProperty(run, SIGNAL_OF, { configurable: true, value: () => this.#signal });
+    Object.defineProperty(run, "signal", SIGNAL);
     this.#phase = "holding";
     return new Promise((resolve, reject) => {
       this.reject = reject;
@@ -64,7 +76,7 @@ export class LockCall {
     this.#endWork();
   }
 
-  get signal(): AbortSignal {
+  get #signal(): AbortSignal {
     this.#controller ??= new AbortController();
     if (this.reason !== undefined) this.#controller.abort(this.reason);
     return this.#controller.signal;
@@ -76,29 +88,5 @@ export class LockCall {
       host.trouble(overdueError(`lock ${this.#name}`, STOP_WITHIN_MS));
       this.reject(this.reason);
     });
-  }
-}
-
-/**
- * `signal` is an own property, so that a function can spread its argument. All runs share one getter: V8 allocates each new getter
- * in the old generation, where it would keep the whole call alive until a full collection.
- */
-class LockRun implements SingleRun {
-  static readonly #SIGNAL: PropertyDescriptor = {
-    configurable: true,
-    enumerable: true,
-    get(this: LockRun): AbortSignal {
-      return this.#call.signal;
-    },
-  };
-
-  declare readonly signal: AbortSignal;
-  readonly token: number;
-  readonly #call: LockCall;
-
-  constructor(call: LockCall, token: number) {
-    this.token = token;
-    this.#call = call;
-    Object.defineProperty(this, "signal", LockRun.#SIGNAL);
   }
 }
