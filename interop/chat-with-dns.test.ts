@@ -39,8 +39,11 @@ afterEach(async () => {
   removeFolder(folder);
 });
 
-/** Starts the name server anew. It knows only these records, and asks no other server. */
-async function serve(within: Within, flags: readonly string[]): Promise<void> {
+/**
+ * Starts the name server anew. It knows only the records of these flags, and asks no other server.
+ * @returns a function that makes it read its hosts files again
+ */
+async function serve(within: Within, flags: readonly string[]): Promise<() => Promise<void>> {
   await stopServer();
   const alone = [
     "--no-daemon",
@@ -55,11 +58,20 @@ async function serve(within: Within, flags: readonly string[]): Promise<void> {
   let log = "";
   child.stderr.on("data", (chunk: Buffer) => (log += chunk.toString()));
   stopServer = () => (child.kill("SIGKILL"), ended);
-  await until(
-    () => `dnsmasq starts: ${log}`,
-    START_MS,
-    () => log.includes("started"),
-  );
+  const logs = (pattern: RegExp) =>
+    until(
+      () => `dnsmasq logs ${pattern}: ${log}`,
+      START_MS,
+      () => pattern.test(log),
+    );
+  // It logs this when it has read its hosts files.
+  const loaded = /cleared cache|read \//u;
+  await logs(loaded);
+  return async () => {
+    log = "";
+    child.kill("SIGHUP");
+    await logs(loaded);
+  };
 }
 
 const hostsOf = (name: string, ips: readonly string[]) =>
@@ -73,12 +85,12 @@ describe.skipIf(lacksDnsmasq).each([
     async make() {
       const port = await freePort();
       const at = ["--bind-interfaces", "--listen-address=127.0.0.1", `--port=${port}`];
-      const show = (addresses: readonly string[]) => {
+      const show = async (addresses: readonly string[]) => {
         const ips = addresses.map((address) => address.replaceAll(/^\[|\]?:\d+$/gu, ""));
         const targets = ips.flatMap((ip, i) => {
           return [`--srv-host=app.test,n${i}.test,7946`, ...hostsOf(`n${i}.test`, [ip])];
         });
-        return serve((...line) => line, [...at, ...(srv ? targets : hostsOf("app.test", ips))]);
+        await serve((...line) => line, [...at, ...(srv ? targets : hostsOf("app.test", ips))]);
       };
       await show([]);
       const servers = [`127.0.0.1:${port}`];
@@ -125,8 +137,15 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
     writeFileSync(resolver, `nameserver ${ipOf(NAME_SERVER)}\n`);
     const mount = 'mount --bind "$1" /etc/resolv.conf';
     const line = mounting(mount, resolver, "env", "--chdir", app, ...command);
+    const hosts = join(folder, "hosts");
+    let reload: (() => Promise<void>) | undefined;
     return {
-      list: (places) => serve(network.within(NAME_SERVER), hostsOf(name, places.map(ipOf))),
+      // The server stays up: an instance that asked during a restart would report the outage.
+      async list(places) {
+        writeFileSync(hosts, places.map((place) => `${ipOf(place)} ${name}\n`).join(""));
+        if (reload !== undefined) await reload();
+        else reload = await serve(network.within(NAME_SERVER), [`--addn-hosts=${hosts}`]);
+      },
       at: (place) => ({ line: network.within(place)(...line), env: envOf(place) }),
     };
   }

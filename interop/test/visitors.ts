@@ -56,5 +56,9 @@ export async function underLoad(
 
   expect(failures, output()).toEqual([]);
   expect(ticksIn(output())).toEqual([...new Set(ticksIn(output()))]);
-  expect(output()).not.toMatch(/ERR_PLATFORM|ERR_DISCOVERY/u);
+  expect(
+    output()
+      .match(/^.*(?:ERR_PLATFORM|ERR_DISCOVERY).*$/gmu)
+      ?.join("\n"),
+  ).toBeUndefined();
 }
