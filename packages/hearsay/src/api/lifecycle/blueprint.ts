@@ -56,6 +56,7 @@ export interface Blueprint {
   readonly isForming?: boolean;
   readonly hasExternalWork?: boolean;
   readonly hasDatabase?: boolean;
+  readonly databaseSchema?: string;
   readonly hasHandshake?: boolean;
   /** What label, encryption and checksum add to each datagram. */
   readonly envelopeBytes: number;
@@ -98,6 +99,7 @@ export function blueprintOf(
     ...(options.discovery && { isForming: true }),
     ...(options.externalWork === true && { hasExternalWork: true }),
     ...(options.database && { hasDatabase: true }),
+    ...(options.database?.schema !== undefined && { databaseSchema: options.database.schema }),
     ...(hasHandshake(wire.sealing) && { hasHandshake: true }),
     envelopeBytes: wire.envelope.overheadBytes,
     asks: {

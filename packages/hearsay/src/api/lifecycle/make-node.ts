@@ -171,7 +171,7 @@ export function makeNode(
   if (exchange !== undefined) all.push(exchange);
   const channels = new Channels(peers, members);
   const { probeIntervalMs } = configs.membership;
-  const { hasExternalWork, hasDatabase } = blueprint;
+  const { hasExternalWork, hasDatabase, databaseSchema: schema } = blueprint;
   const agreement = new AgreementProtocol({
     name,
     peers,
@@ -186,7 +186,7 @@ export function makeNode(
   const keepMs = configs.maps?.forgetAfterMs ?? LONGEST_FORGET_MS;
   const durable =
     hasDatabase === true
-      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs })
+      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs, schema })
       : undefined;
   if (durable !== undefined) all.push(durable);
   const own = tenants(context);

@@ -369,6 +369,31 @@ describe("outages", () => {
       expect(await b.add("changed")).toBe(2);
     }));
 
+  test("nodes with different schemas report each other, and keep their rows apart", () =>
+    simulate(async ({ cluster, database, replica, troubles }) => {
+      const inSchema = (name: string, schema: string): Database => ({
+        name,
+        connect(id) {
+          const { rows } = database.client(name).connect(schema);
+          return { ...database.client(name).connect(id), rows, schema };
+        },
+      });
+      const a = await replica("a", { database: inSchema("a", "one") });
+      const b = await replica("b", { database: inSchema("b", "two") });
+      const c = await replica("c", { database: inSchema("c", "two") });
+      await Promise.all([a.set("k", 1), b.set("k", 2), b.set("only", 2)]);
+      await cluster.sleep(20);
+      const contents = [{ k: 1 }, { k: 2, only: 2 }, { k: 2, only: 2 }];
+      expect([a, b, c].map((map) => contentsOf(map))).toEqual(contents);
+      await cluster.sleep("8s");
+      expect([a, b, c].map((map) => contentsOf(map))).toEqual(contents);
+      expect(troubles.map(({ node, code, received }) => [node, code, received]).sort()).toEqual([
+        ["a", "ERR_OPTION", "two"],
+        ["b", "ERR_OPTION", "one"],
+        ["c", "ERR_OPTION", "one"],
+      ]);
+    }));
+
   test("a failover that loses a commit before any poll has seen it is reported too", () =>
     simulate(async ({ cluster, database, replica, troubles }) => {
       const withValidCursors = (name: string): Database => ({

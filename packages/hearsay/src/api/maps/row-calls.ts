@@ -23,7 +23,7 @@ export class RowCalls implements Subsystem {
   readonly #node: SubsystemHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
-  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 1);
+  readonly #reports = new Throttle(REPORT_INTERVAL_MS, 2);
 
   constructor(rows: RowStore, node: SubsystemHost, clock: Clock) {
     this.#rows = rows;
@@ -43,15 +43,23 @@ export class RowCalls implements Subsystem {
         this.#abort(event.call);
         return true;
       case "databaseFailing": {
-        if (!this.#reports.passes("", this.#clock.now())) return true;
+        if (!this.#reports.passes("failing", this.#clock.now())) return true;
         const message = `database calls are failing: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
         this.#node.trouble(new HearsayError("ERR_DATABASE", message));
         return true;
       }
       case "databaseRestored": {
         const message =
-          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already";
+          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already. If there was no restore, check that all nodes use the same database";
         this.#node.trouble(new HearsayError("ERR_DATABASE", message, { received: "restored" }));
+        return true;
+      }
+      case "databaseDiffers": {
+        const { member, expected, received } = event;
+        if (!this.#reports.passes("schema", this.#clock.now())) return true;
+        const message = `the member ${JSON.stringify(member)} uses the schema ${JSON.stringify(received)}, and this node uses ${JSON.stringify(expected)}. They share no durable maps or ticks, so numbers and ticks can repeat. Give all instances of an application the same schema, and different applications different values of the option cluster`;
+        const details = { option: "schema", expected, received };
+        this.#node.trouble(new HearsayError("ERR_OPTION", message, details));
         return true;
       }
       default:

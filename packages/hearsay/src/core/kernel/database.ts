@@ -27,6 +27,8 @@ export interface DatabaseServices {
   readonly discovery: Discovery;
   readonly arbiter: Arbiter;
   readonly rows: RowStore;
+  /** Where in the database the rows and ticks are. Members that differ in it are reported. @internal */
+  readonly schema?: string;
   /**
    * Claims a tick for at least `keepMs`, and resolves with whether `claimant` holds the claim. A
    * call that is repeated after a lost reply therefore gets the same answer.

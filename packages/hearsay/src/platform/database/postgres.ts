@@ -71,6 +71,7 @@ export function postgres(
           changes: (...args) => reading(rows.changes(...args)),
           cleanUp: (...args) => writing(rows.cleanUp(...args)),
         },
+        schema: settings.schema,
         claimTick: (...args) => writing(claimTick(...args)),
       };
     },

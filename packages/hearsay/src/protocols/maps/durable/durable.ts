@@ -25,7 +25,8 @@ import { onPeerFailed } from "./migration.ts";
 import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
 import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
-import { newMap, newState, notify, workAt } from "./state.ts";
+import { declareSchema, hasOtherSchema, reportOtherSchema } from "./schemas.ts";
+import { declare, newMap, newState, notify, workAt } from "./state.ts";
 import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
 import type { DurableTable } from "./table.ts";
 import { DURABLE_MESSAGES, MAX_STATEMENT_ROWS } from "./wire.ts";
@@ -137,6 +138,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     if (input.type === "start") {
       state.run = [0, 0, 0].map(() => rng.below(TWO_32).toString(36)).join("");
       state.cleanUpAt = later(now, CLEAN_UP_MS);
+      declareSchema(step);
       declare(step, cleanerName(step), true);
     } else if (input.type === "command") onCommand(step, input.command);
     else if (input.type === "timeout") onTimeout(step);
@@ -171,8 +173,9 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
       const known = state.maps.get(map);
       // The plain store must be open before a new plain replica asks for it.
       if (known !== undefined && input.kind === "store") migrate(step, known);
-      if (known === undefined && input.kind === "durable" && !map.startsWith("~"))
-        notify(step, { type: "durableUnknown", map });
+      if (known !== undefined || input.kind !== "durable") continue;
+      if (map.startsWith("~")) reportOtherSchema(step, input.peer, map);
+      else notify(step, { type: "durableUnknown", map });
     }
   }
 
@@ -272,11 +275,8 @@ function close(step: Step, { name }: DurableMap): void {
   state.polling.cursor = undefined;
 }
 
-function declare({ effects }: Step, name: string, isOpen: boolean): void {
-  effects.signalDirectory({ type: "declare", kind: "durable", name, isOpen });
-}
-
 function onMessage(step: Step, peer: PeerId, message: DurableMessage): void {
+  if (hasOtherSchema(step, peer)) return step.effects.drop("otherSchema");
   if (message.type === "polled") return onPolled(step, peer, message);
   if (message.type === "claim") return onClaim(step, peer, message);
   onRows(step, message);

@@ -114,6 +114,13 @@ export type DurableEvent =
   | { readonly type: "databaseCallEnded"; readonly call: number }
   | { readonly type: "databaseFailing"; readonly message: string }
   | { readonly type: "databaseRestored" }
+  /** A member uses the schema `received`. */
+  | {
+      readonly type: "databaseDiffers";
+      readonly member: string;
+      readonly expected: string;
+      readonly received: string;
+    }
   | {
       readonly type: "durableSettled";
       readonly id: number;

@@ -20,6 +20,7 @@ import { postToAll } from "./batches.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
+import { hasOtherSchema } from "./schemas.ts";
 import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
@@ -195,14 +196,13 @@ function announce(step: Step, from: string | undefined, answer: DatabaseChanges)
 }
 
 /** The member with the lowest name that has declared this name; `undefined` if that is this node. */
-function firstWith(
-  { parts: { name, directory, peers } }: Step,
-  declared: string,
-): PeerId | undefined {
+function firstWith(step: Step, declared: string): PeerId | undefined {
+  const { name, directory, peers } = step.parts;
   let first: PeerId | undefined;
   let lowest = name;
   for (const peer of directory.membersWith("durable", declared)) {
-    if (peers.nameOf(peer) < lowest) [first, lowest] = [peer, peers.nameOf(peer)];
+    if (peers.nameOf(peer) >= lowest || hasOtherSchema(step, peer)) continue;
+    [first, lowest] = [peer, peers.nameOf(peer)];
   }
   return first;
 }

@@ -229,6 +229,8 @@ export interface DurableParts {
   readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs"> | undefined;
   /** How long deletions are kept. */
   readonly keepMs: number;
+  /** See `DatabaseServices.schema`. */
+  readonly schema: string | undefined;
 }
 
 export interface Step {
@@ -301,6 +303,11 @@ export function newMap(name: string, opening: number): DurableMap {
 
 export function notify({ effects }: Step, event: DurableEvent): void {
   effects.notify(event);
+}
+
+/** Tells the directory that this node has opened or closed a name. */
+export function declare({ effects }: Step, name: string, isOpen: boolean): void {
+  effects.signalDirectory({ type: "declare", kind: "durable", name, isOpen });
 }
 
 /** Asks for a pass over all maps, at the latest at this time. */

@@ -1,0 +1,35 @@
+/**
+ * Finds members that keep their rows in another schema. All schemas of a database share the table
+ * of discovery, so such nodes form one cluster. They must not take each other's rows or cursors.
+ * @module
+ */
+import type { PeerId } from "../../../core/kernel/index.ts";
+import { declare, notify } from "./state.ts";
+import type { Step } from "./state.ts";
+
+// Names in the directory that no map can have. Nodes of 0.4 declare neither.
+const HAS_SCHEMA = "~schema";
+const IN_SCHEMA = "~schema ";
+
+export function declareSchema(step: Step): void {
+  const { schema } = step.parts;
+  if (schema === undefined) return;
+  declare(step, IN_SCHEMA + schema, true);
+  declare(step, HAS_SCHEMA, true);
+}
+
+export function hasOtherSchema({ parts: { schema, directory } }: Step, peer: PeerId): boolean {
+  if (schema === undefined) return false;
+  const all = directory.membersWith("durable", HAS_SCHEMA);
+  const same = directory.membersWith("durable", IN_SCHEMA + schema);
+  return all.length > same.length && all.includes(peer) && !same.includes(peer);
+}
+
+/** A member has declared this name. */
+export function reportOtherSchema(step: Step, peer: PeerId, name: string): void {
+  const { schema: expected, peers } = step.parts;
+  if (expected === undefined || !name.startsWith(IN_SCHEMA)) return;
+  const received = name.slice(IN_SCHEMA.length);
+  if (received === expected) return;
+  notify(step, { type: "databaseDiffers", member: peers.nameOf(peer), expected, received });
+}
