@@ -94,9 +94,24 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
       // The loop throws the codec's error.
     }
   }
+  return shortAscii(bytes, start, length) ?? decodeInSteps(bytes, start, end);
+}
+
+/** An array for each length, so that decoding a name or a key allocates only the string. */
+const CODES: readonly number[][] = /* @__PURE__ */ Array.from({ length: 33 }, () => []);
+
+function shortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
+  const codes = CODES[length];
+  if (codes === undefined) return undefined;
+  let all = 0;
+  for (let i = 0; i < length; i++) all |= codes[i] = bytes[start + i] as number;
+  return all < 0x80 ? String.fromCharCode.apply(undefined, codes) : undefined;
+}
+
+function decodeInSteps(bytes: Uint8Array, start: number, end: number): string {
   let text = "";
   let at = start;
-  // Names are nearly always ASCII and short: eight characters a step, no per-character strings.
+  // Eight ASCII characters a step create fewer strings.
   for (; at + 8 <= end; at += 8) {
     const a = bytes[at] as number;
     const b = bytes[at + 1] as number;

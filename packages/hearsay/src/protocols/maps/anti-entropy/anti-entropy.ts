@@ -508,7 +508,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       if (row === undefined) reportUnknown(store, context);
       else if (step + 1 >= this.#config.maxSteps) context.effects.drop("talkTooLong");
       else if (this.#mayCompare(store, poster) && this.throttled.mayAnswer(context.effects)) {
-        const turn = this.#turn(store, context);
+        const turn = this.#turn(store, context, this.#config.packetBytes, step);
         const answer = guarded(context, () => row.comparison.answer(bytesOf(words), turn));
         if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
         this.searches.review(store, context);
@@ -534,6 +534,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     store: string,
     context: InputContext,
     packetBytes: number = this.#config.packetBytes,
+    step = 0,
   ): StoreTurn {
     const { now, rng, effects } = context;
     return {
@@ -543,6 +544,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
       maxRows: this.#config.maxWordsRows,
       packetBytes,
+      step,
       notify: (event) => effects.notify(event),
       drop: (reason) => effects.drop(reason),
       spread: (delta, wanted, isOneOfMany = false) => {

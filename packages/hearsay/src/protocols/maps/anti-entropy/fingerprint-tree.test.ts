@@ -63,6 +63,24 @@ describe("the tree", () => {
     }
   });
 
+  test("says the same after it has added several levels at once", () => {
+    const [shallow, growing, reserved] = [4, 17, 17].map((depth) => new FingerprintTree(depth));
+    const trees = [shallow, growing, reserved] as FingerprintTree[];
+    for (let slot = 0; slot <= 1 << 17; slot++) {
+      if (slot === 100) reserved?.reserve(1_000_000);
+      const { high, low } = HASHER.begin(0).word(slot).end();
+      for (const tree of trees) tree.add(slot, high, high, low);
+      // A recent read, so that no sum is outdated before the tree deepens.
+      if (slot % 64 === 63) for (const tree of trees) tree.sum(0, 2 ** 31);
+    }
+    expect(trees.map(({ depth }) => depth)).toEqual([4, 17, 17]);
+    const [expected, ...others] = trees.map((tree) => [
+      tree.sum(12_345_678, 3_456_789_012),
+      tree.positionOfRank(54_321),
+    ]);
+    expect(others).toEqual([expected, expected]);
+  });
+
   test("spreads keys that are alike evenly", () => {
     const tree = new FingerprintTree(20);
     for (let i = 0; i < 20_000; i++) tree.add(i, HASHER.begin(1).text(`key-${i}`).high, 1, 1);

@@ -1,5 +1,5 @@
 /**
- * A Merkle tree over positions, kept up to date with every change.
+ * A Merkle tree over positions.
  *
  *     depth 0                      Σ all                          a node is the sum of what lies below it, modulo 2³²
  *     depth 1            Σ 0…            Σ 1…                     in each of two lanes: what comes or goes is added
@@ -26,6 +26,8 @@ export const POSITIONS = 0x1_0000_0000;
 /** With `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
 const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
+/** Deepening takes about 10 ms at this size, and twice as long for each further level. So it then adds two levels at once. */
+const MANY_ITEMS = 1 << 17;
 /** In the place of a slot, where there is none. */
 export const NO_SLOT = -1;
 const FIRST_CAPACITY = 64;
@@ -49,6 +51,10 @@ export class FingerprintTree {
   private levels = MIN_DEPTH;
   /** As in a heap: the root is 1, and the children of i are 2i and 2i + 1. */
   private nodes = new Uint32Array(FIELDS * (2 << MIN_DEPTH));
+  /** Changes since the nodes between the leaves and the root were last read. */
+  private unread = 0;
+  /** Whether only the leaves and the root are up to date. */
+  private isStale = false;
   private readonly pages: Uint32Array[] = [new Uint32Array(FIELDS * FIRST_CAPACITY)];
 
   constructor(maxDepth: number) {
@@ -92,9 +98,16 @@ export class FingerprintTree {
     return this.#field(slot, LOW);
   }
 
+  /** @internal Deepens the tree for many items before they come, because that is quick while it has few. */
+  reserve(items: number): void {
+    if (items >= MANY_ITEMS) this.#deepen(32 - Math.clz32((items - 1) / SLOTS_PER_LEAF));
+  }
+
   /** Adds an item. */
   add(slot: number, position: number, high: number, low: number): void {
-    if (this.size >= SLOTS_PER_LEAF << this.levels && this.levels < this.#maxDepth) this.#deepen();
+    if (this.size >= SLOTS_PER_LEAF << this.levels) {
+      this.#deepen(this.levels + (this.size < MANY_ITEMS ? 1 : 2));
+    }
     const page = this.#pageWithRoom(slot);
     const at = FIELDS * (slot & PAGE_MASK);
     page[at + POSITION] = position;
@@ -141,6 +154,7 @@ export class FingerprintTree {
   sum(from: number, to: number): Sum {
     if (from <= 0 && to >= POSITIONS) return this.total;
     const sum = { count: 0, high: 0, low: 0 };
+    this.#refresh();
     if (from < to) this.#gather(1, 0, POSITIONS, from, to, sum);
     return { count: sum.count, high: sum.high >>> 0, low: sum.low >>> 0 };
   }
@@ -171,6 +185,7 @@ export class FingerprintTree {
 
   /** The position of the slot that has `rank` others before it, counted from the least position of all. */
   positionOfRank(rank: number): number {
+    this.#refresh();
     let node = 1;
     let left = rank;
     for (let depth = 0; depth < this.levels; depth++) {
@@ -221,9 +236,25 @@ export class FingerprintTree {
     this.nodes[FIELDS * leaf + LINK] = slot + LINK_OFFSET;
   }
 
-  /** Adds along the path from a leaf to the root. */
+  /** Adds along the path from a leaf to the root, until the paths have cost as much as summing all nodes again. */
   #climb(leaf: number, count: number, high: number, low: number): void {
-    for (let node = leaf; node > 0; node >>>= 1) addTo(this.nodes, node, count, high | 0, low | 0);
+    const { nodes, levels } = this;
+    this.isStale ||= ++this.unread * levels > 1 << levels;
+    const step = this.isStale ? levels : 1;
+    for (let node = leaf; node > 0; node >>>= step) addTo(nodes, node, count, high | 0, low | 0);
+  }
+
+  #refresh(): void {
+    this.unread = 0;
+    if (!this.isStale) return;
+    this.isStale = false;
+    const { nodes } = this;
+    for (let at = FIELDS * ((1 << this.levels) - 1); at > FIELDS; at -= FIELDS) {
+      const [left, right] = [2 * at, 2 * at + FIELDS];
+      nodes[at + COUNT] = (nodes[left + COUNT] as number) + (nodes[right + COUNT] as number);
+      nodes[at + HIGH] = (nodes[left + HIGH] as number) + (nodes[right + HIGH] as number);
+      nodes[at + LOW] = (nodes[left + LOW] as number) + (nodes[right + LOW] as number);
+    }
   }
 
   #gather(
@@ -251,11 +282,14 @@ export class FingerprintTree {
     }
   }
 
-  /** One level more: every leaf is divided. */
-  #deepen(): void {
-    this.levels++;
-    // The sums of the nodes above the new leaves stay as they are.
-    const nodes = (this.nodes = grown(this.nodes, 2 * this.nodes.length));
+  /** Divides every leaf. */
+  #deepen(wanted: number): void {
+    const levels = Math.min(wanted, this.#maxDepth);
+    if (levels <= this.levels) return;
+    // The sums of the old nodes stay as they are.
+    this.isStale ||= levels > this.levels + 1;
+    this.levels = levels;
+    const nodes = (this.nodes = grown(this.nodes, FIELDS * (2 << levels)));
     // In the order of the slots: following the chains would miss the cache at every step.
     for (const [number, page] of this.pages.entries()) {
       for (let at = 0; at < page.length; at += FIELDS) {

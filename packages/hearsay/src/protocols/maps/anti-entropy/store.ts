@@ -42,6 +42,8 @@ export interface StoreTurn {
    * @default no limit
    */
   readonly maxRows?: number;
+  /** @internal Messages of the comparison so far. @default 0 */
+  readonly step?: number;
   /** Bytes of a message that fits a packet; larger ones need a connection. */
   readonly packetBytes: number;
   /** Sends an event to the application, for example about changes. */

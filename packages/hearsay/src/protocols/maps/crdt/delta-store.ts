@@ -248,9 +248,11 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   #sift(rows: readonly Row<V>[], fresh: Row<V>[], refused: Row<V>[]): void {
     const most = MERGE_ROOM * this.limits.maxEntries;
     const room = { values: most - this.valueCount, deletions: most - this.deletionCount };
+    // With room for all rows, their keys need no lookup.
+    const isTight = rows.length > Math.min(room.values, room.deletions);
     for (const row of rows) {
       const kind = this.isDeletion(row) ? "deletions" : "values";
-      const isNew = kind === "values" ? !this.hasValue(row.key) : !this.holds(row.key);
+      const isNew = isTight && !(kind === "values" ? this.hasValue(row.key) : this.holds(row.key));
       const refusal = isNew && room[kind] <= 0 ? "tooManyEntries" : this.refusal(row);
       if (refusal === undefined) {
         fresh.push(row);

@@ -80,10 +80,7 @@ export class DotSet {
       else known.push(number);
     }
     const set = new DotSet();
-    for (const [replica, all] of numbers) {
-      all.sort((a, b) => a - b);
-      for (const number of all) set.add(replica, number);
-    }
+    for (const [replica, all] of numbers) set.#put(replica, runsOfNumbers(all));
     return set;
   }
 
@@ -270,6 +267,18 @@ export class DotSet {
 
 function at(runs: readonly number[], index: number): number {
   return runs[index] as number;
+}
+
+function runsOfNumbers(numbers: number[]): number[] {
+  if (numbers.some((number, i) => i > 0 && number < at(numbers, i - 1))) {
+    numbers.sort((a, b) => a - b);
+  }
+  const runs: number[] = [];
+  for (const number of numbers) {
+    if (runs.length > 0 && number <= at(runs, runs.length - 1) + 1) runs[runs.length - 1] = number;
+    else runs.push(number, number);
+  }
+  return runs;
 }
 
 /** Puts one run into a list, in place: what a single write changes must not cost as much as all that was seen. */

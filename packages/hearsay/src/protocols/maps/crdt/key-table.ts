@@ -30,6 +30,9 @@ const FIELDS = 7;
 /** With short chains, a missing key rarely costs a second cache miss. */
 const BUCKETS_PER_SLOT = 2;
 
+/** A smaller table stays in the processor's cache. */
+const CACHED_KEYS = 4096;
+
 const PAGE_BITS = 10;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 /** The `CHUNK` of a free slot. */
@@ -89,6 +92,18 @@ export class KeyTable {
   /** The slot of a key, or 0. */
   find(key: string): number {
     return this.findHashed(key, seededHash(key, this.seed));
+  }
+
+  /**
+   * Makes the lookups of these keys faster. A lookup in a large table waits for memory twice, but in these short loops the processor
+   * waits for many keys at once.
+   */
+  prefetch(rows: readonly { readonly key: string }[]): void {
+    if (this.size < CACHED_KEYS) return;
+    const places = rows.map(({ key }) => this.bucketOf(seededHash(key, this.seed)));
+    for (let i = 0; i < places.length; i++) places[i] = this.firstOf(places[i] as number);
+    // The compiler would remove a read whose result is not stored.
+    for (let i = 0; i < places.length; i++) places[i] = this.field(places[i] as number, HASH);
   }
 
   /** Copies the key and a small value into the table, and returns the key's slot. */

@@ -160,6 +160,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     const only = fresh.length === 1 ? fresh[0] : undefined;
     if (only !== undefined) return this.#take(only) ? [only.key] : [];
     const before = this.#rows.size;
+    this.#rows.prefetch?.(fresh);
     const changed: string[] = [];
     for (const row of fresh) if (this.#take(row)) changed.push(row.key);
     // If each row has added a key, no key is listed twice.

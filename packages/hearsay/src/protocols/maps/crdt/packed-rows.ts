@@ -46,6 +46,10 @@ export class PackedRows implements RowTable<Uint8Array> {
     return (this.#lastRow = slot === 0 ? undefined : this.at(slot, key));
   }
 
+  prefetch(rows: readonly Row<Uint8Array>[]): void {
+    this.table.prefetch(rows);
+  }
+
   at(slot: number, key: string = this.table.keyAt(slot)): Row<Uint8Array> {
     const { replica } = this.#tagged[this.table.tagAt(slot)] as Writer;
     const number = this.#versions.get(2 * slot) as number;

@@ -9,6 +9,7 @@ export interface RowTable<V> {
   readonly size: number;
   /** Two calls may return different objects for the same row. */
   get(key: string): Row<V> | undefined;
+  prefetch?(rows: readonly Row<V>[]): void;
   set(key: string, row: Row<V>): void;
   delete(key: string): void;
   /** Iterates like a `Map`, also while the table changes. */

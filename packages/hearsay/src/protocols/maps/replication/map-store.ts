@@ -35,7 +35,7 @@ import { KeyExpiries, SlotExpiries } from "./expiries.ts";
 import type { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
-import type { MapEvent, MapMutation } from "./map-events.ts";
+import type { MapEvent, MapMutation, MapRowChange } from "./map-events.ts";
 import { MapMemory, MapRoom } from "./map-room.ts";
 import type { ByteLimits } from "./map-room.ts";
 import { OwnWrites } from "./own-writes.ts";
@@ -274,11 +274,14 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     switch (asked.type) {
-      case "load":
+      case "load": {
         this.loading.load(asked.saved, asked.patienceMs, turn);
-        this.#packed?.table.reserve(Math.min(this.loading.rows, this.map.limits.maxEntries));
+        const rows = Math.min(this.loading.rows, this.map.limits.maxEntries);
+        this.#packed?.table.reserve(rows);
+        this.index.tree.reserve(rows);
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
+      }
       case "takeUp":
         if (asked.isNextStep === true) this.loading.step(turn);
         else this.loading.takeUp(turn, asked.keepsSearching !== true);
@@ -523,16 +526,30 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (refused.length > 0) this.forgetting.refused();
     if (changed.length > 0) {
       this.search.gained();
-      this.#notifyChanges(changed, false, turn);
+      // If each row has changed its own key, the rows have the new values.
+      const areRows = this.#packed !== undefined && changed.length === rows.length;
+      const changes = areRows ? rows.map((row) => this.#changeOf(row)) : undefined;
+      this.#notifyChanges(changed, false, turn, changes);
     }
     if (ahead > 0) turn.notify<MapEvent>({ type: "mapFromFuture", map: this.name, rows: ahead });
     return changed.length > 0;
   }
 
-  #notifyChanges(keys: readonly string[], isLocal: boolean, turn: StoreTurn): void {
+  /** Watchers get a copy of a view, but would share any other array with the row. */
+  #changeOf({ key, value }: Row<unknown>): MapRowChange {
+    const isView = value instanceof Uint8Array && value.byteOffset > 0;
+    return { key, values: isView ? [value] : this.kind.values(this.map, key) };
+  }
+
+  #notifyChanges(
+    keys: readonly string[],
+    isLocal: boolean,
+    turn: StoreTurn,
+    known?: readonly MapRowChange[],
+  ): void {
     this.changes++;
     if (keys.length === 0) return;
-    const changes = this.kind.changes(this.map, keys);
+    const changes = known ?? this.kind.changes(this.map, keys);
     notify(turn, { type: "mapChanged", map: this.name, changes, isLocal });
   }
 }

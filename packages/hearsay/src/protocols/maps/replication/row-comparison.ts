@@ -41,6 +41,11 @@ const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
  * for about 140 replaced writes.
  */
 const ROW_MARGIN_BYTES = 4096;
+/**
+ * The first rows of a process take ten times as long as later rows, because V8 has not compiled the code yet. So the first copy of a
+ * large map begins with small messages.
+ */
+const LARGE_COPY = { rows: 16_384, firstRows: 40, rowsPerStep: 3 } as const;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
@@ -125,7 +130,9 @@ export class RowComparison implements Comparison {
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = !store.map.isFull;
     if (!takes) store.forgetting.refused();
-    const reply = this.#ranges.reply(ranges.subarray(1), roomFor(turn, contextBytes), takes);
+    const isLargeCopy = asks && store.index.tree.size > LARGE_COPY.rows;
+    const room = roomFor(turn, contextBytes, isLargeCopy);
+    const reply = this.#ranges.reply(ranges.subarray(1), room, takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
     else if (this.#isRedundant(heard, turn)) return undefined;
     else if (words.length > turn.packetBytes && reply.brought > 0) {
@@ -218,8 +225,11 @@ function ordinaryId({ rng }: StoreTurn): number {
   return Math.max(PULL_IDS, rng.below(TWO_32));
 }
 
-function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
-  return { ...turn, maxBytes: turn.maxBytes - ROW_HEAD_BYTES - contextBytes };
+function roomFor(turn: StoreTurn, contextBytes = 0, isLargeCopy = false): StoreTurn {
+  const { maxRows = Infinity, step = 0 } = turn;
+  const rows = isLargeCopy ? LARGE_COPY.firstRows + LARGE_COPY.rowsPerStep * step : Infinity;
+  const maxBytes = turn.maxBytes - ROW_HEAD_BYTES - contextBytes;
+  return { ...turn, maxBytes, maxRows: Math.min(maxRows, rows) };
 }
 
 /** A map as comparisons by ranges see it. */

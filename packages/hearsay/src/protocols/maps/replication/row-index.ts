@@ -10,7 +10,7 @@ import { FingerprintTree, HASHER, NO_SLOT } from "../anti-entropy/index.ts";
 import type { Fingerprint } from "../anti-entropy/index.ts";
 import type { PackedRows, Row, RowObserver } from "../crdt/index.ts";
 
-/** A million rows at eight to a leaf. Adding another level would block the event loop for 20 ms. */
+/** A million rows at eight to a leaf. Adding another level would block the event loop for more than 20 ms. */
 const DEEPEST_LEVEL = 17;
 
 /**
@@ -41,8 +41,9 @@ export class RowIndex implements RowObserver {
   added(row: Row<unknown>): void {
     const slot = this.#packed?.changedSlot ?? this.#free.pop() ?? this.#rows.length;
     if (this.#packed === undefined) this.#rows[slot] = row;
-    const position = positionOf(row);
-    const { high, low } = rowVersion(row);
+    const hash = hashOfKey(row);
+    const position = hash.high;
+    const { high, low } = withWrite(hash, row);
     this.#tree.add(slot, position, high, low);
   }
 
@@ -78,18 +79,23 @@ export class RowIndex implements RowObserver {
   #slotOf(row: Row<unknown>): number {
     if (this.#packed !== undefined) return this.#packed.changedSlot;
     const tree = this.#tree;
-    let slot = tree.firstNear(positionOf(row));
+    let slot = tree.firstNear(hashOfKey(row).high);
     while (slot !== NO_SLOT && this.#rows[slot] !== row) slot = tree.nextNear(slot);
     return slot;
   }
 }
 
 /** The same at every node, whatever a row holds: a replica never uses a number twice. */
-export function rowVersion({ key, replica, number, expires }: Row<unknown>): Fingerprint {
-  const hash = HASHER.begin(3).text(key).text(replica).number(number);
-  return (expires === undefined ? hash : hash.number(expires)).end();
+export function rowVersion(row: Row<unknown>): Fingerprint {
+  return withWrite(hashOfKey(row), row).end();
 }
 
-function positionOf({ key }: Row<unknown>): number {
-  return HASHER.begin(3).text(key).high;
+/** Its `high` is the row's position. */
+function hashOfKey({ key }: Row<unknown>): typeof HASHER {
+  return HASHER.begin(3).text(key);
+}
+
+function withWrite(hash: typeof HASHER, { replica, number, expires }: Row<unknown>): typeof HASHER {
+  hash.text(replica).number(number);
+  return expires === undefined ? hash : hash.number(expires);
 }

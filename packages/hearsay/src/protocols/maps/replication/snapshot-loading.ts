@@ -268,7 +268,7 @@ export class SnapshotLoading {
 
   /** These rows no longer wait. */
   #release(loaded: Loaded, rows: readonly Row<unknown>[]): void {
-    for (const row of rows) addDot(loaded.dots, row);
+    addDots(loaded.dots, rows);
     loaded.rowCount -= rows.length;
     loaded.weight -= this.#weightOf(rows);
     this.reserve();
@@ -292,11 +292,20 @@ export function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<
   return label === "last-writer-wins" ? viewedBytes : value;
 }
 
-function addDot(dots: DotBits, { replica, number }: Dot): void {
-  let words = dots.get(replica);
-  if (words === undefined) dots.set(replica, (words = new Map()));
-  const at = Math.floor(number / WORD_BITS);
-  words.set(at, (words.get(at) ?? 0) | (1 << (number % WORD_BITS)));
+/** Neighbouring dots often share a word, which is then stored once. */
+function addDots(dots: DotBits, added: readonly Dot[]): void {
+  let bits = 0;
+  for (let i = 0; i < added.length; i++) {
+    const { replica, number } = added[i] as Dot;
+    const next = added[i + 1];
+    const at = Math.floor(number / WORD_BITS);
+    bits |= 1 << (number % WORD_BITS);
+    if (next?.replica === replica && Math.floor(next.number / WORD_BITS) === at) continue;
+    let words = dots.get(replica);
+    if (words === undefined) dots.set(replica, (words = new Map()));
+    words.set(at, (words.get(at) ?? 0) | bits);
+    bits = 0;
+  }
 }
 
 function hasDot(dots: DotBits, { replica, number }: Dot): boolean {
