@@ -23,6 +23,8 @@ const PROCESSES = 3;
 const SETTLE_MS = 4000;
 const GIVE_UP_MS = 30_000;
 const LOAD_MS = 10_000;
+/** On two cores, the rate of hearsay grows for about 6 s, while V8 compiles its code. */
+const WARM_UP_MS = 8000;
 const LOADS = [3, 20].flatMap((nodes) => [1, 100].map((locks) => ({ nodes, locks })));
 
 const CLIENTS = { ...LOCKS, floor: minimalLock };
@@ -203,18 +205,18 @@ async function load(children, nodes, locks) {
   return digits((((await count()) - before) * 1000) / (milliseconds() - startedAt));
 }
 
-/** The function of each lock returns at once. The first round of each workload only warms the code up. */
+/** The function of each lock returns at once. */
 function ratesOf(kind, servers, rounds, serverCpu = () => 0) {
   return withCluster(kind, servers, PROCESSES, async (children) => {
     const rates = {};
     for (const [workload, keysOf] of Object.entries(WORKLOADS).toReversed()) {
       rates[workload] = { perSecond: [], cpu: [] };
-      for (let round = 0; round <= rounds; round++) {
+      const cycle = (ms) =>
+        Promise.all(children.map((child, i) => child.ask({ type: "cycle", keys: keysOf(i), ms })));
+      await cycle(WARM_UP_MS);
+      for (let round = 0; round < rounds; round++) {
         const before = serverCpu();
-        const answers = await Promise.all(
-          children.map((child, i) => child.ask({ type: "cycle", keys: keysOf(i), ms: rateMs })),
-        );
-        if (round === 0) continue;
+        const answers = await cycle(rateMs);
         const locks = sum(answers, "locks");
         rates[workload].perSecond.push((locks * 1000) / rateMs);
         rates[workload].cpu.push((sum(answers, "cpu") + serverCpu() - before) / locks);

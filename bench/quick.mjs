@@ -1,7 +1,7 @@
 /**
  * Runs benchmarks one after another, with few rounds each.
  *
- *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about six minutes
+ *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about eight minutes
  *     npm run bench -- name…            some of them, or: core codec broadcast seal formation sim rumor transport
  *
  * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `cluster.mjs` describes.
@@ -22,15 +22,7 @@ const COMPARISONS = {
   sessions: ["sessions.mjs"],
   keyv: ["adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
   locks: ["locks.mjs", "rates", "3", "--ms", "1000"],
-  topics: [
-    "topics-brokers.mjs",
-    "10000",
-    "2",
-    "--rounds",
-    "3",
-    "--systems",
-    "hearsay,nats,sockets",
-  ],
+  topics: ["topics-brokers.mjs", "10000", "4", "--rounds", "3", "--systems", "hearsay,nats"],
   idle: ["cluster.mjs", "100", "1", "--rest-only", "--memory", "--together", ...go],
   "large-maps": ["large-maps.mjs"],
   snapshots: ["snapshots.mjs"],

@@ -2,7 +2,7 @@
  * A topic compared with NATS and Redis: one publisher and three subscribers, each in a process of its own.
  *
  *     npm run build && node bench/topics-brokers.mjs [rates=1000,10000,50000] [seconds=5] [--bytes 100] [--rounds 3]
- *         [--systems hearsay,nats,redis,sockets]
+ *         [--systems hearsay,nats,redis,sockets] [--warm-up 20]
  *
  * It starts Debian's `nats-server` and `redis-server` on free ports of 127.0.0.1, without persistence. The rounds alternate.
  * `sockets` is the floor for any program in Node: the publisher writes each burst to three plain sockets, with no protocol.
@@ -25,12 +25,13 @@ const SUBSCRIBERS = 3;
 const GOALS = Object.entries({ p50: "p50, ms", p99: "p99, ms", cpu: "CPU, µs" });
 const TOPIC = "bench";
 const TAKEN = Promise.resolve();
-/** Both engines compile what runs often in the first seconds. */
-const WARM_UP_SECONDS = 5;
+/** On two cores, V8 compiles hearsay's code for more than 10 s, and the compilers delay messages meanwhile. */
+const WARM_UP_SECONDS = 20;
 
 async function lead(args) {
   const bytes = Number(option(args, "bytes", 100));
   const rounds = Number(option(args, "rounds", 3));
+  const warmUp = Number(option(args, "warm-up", WARM_UP_SECONDS));
   const chosen = option(args, "systems", Object.keys(systems).join()).split(",");
   const [rates = "1000,10000,50000", seconds = 5] = args;
   printMachine();
@@ -39,7 +40,7 @@ async function lead(args) {
   for (const rate of rates.split(",").map(Number)) {
     const runs = new Map(chosen.map((system) => [system, []]));
     for (let i = 0; i < rounds; i++) {
-      for (const [system, all] of runs) all.push(await round({ system, bytes, rate, seconds }));
+      for (const [system, all] of runs) all.push(await round({ system, bytes, rate, seconds, warmUp }));
     }
     for (const [system, all] of runs) {
       const figures = columns.map((column) => spread(all.map((run) => run[column])));
@@ -67,7 +68,7 @@ const brokers = {
   nats: () => startBroker("nats-server", ["--addr", "127.0.0.1"]),
 };
 
-async function round({ system, bytes, rate, seconds }) {
+async function round({ system, bytes, rate, seconds, warmUp }) {
   const broker = await brokers[system]?.();
   const file = fileURLToPath(import.meta.url);
   const children = Array.from({ length: SUBSCRIBERS + 1 }, () => new Child(file));
@@ -81,7 +82,7 @@ async function round({ system, bytes, rate, seconds }) {
     }
     await askAll(children, { type: "ready", count: children.length });
     const load = { type: "publish", gapMs: 1000 / rate, bytes };
-    await publisher.ask({ ...load, count: rate * WARM_UP_SECONDS });
+    await publisher.ask({ ...load, count: rate * warmUp });
     await sleep(1000);
     const cpuBefore = broker?.cpu() ?? 0;
     await askAll(children, { type: "reset" });
