@@ -37,3 +37,35 @@ test("a small map comes in full messages, and each value has a buffer of its own
   const seen = Array.from({ length: 1000 }, (_, i) => values.get(`${i}`)?.buffer);
   expect(seen).toEqual(seen.map((_, i) => Uint8Array.of(i, i >> 8).buffer));
 });
+
+/** The nodes a and z hold a map, and a rewrites 2,000 of its keys a second in each call of `write`. */
+async function busyMap(cluster: VirtualCluster, seed: number, keys: number, names: string[]) {
+  const [a, z, ...others] = await cluster.form(["a", "z", ...names]);
+  const [source, second] = [a!.map<number>("m"), z!.map<number>("m")];
+  await Promise.all([source.ready(), second.ready()]);
+  for (let i = 0; i < keys; i++) await source.set(`k${i}`, i);
+  await cluster.until(() => second.size === keys);
+  let random = seed;
+  const write = async () => {
+    for (let i = 0; i < 40; i++) {
+      random = (random * 48_271) % 2_147_483_647;
+      await source.set(`k${random % keys}`, 0);
+    }
+    await cluster.sleep(20);
+  };
+  return { newcomers: others.map((node) => node.map<number>("m")), write };
+}
+
+test.each([1, 2, 5])("another replica continues the copy of a crashed source (seed %i)", (seed) => {
+  const cluster = new VirtualCluster({ seed });
+  cluster.links.setLatency([5, 8]);
+  return cluster.run(async () => {
+    const { newcomers, write } = await busyMap(cluster, seed, 20_000, ["b", "c"]);
+    while (newcomers[0]!.size < 5000) await write();
+    await cluster.kill("a");
+    const killedAt = cluster.now();
+    await Promise.all(newcomers.map((map) => map.ready()));
+    expect(newcomers.map(({ size }) => size)).toEqual([20_000, 20_000]);
+    expect(cluster.now() - killedAt).toBeLessThan(10_000);
+  });
+});

@@ -66,6 +66,24 @@ describe("a newcomer", () => {
     }
   });
 
+  test("does not keep its source from serving others by returning outdated rows", () => {
+    const scene = new Scene();
+    const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+    const writeAll = () => {
+      for (let i = 0; i < 1000; i++) scene.write(ann, `key ${i}`);
+    };
+    writeAll();
+    scene.compare(bob, ann);
+    writeAll();
+    const receiving = new Set<Node>();
+    scene.compare(bob, ann, () => {
+      for (const node of [ann, bob]) {
+        if (node.store.transfer.isUnderWay(scene.turn.now)) receiving.add(node);
+      }
+    });
+    expect([receiving.has(ann), receiving.has(bob)]).toEqual([false, true]);
+  });
+
   test("is in step at once where nothing differs, and is answered", () => {
     const scene = new Scene();
     const [ann, bob] = [scene.node("ann"), scene.node("bob")];

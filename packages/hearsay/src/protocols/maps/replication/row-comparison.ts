@@ -132,12 +132,15 @@ export class RowComparison implements Comparison {
     if (!takes) store.forgetting.refused();
     const isLargeCopy = asks && store.index.tree.size > LARGE_COPY.rows;
     const room = roomFor(turn, contextBytes, isLargeCopy);
+    const { changes } = store;
     const reply = this.#ranges.reply(ranges.subarray(1), room, takes);
+    // A newcomer returns outdated rows of busy keys. Its source must not take them for a transfer, and stop serving others.
+    const hasBrought = reply.brought > 0 && (store.search.isOn || store.changes !== changes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
     else if (this.#isRedundant(heard, turn)) return undefined;
-    else if (words.length > turn.packetBytes && reply.brought > 0) {
+    else if (words.length > turn.packetBytes && hasBrought) {
       store.transfer.goesOn(sender, heard.comparisonId, turn.now);
-    }
+    } else store.transfer.answers(sender, heard.comparisonId, turn.now);
     // A message without ranges tells the other node that it lacks nothing, which is unknown if it has asked for no rows.
     const isOver = reply.words === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };

@@ -33,6 +33,12 @@ export class Transfer {
     this.until = later(now, SILENCE_MS);
   }
 
+  /** This node answers in a comparison. A silent transfer in another one is then over, so that the new stream cannot renew it. */
+  answers(from: string, comparisonId: number, now: Instant): void {
+    const isSame = from === this.from && comparisonId === this.comparisonId;
+    if (!isSame && !this.isUnderWay(now)) this.until = 0 as Instant;
+  }
+
   /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
     this.streamedAt = isOpen ? now : undefined;
