@@ -381,7 +381,8 @@ describe("outages", () => {
       const a = await replica("a", { database: inSchema("a", "one") });
       const b = await replica("b", { database: inSchema("b", "two") });
       const c = await replica("c", { database: inSchema("c", "two") });
-      await Promise.all([a.set("k", 1), b.set("k", 2), b.set("only", 2)]);
+      await Promise.all([a.set("k", 1), b.set("k", 2)]);
+      expect(await b.set("only", 2, { copies: "all" })).toEqual({ copies: 1, unconfirmed: ["a"] });
       await cluster.sleep(20);
       const contents = [{ k: 1 }, { k: 2, only: 2 }, { k: 2, only: 2 }];
       expect([a, b, c].map((map) => contentsOf(map))).toEqual(contents);

@@ -8,6 +8,7 @@ import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import type { MapRowChange } from "../replication/index.ts";
 import { sendBatches } from "./batches.ts";
 import { databaseMs } from "./calls.ts";
+import { hasOtherSchema } from "./schemas.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
 import type { Rows, SentRow } from "./wire.ts";
@@ -81,7 +82,8 @@ export function confirm(step: Step, id: number, map: DurableMap): void {
   const awaited = new Map<PeerId, string>();
   const unconfirmed = [...map.plain.values()];
   for (const peer of parts.directory.membersWith("durable", map.name)) {
-    if (state.full.has(peer)) unconfirmed.push(parts.peers.nameOf(peer));
+    if (state.full.has(peer) || hasOtherSchema(step, peer))
+      unconfirmed.push(parts.peers.nameOf(peer));
     else awaited.set(peer, parts.peers.nameOf(peer));
   }
   state.confirmations.set(id, { awaited, unconfirmed, copies: 0 });
