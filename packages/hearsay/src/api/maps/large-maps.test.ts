@@ -53,3 +53,22 @@ test("bytes that an application reads or watches have a buffer of their own", as
   const sizes = [...seen, ...map.values()].map((bytes) => bytes?.buffer.byteLength);
   expect([sizes.length, new Set(sizes)]).toEqual([8000, new Set([1000])]);
 });
+
+test.each([10, 1025, 65_536])(
+  "a program cannot change a stored value of %i bytes",
+  async (size) => {
+    const cluster = new VirtualCluster();
+    const nodes = await cluster.form(["a", "b"]);
+    const maps = nodes.map((node) => node.map("blobs", { encoding: bytesEncoding }));
+    for (const map of maps) map.watch(({ value }) => value?.fill(7));
+    await cluster.run(async () => {
+      const written = new Uint8Array(size).fill(1);
+      await Promise.all(maps.map((map) => map.ready()));
+      await maps[0]?.set("k", written, { copies: "all" });
+      written.fill(8);
+    });
+    for (const map of maps) map.get("k")?.fill(9);
+    const stored = maps.map((map) => [...new Set(map.get("k"))]);
+    expect(stored).toEqual([[1], [1]]);
+  },
+);

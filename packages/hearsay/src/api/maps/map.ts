@@ -414,13 +414,9 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return this.#form.encoding ?? (JSON_VALUES as TopicEncoding<V>);
   }
 
-  /** Bytes with an offset are a view of packed rows, which an encoding must not keep. Other bytes are an array of their own. */
   #decode(bytes: Uint8Array): Validated<V> {
-    const encoding = this.#encoding();
     try {
-      return {
-        value: bytes.byteOffset === 0 ? encoding.decode(bytes) : decodeWith(encoding, bytes),
-      };
+      return { value: decodeWith(this.#encoding(), bytes) };
     } catch (error) {
       return { error: (error ?? new Error(`the encoding throws ${error}`)) as Error };
     }

@@ -168,7 +168,7 @@ export function valueLengthAt(bytes: Uint8Array, start: number): number | undefi
   return length === NO_VALUE ? undefined : length;
 }
 
-/** A view of a record's value. Its `byteOffset` is never 0. @internal */
+/** A view of a record's value. @internal */
 export function valueAt(bytes: Uint8Array, start: number): Uint8Array | undefined {
   const length = read16(bytes, start + 7);
   if (length === NO_VALUE) return undefined;

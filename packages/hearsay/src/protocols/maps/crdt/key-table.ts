@@ -155,7 +155,7 @@ export class KeyTable {
     return packed ?? this.largeValues.get(slot)?.length;
   }
 
-  /** The bytes never change. With a `byteOffset` above 0, they are a view that keeps other records alive. */
+  /** The bytes never change. They may be a view that keeps other records alive. */
   valueAt(slot: number): Uint8Array | undefined {
     return valueAt(this.bytesOf(slot), this.field(slot, OFFSET)) ?? this.largeValues.get(slot);
   }

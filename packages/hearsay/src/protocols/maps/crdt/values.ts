@@ -31,7 +31,7 @@ export class ValueGuard<V> {
   check(value: V): void {
     if (value === undefined)
       throw optionError("value", "a value; use delete() to remove a key", value);
-    const size = this.#field.sizeOf(value);
+    const size = value instanceof Uint8Array ? value.length : this.#field.sizeOf(value);
     if (size <= this.#maxBytes) return;
     throw new HearsayError(
       "ERR_MESSAGE_TOO_LARGE",

@@ -528,17 +528,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       this.search.gained();
       // If each row has changed its own key, the rows have the new values.
       const areRows = this.#packed !== undefined && changed.length === rows.length;
-      const changes = areRows ? rows.map((row) => this.#changeOf(row)) : undefined;
-      this.#notifyChanges(changed, false, turn, changes);
+      this.#notifyChanges(changed, false, turn, areRows ? rows.map(changeOf) : undefined);
     }
     if (ahead > 0) turn.notify<MapEvent>({ type: "mapFromFuture", map: this.name, rows: ahead });
     return changed.length > 0;
-  }
-
-  /** Watchers get a copy of a view, but would share any other array with the row. */
-  #changeOf({ key, value }: Row<unknown>): MapRowChange {
-    const isView = value instanceof Uint8Array && value.byteOffset > 0;
-    return { key, values: isView ? [value] : this.kind.values(this.map, key) };
   }
 
   #notifyChanges(
@@ -552,6 +545,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const changes = known ?? this.kind.changes(this.map, keys);
     notify(turn, { type: "mapChanged", map: this.name, changes, isLocal });
   }
+}
+
+function changeOf({ key, value }: Row<unknown>): MapRowChange {
+  return { key, values: value === undefined ? [] : [value as Uint8Array] };
 }
 
 function notify(turn: StoreTurn, event: MapEvent): void {
