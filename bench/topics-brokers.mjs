@@ -40,7 +40,8 @@ async function lead(args) {
   for (const rate of rates.split(",").map(Number)) {
     const runs = new Map(chosen.map((system) => [system, []]));
     for (let i = 0; i < rounds; i++) {
-      for (const [system, all] of runs) all.push(await round({ system, bytes, rate, seconds, warmUp }));
+      for (const [system, all] of runs)
+        all.push(await round({ system, bytes, rate, seconds, warmUp }));
     }
     for (const [system, all] of runs) {
       const figures = columns.map((column) => spread(all.map((run) => run[column])));

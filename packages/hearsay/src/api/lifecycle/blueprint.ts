@@ -56,6 +56,7 @@ export interface Blueprint {
   readonly isForming?: boolean;
   readonly hasExternalWork?: boolean;
   readonly hasDatabase?: boolean;
+  /** @internal */
   readonly databaseSchema?: string;
   readonly hasHandshake?: boolean;
   /** What label, encryption and checksum add to each datagram. */

@@ -68,7 +68,7 @@ test.each([10, 1025, 65_536])(
       written.fill(8);
     });
     for (const map of maps) map.get("k")?.fill(9);
-    const stored = maps.map((map) => [...new Set(map.get("k"))]);
+    const stored = maps.map((map) => Array.from(new Set(map.get("k"))));
     expect(stored).toEqual([[1], [1]]);
   },
 );
