@@ -53,19 +53,23 @@ async function busyMap(cluster: VirtualCluster, seed: number, keys: number, name
     }
     await cluster.sleep(20);
   };
-  return { newcomers: others.map((node) => node.map<number>("m")), write };
+  return { second, newcomers: others.map((node) => node.map<number>("m")), write };
 }
 
 test.each([1, 2, 5])("another replica continues the copy of a crashed source (seed %i)", (seed) => {
   const cluster = new VirtualCluster({ seed });
   cluster.links.setLatency([5, 8]);
   return cluster.run(async () => {
-    const { newcomers, write } = await busyMap(cluster, seed, 20_000, ["b", "c"]);
+    const { second, newcomers, write } = await busyMap(cluster, seed, 20_000, ["b", "c"]);
     while (newcomers[0]!.size < 5000) await write();
     await cluster.kill("a");
     const killedAt = cluster.now();
     await Promise.all(newcomers.map((map) => map.ready()));
     expect(newcomers.map(({ size }) => size)).toEqual([20_000, 20_000]);
     expect(cluster.now() - killedAt).toBeLessThan(10_000);
+    await cluster.sleep("5s");
+    for (const map of newcomers) {
+      expect([...second].filter(([key, value]) => map.get(key) !== value)).toEqual([]);
+    }
   });
 });
