@@ -1,6 +1,6 @@
 /** Prepared statements on a pool of `pg`, and the pools on which they are not possible. */
 import { postgres } from "hearsay/postgres";
-import type { Pool } from "pg";
+import { Pool } from "pg";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { put } from "./test/database-calls.ts";
 import { lacksPgBouncer, PgBouncer } from "./test/pgbouncer.mjs";
@@ -39,6 +39,18 @@ describe.skipIf(lacksPgBouncer())("a pool of pg", () => {
     const swaps = [swapper(pool, "a"), swapper(pool, "b")];
     for (const swap of [...swaps, ...swaps]) await swap();
     expect([pool.idleCount, await preparedOn(pool)]).toEqual([1, 1]);
+  });
+
+  test("a burst leaves the program an idle connection, and ends with the pool", async () => {
+    const pool = new Pool({ ...server.connection, max: 2 });
+    const swap = swapper(pool, "burst");
+    await Promise.all([preparedOn(pool), preparedOn(pool)]);
+    for (let i = 0; i < 100; i++) {
+      await swap();
+      expect(pool.idleCount).toBeGreaterThan(0);
+    }
+    await pool.end();
+    expect(pool.totalCount).toBe(0);
   });
 
   test("stops preparing when the connection has lost a statement", async () => {

@@ -37,8 +37,9 @@ export class DurableLimits {
       const details = { option: "limits.maxValueBytes", received: value.length };
       throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
     }
-    const isNew = !table.hasValue(key);
-    if (isNew && table.size >= maxEntries) throw fullError(map, "limits.maxEntries", maxEntries);
+    if (table.size >= maxEntries && !table.hasValue(key)) {
+      throw fullError(map, "limits.maxEntries", maxEntries);
+    }
     const growth = table.growth(key, value, operation.ttlMs !== undefined);
     if (growth <= 0) return;
     const { maxBytes = Infinity, maxMapBytes = Infinity } = this.#config;

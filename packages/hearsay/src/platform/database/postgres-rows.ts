@@ -13,7 +13,7 @@ import type {
 } from "../../core/kernel/index.ts";
 import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
-import { functionCall } from "../services/pg-pool.ts";
+import { functionCall } from "../services/pg-call.ts";
 import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
 import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";

@@ -1,11 +1,15 @@
-/** Which pools get submittables. `interop/postgres-pool.test.ts` runs them on a real server. */
+/** When a client goes back to its pool. `interop/postgres-pool.test.ts` runs the calls on a real server. */
+import { EventEmitter } from "node:events";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { functionCall, PgPool } from "./pg-pool.ts";
+import { functionCall } from "./pg-call.ts";
+import { PgPool } from "./pg-pool.ts";
 
 const CALL = functionCall("SELECT f($1) AS result");
 
-/** A pool with one client, which answers text and refuses submittables with this error. */
-function poolOf(client: object, refusal: Error) {
+/** A pool whose clients answer ordinary statements, and refuse submittables with `refusal`. */
+function poolOf(idleCount: number, properties: object = {}, refusal?: Error) {
+  const clients: EventEmitter[] = [];
   const released: unknown[] = [];
   const query = (text: unknown, values: string[], done: (...outcome: unknown[]) => void): void => {
     if (typeof text !== "string") throw refusal;
@@ -13,27 +17,49 @@ function poolOf(client: object, refusal: Error) {
   };
   const source = {
     Client: Object,
-    waitingCount: 0,
+    idleCount,
     connect(take: (...given: unknown[]) => void) {
-      const methods = { query, on() {}, removeListener() {} };
-      take(undefined, { ...client, ...methods }, (error: unknown) => released.push(error));
+      const client = Object.assign(new EventEmitter(), properties, { query });
+      clients.push(client);
+      take(undefined, client, (error: unknown) => released.push(error));
     },
   };
-  return { pool: PgPool.of(source), released };
+  const pool = PgPool.of(source) as PgPool;
+  return { call: () => pool.call(CALL, ["a"]), clients, released };
 }
 
-test.each([
-  ["pg-native", {}],
-  ["pg 8.1", { connection: { writer: {} } }],
-])("a client of %s gets an ordinary statement", async (_, client) => {
-  const { pool, released } = poolOf(client, new Error("a submittable"));
-  expect(await pool?.call(CALL, ["a"])).toEqual({ rows: [{ result: "a" }] });
-  expect(released).toEqual([undefined]);
+test("a client of pg-native gets an ordinary statement", async () => {
+  expect(await poolOf(0).call()).toEqual({ rows: [{ result: "a" }] });
 });
 
 test("a client that throws is released with the error, so that the pool discards it", async () => {
   const refusal = new Error("closed");
-  const { pool, released } = poolOf({ connection: {} }, refusal);
-  await expect(pool?.call(CALL, ["a"])).rejects.toBe(refusal);
+  const { call, released } = poolOf(1, { connection: {} }, refusal);
+  await expect(call()).rejects.toBe(refusal);
   expect(released).toEqual([refusal]);
+});
+
+test("without another idle connection, a client is released before its call resolves", async () => {
+  const { call, released } = poolOf(0);
+  await call();
+  expect(released).toEqual([undefined]);
+});
+
+test("back-to-back calls share a client for 64 calls, or until they end", async () => {
+  const { call, clients, released } = poolOf(1);
+  for (let i = 0; i < 65; i++) await call();
+  expect([clients.length, released.length]).toEqual([2, 1]);
+  await nextIteration();
+  expect(released).toEqual([undefined, undefined]);
+  expect(clients.map((client) => client.listenerCount("error"))).toEqual([0, 0]);
+});
+
+test("a client that fails between two calls is discarded, and the next call gets another", async () => {
+  const { call, clients, released } = poolOf(1);
+  const error = new Error("terminated");
+  await call();
+  clients[0]?.emit("error", error);
+  await call();
+  await nextIteration();
+  expect(released).toEqual([error, undefined]);
 });

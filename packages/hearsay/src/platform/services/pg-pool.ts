@@ -1,31 +1,12 @@
 /**
- * Calls a function of the schema on a pool of `pg`, as a prepared statement.
- *
- * The call is a "submittable", which is how `pg` lets a library such as pg-cursor send its own
- * protocol messages. The result is always one string, so the call asks for no row description.
+ * Calls functions of the schema on a pool of `pg`, as prepared statements.
  * @see docs/decisions/0089-prepared-statements.md
  * @module
  */
-import { crypto } from "../builtins.ts";
+import { setImmediate } from "node:timers";
+import { Submittable } from "./pg-call.ts";
+import type { Callback, Connection, FunctionCall } from "./pg-call.ts";
 import { driverError, SQLSTATE } from "./postgres-errors.ts";
-
-/** A statement that returns one string as the column `result`. */
-export interface FunctionCall {
-  readonly name: string;
-  readonly text: string;
-}
-
-type Callback = (error: unknown, result?: unknown) => void;
-
-interface Connection {
-  /** Before pg 8.2, all messages share this buffer, so they cannot be sent together. */
-  readonly writer?: unknown;
-  readonly stream: { cork?(): void; uncork?(): void };
-  parse(message: { name: string; text: string }): void;
-  bind(message: { statement: string; values: string[] }): void;
-  execute(): void;
-  sync(): void;
-}
 
 interface Client {
   /** Missing with `pg-native`. */
@@ -39,21 +20,18 @@ interface Client {
 }
 
 interface Pool {
+  readonly idleCount: number;
   connect(callback: (error: unknown, client: Client, release: Callback) => void): unknown;
 }
 
-/** The names that were prepared on each connection. A connection is discarded after any error. */
-const PREPARED = new WeakMap<Connection, Set<string>>();
-
-/** The name depends only on the text, because a pooler may let several programs share a connection. */
-export function functionCall(text: string): FunctionCall {
-  const hash = crypto().createHash("sha256").update(text).digest("hex");
-  return { name: `hearsay_${hash.slice(0, 32)}`, text };
-}
+/** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
+const CALLS_PER_CHECKOUT = 64;
 
 export class PgPool {
   readonly #pool: Pool;
   #prepares = true;
+  /** The connection of a call that has just ended. The next call of this event-loop iteration takes it. */
+  #spare: Checkout | undefined;
 
   private constructor(pool: Pool) {
     this.#pool = pool;
@@ -61,43 +39,48 @@ export class PgPool {
 
   /** `undefined` unless the source is a pool of `pg`. */
   static of(source: object): PgPool | undefined {
-    const isPool = "connect" in source && "waitingCount" in source && "Client" in source;
+    const isPool = "connect" in source && "idleCount" in source && "Client" in source;
     return isPool ? new PgPool(source as Pool) : undefined;
   }
 
   /** Resolves with the rows, or with `{ rows }`. */
   call(call: FunctionCall, values: string[]): Promise<unknown> {
-    return new Promise((resolve, reject) => this.#send(call, values, resolve, reject));
-  }
-
-  #send(
-    call: FunctionCall,
-    values: string[],
-    resolve: (result: unknown) => void,
-    reject: (error: unknown) => void,
-  ): void {
-    this.#pool.connect((refusal, client, release) => {
-      if (refusal) return reject(refusal);
-      const name = this.#prepares ? call.name : "";
-      let isOver = false;
-      const end: Callback = (error, result) => {
-        if (isOver) return;
-        isOver = true;
-        client.removeListener("error", end);
-        release(error);
-        if (!error) resolve(result);
-        else if (name !== "" && this.#adaptTo(error)) this.#send(call, values, resolve, reject);
-        else reject(error);
-      };
-      client.on("error", end);
-      try {
-        if (takesSubmittables(client)) client.query(new Submittable(name, call.text, values, end));
-        else client.query(call.text, values, end);
-      } catch (error) {
-        end(error);
-      }
+    return new Promise((resolve, reject) => {
+      this.#checkOut(reject, (checkout) => {
+        const name = this.#prepares ? call.name : "";
+        checkout.run(name, call.text, values, (error, result) => {
+          if (!error) {
+            this.#checkIn(checkout);
+            resolve(result);
+          } else if (name !== "" && this.#adaptTo(error)) resolve(this.call(call, values));
+          else reject(error);
+        });
+      });
     });
   }
+
+  #checkOut(reject: (error: unknown) => void, use: (checkout: Checkout) => void): void {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    if (spare?.isReleased === false) return use(spare);
+    this.#pool.connect((refusal, client, release) => {
+      if (refusal) reject(refusal);
+      else use(new Checkout(client, release));
+    });
+  }
+
+  /** Keeps a connection only beside an idle one, so that the program's next query neither waits nor connects. */
+  #checkIn(checkout: Checkout): void {
+    const isDue = this.#pool.idleCount === 0 || checkout.calls === CALLS_PER_CHECKOUT;
+    if (isDue || this.#spare !== undefined) return checkout.release();
+    this.#spare = checkout;
+    setImmediate(this.#releaseSpare);
+  }
+
+  readonly #releaseSpare = (): void => {
+    this.#spare?.release();
+    this.#spare = undefined;
+  };
 
   /**
    * Stops preparing if the error shows a pooler that does not keep prepared statements. Returns
@@ -112,51 +95,44 @@ export class PgPool {
   }
 }
 
-function takesSubmittables({ connection, pipeline }: Client): boolean {
-  return connection !== undefined && connection.writer === undefined && pipeline !== true;
-}
+/** A client that is taken from the pool. Any error releases it, and the pool then discards it. */
+class Checkout {
+  calls = 0;
+  isReleased = false;
+  readonly #client: Client;
+  readonly #release: Callback;
+  #done: Callback | undefined;
 
-/** `text`, `values` and `callback` are public, because tracing libraries and `query_timeout` use them. */
-class Submittable {
-  readonly text: string;
-  readonly values: string[];
-  callback: Callback;
-  /** Empty for the unnamed statement, which is parsed each time. */
-  readonly #name: string;
-  #result: unknown;
-
-  constructor(name: string, text: string, values: string[], callback: Callback) {
-    this.#name = name;
-    this.text = text;
-    this.values = values;
-    this.callback = callback;
+  constructor(client: Client, release: Callback) {
+    this.#client = client;
+    this.#release = release;
+    client.on("error", this.#end);
   }
 
-  submit(connection: Connection): void {
-    const name = this.#name;
-    connection.stream.cork?.();
-    if (PREPARED.get(connection)?.has(name) !== true) {
-      connection.parse({ name, text: this.text });
-      if (name !== "") PREPARED.set(connection, new Set(PREPARED.get(connection)).add(name));
+  run(name: string, text: string, values: string[], done: Callback): void {
+    const client = this.#client;
+    this.calls++;
+    this.#done = done;
+    try {
+      if (client.connection === undefined || client.pipeline === true) {
+        client.query(text, values, this.#end);
+      } else client.query(new Submittable(name, text, values, this.#end));
+    } catch (error) {
+      this.#end(error);
     }
-    connection.bind({ statement: name, values: this.values });
-    connection.execute();
-    connection.sync();
-    connection.stream.uncork?.();
   }
 
-  handleDataRow({ fields }: { readonly fields: readonly unknown[] }): void {
-    this.#result = fields[0];
+  release(error?: unknown): void {
+    if (this.isReleased) return;
+    this.isReleased = true;
+    this.#client.removeListener("error", this.#end);
+    this.#release(error);
   }
 
-  /** The commit follows, and may still fail. */
-  handleCommandComplete(): void {}
-
-  handleReadyForQuery(): void {
-    this.callback(undefined, [{ result: this.#result }]);
-  }
-
-  handleError(error: unknown): void {
-    this.callback(error);
-  }
+  readonly #end: Callback = (error, result) => {
+    const done = this.#done;
+    this.#done = undefined;
+    if (error) this.release(error);
+    done?.(error, result);
+  };
 }

@@ -6,7 +6,7 @@
 import { optionError, waitFor } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { PgPool } from "./pg-pool.ts";
-import type { FunctionCall } from "./pg-pool.ts";
+import type { FunctionCall } from "./pg-call.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import {
   creationError,
