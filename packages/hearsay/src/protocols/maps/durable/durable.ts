@@ -48,7 +48,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   readonly name: string = DURABLE;
   readonly wire: TenantWire<DurableMessage> = wiring({
     messages: DURABLE_MESSAGES,
-    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES },
+    sessions: { fullBytes: MAX_DURABLE_BACKLOG_BYTES, acksLate: true },
   });
   readonly #parts: DurableParts;
   private readonly state: DurableState = newState();
