@@ -1,13 +1,15 @@
 /**
  * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
  *
- * Run it: `node bench/database.mjs [--rounds 5] [--instances 3] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
- * two minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
- * With `--sessions`, it compares only the session stores, in half a minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
+ * Run it: `node bench/database.mjs [--rounds 21] [--instances N] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
+ * four minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
+ * By default there are three instances, or one for each core if that is fewer, because further replicas preempt the writer.
+ * With `--sessions`, it compares only the session stores, in one minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
  * @see docs/benchmarks.md
  * @module
  */
 import { readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { promisify } from "node:util";
 import { createExpressSessionStore } from "@hearsay/adapters/express-session";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
@@ -26,18 +28,20 @@ import { digits, median, printMachine, spread, table } from "./measure.mjs";
 const KEYS = Array.from({ length: 1000 }, (_, i) => `key ${i}`);
 const LOADED_KEYS = 100_000;
 const SLICE_MS = 250;
-const WARM_UP_MS = 3000;
 /** Idle connections stay open, so that the CPU time of their server processes can be read. */
 const POOL = { max: 10, idleTimeoutMillis: 0 };
 const DURABLE = { fsync: "on", shared_buffers: "128MB" };
 const PADDING = "x".repeat(70);
 
-/** Each operation handles `size` keys in a row, or at once. */
+/**
+ * Each operation handles `size` keys in a row, or at once. The first `warmUp` slices do not count:
+ * V8 compiles the code of a single write for about ten seconds.
+ */
 const OPERATIONS = {
-  read: { size: 100, goal: 0.01, run: readInTurn },
-  "100 concurrent reads": { size: 100, goal: 1, run: readAtOnce },
-  "single write": { size: 1, goal: 1.3, run: writeAtOnce },
-  "100 concurrent writes": { size: 100, goal: 1, run: writeAtOnce },
+  read: { size: 100, goal: 0.01, warmUp: 8, run: readInTurn },
+  "100 concurrent reads": { size: 100, goal: 1, warmUp: 8, run: readAtOnce },
+  "single write": { size: 1, goal: 1.3, warmUp: 40, run: writeAtOnce },
+  "100 concurrent writes": { size: 100, goal: 1, warmUp: 8, run: writeAtOnce },
 };
 
 let sequence = 0;
@@ -46,9 +50,10 @@ if (isChild()) serveInstance();
 else await compare(process.argv.slice(2));
 
 async function compare(args) {
-  const rounds = Number(option(args, "rounds", 5));
-  const instances = Number(option(args, "instances", 3));
+  const rounds = Number(option(args, "rounds", 21));
+  const instances = Number(option(args, "instances", Math.min(3, availableParallelism())));
   printMachine();
+  console.log(`Instances of hearsay: ${instances}\n`);
   const server = await PostgresServer.create({
     ...DURABLE,
     commit_delay: String(1000 * Number(option(args, "commit-ms", 0))),
@@ -160,10 +165,10 @@ async function compareOperations(pairs, rounds, otherPids) {
   for (const [title, operation] of Object.entries(OPERATIONS)) {
     for (const pair of pairs) {
       const samples = pair.map(() => []);
-      for (const client of pair) await measure(client, operation, [], WARM_UP_MS);
-      for (let round = 0; round < rounds; round++) {
+      for (let round = -operation.warmUp; round < rounds; round++) {
         for (const [i, client] of pair.entries()) {
-          samples[i].push(await measure(client, operation, await otherPids(), SLICE_MS));
+          const sample = await measure(client, operation, await otherPids());
+          if (round >= 0) samples[i].push(sample);
         }
       }
       const ratio = median(samples[0].map(({ wall }, i) => wall / samples[1][i].wall)).median;
@@ -177,7 +182,7 @@ async function compareOperations(pairs, rounds, otherPids) {
           name,
           spread(wall),
           ...cpu,
-          i === 0 ? ratio.toPrecision(2) + verdict : "",
+          i === 0 ? ratio.toPrecision(3) + verdict : "",
         ]);
       }
     }
@@ -187,12 +192,12 @@ async function compareOperations(pairs, rounds, otherPids) {
 }
 
 /** µs per key: elapsed, CPU time of this process, and CPU time of the other processes. */
-async function measure(client, { size, run }, pids, ms) {
+async function measure(client, { size, run }, pids) {
   const before = pids.map(cpuMsOf);
   const usage = process.cpuUsage();
   const start = milliseconds();
   let keys = 0;
-  for (; milliseconds() - start < ms; keys += size) await run(client, size);
+  for (; milliseconds() - start < SLICE_MS; keys += size) await run(client, size);
   const wallMs = milliseconds() - start;
   const { user, system } = process.cpuUsage(usage);
   const othersMs = pids.reduce((sum, pid, i) => sum + Math.max(0, cpuMsOf(pid) - before[i]), 0);
