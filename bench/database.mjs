@@ -1,15 +1,13 @@
 /**
  * Durable maps, Keyv and sessions, compared with plain `pg`, `@keyv/postgres` and connect-pg-simple on one PostgreSQL with `fsync`.
  *
- * Run it: `node bench/database.mjs [--rounds 21] [--instances N] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
+ * Run it: `node bench/database.mjs [--rounds 21] [--instances 3] [--failover] [--sessions] [--commit-ms 0]`. It needs PostgreSQL and Linux, and takes about
  * four minutes. With `--failover`, all clients connect through PgBouncer, and commits wait for a synchronous standby.
- * By default there are three instances, or one for each core if that is fewer, because further replicas preempt the writer.
  * With `--sessions`, it compares only the session stores, in one minute. `--commit-ms` adds a delay to each commit, as a slower disk does.
  * @see docs/benchmarks.md
  * @module
  */
 import { readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { promisify } from "node:util";
 import { createExpressSessionStore } from "@hearsay/adapters/express-session";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
@@ -51,7 +49,7 @@ else await compare(process.argv.slice(2));
 
 async function compare(args) {
   const rounds = Number(option(args, "rounds", 21));
-  const instances = Number(option(args, "instances", Math.min(3, availableParallelism())));
+  const instances = Number(option(args, "instances", 3));
   printMachine();
   console.log(`Instances of hearsay: ${instances}\n`);
   const server = await PostgresServer.create({
