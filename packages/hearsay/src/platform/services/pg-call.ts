@@ -15,12 +15,12 @@ export interface FunctionCall {
 
 export type Callback = (error: unknown, result?: unknown) => void;
 
-export interface Connection {
+export interface PgConnection {
   readonly stream: { write(bytes: string, encoding: "latin1"): unknown };
 }
 
 /** The names that were prepared on each connection. A connection is discarded after any error. */
-const PREPARED = new WeakMap<Connection, Set<string>>();
+const PREPARED = new WeakMap<PgConnection, Set<string>>();
 
 /** Executes the unnamed portal without a row limit, and commits. */
 const EXECUTE_AND_SYNC = message("E", `\0${int32(0)}`) + message("S", "");
@@ -48,7 +48,7 @@ export class Submittable {
   }
 
   /** A single string, with one character for each byte, needs no buffer and one system call. */
-  submit(connection: Connection): void {
+  submit(connection: PgConnection): void {
     const name = this.#name;
     let bytes = bind(name, this.values) + EXECUTE_AND_SYNC;
     if (PREPARED.get(connection)?.has(name) !== true) {

@@ -3,14 +3,13 @@
  * @see docs/decisions/0089-prepared-statements.md
  * @module
  */
-import { setImmediate } from "node:timers";
 import { Submittable } from "./pg-call.ts";
-import type { Callback, Connection, FunctionCall } from "./pg-call.ts";
+import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
 import { driverError, SQLSTATE } from "./postgres-errors.ts";
 
 interface Client {
   /** Missing with `pg-native`. */
-  readonly connection?: Connection;
+  readonly connection?: PgConnection;
   /** A client in pipeline mode refuses submittables. */
   readonly pipeline?: boolean;
   query(submittable: Submittable): unknown;
@@ -23,6 +22,9 @@ interface Pool {
   readonly idleCount: number;
   connect(callback: (error: unknown, client: Client, release: Callback) => void): unknown;
 }
+
+/** A test that fakes timers later must not keep a connection from its pool. */
+const { setImmediate } = globalThis;
 
 /** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
 const CALLS_PER_CHECKOUT = 64;
