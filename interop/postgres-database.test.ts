@@ -71,7 +71,10 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       make: () => {
         let current = pool;
         const switchable = new Proxy(pool, {
-          get: (_target, name) => Reflect.get(current, name).bind(current),
+          get(_target, name) {
+            const property = Reflect.get(current, name);
+            return typeof property === "function" ? property.bind(current) : property;
+          },
         });
         return {
           connect: () => postgres(switchable),
