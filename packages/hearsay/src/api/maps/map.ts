@@ -162,7 +162,12 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     const { ttlMs } = options;
     const schema = this.#schema;
     if (schema === undefined) {
-      return this.write({ type: "set", key, value: this.#encode(value as V), ttlMs }, options);
+      const pending = this.write(
+        { type: "set", key, value: this.#encode(value as V), ttlMs },
+        options,
+      );
+      // Returning the promise itself would take two more microtasks.
+      return pending && (await pending);
     }
     return abortable(async () => {
       const result = await this.#calls.add(schema.write(value), (outcome) =>

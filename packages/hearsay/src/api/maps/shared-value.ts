@@ -19,6 +19,7 @@ import type { DurableTable } from "../../protocols/maps/durable/index.ts";
 import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { noop } from "../noop.ts";
 import { asObject } from "../rings/ring-options.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
@@ -261,9 +262,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       options.signal === undefined
         ? this.ports.write(asked, options)
         : abortable(async () => this.ports.write(asked, options), options);
-    if (pending !== undefined) return this.#counted(pending);
-    this.#writes++;
-    return undefined;
+    if (pending === undefined) this.#writes++;
+    else pending.then(this.#count, noop);
+    return pending;
   }
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -307,9 +308,5 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     yield* this.contents?.keys(prefix) ?? [];
   }
 
-  async #counted(pending: PendingWrite): PendingWrite {
-    const result = await pending;
-    this.#writes++;
-    return result;
-  }
+  readonly #count = (): void => void this.#writes++;
 }

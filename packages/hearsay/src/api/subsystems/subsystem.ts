@@ -7,7 +7,7 @@ import type { NodeEvent } from "../../core/kernel/index.ts";
 export interface Subsystem {
   /** The node runs: from now on commands arrive. */
   start(): void;
-  /** Takes an event of the node's machine; false if it is none of its own. */
+  /** Returns true if it has taken the event of the node's machine. No other subsystem then sees events of that type. */
   deliver(event: NodeEvent): boolean;
   /** The node was stopped: ends whatever waits. */
   close(error: Error): void;

@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { HearsayError, Throttle } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, Throttle } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
@@ -39,6 +39,8 @@ const MAX_KINDS = 16;
 export class Subsystems {
   readonly #made: MadeSubsystems;
   readonly #all: readonly Subsystem[];
+  /** The subsystem that has taken each type of event. */
+  readonly #owners = new LazyMap<string, Subsystem>();
   #undecodable = 0;
 
   constructor(options: SubsystemOptions, ports: Ports, host: SubsystemHost) {
@@ -95,7 +97,11 @@ export class Subsystems {
   }
 
   deliver(event: NodeEvent): boolean {
-    return this.#all.some((subsystem) => subsystem.deliver(event));
+    const known = this.#owners.get(event.type);
+    if (known !== undefined) return known.deliver(event);
+    const owner = this.#all.find((subsystem) => subsystem.deliver(event));
+    if (owner !== undefined) this.#owners.set(event.type, owner);
+    return owner !== undefined;
   }
 
   close(error: Error): void {

@@ -5,6 +5,7 @@
  */
 import type {
   AbortOptions,
+  DatabaseChanges,
   DatabaseRow,
   DatabaseServices,
   RowAnswer,
@@ -32,7 +33,11 @@ const VALUE = "decode(substr(nullif($::text, ''), 2), 'base64')";
 
 type BytesOf = (base64: string) => Uint8Array;
 
-type Call = (values: string[], options: AbortOptions | undefined) => Promise<ResultReader>;
+type Call = <T>(
+  values: string[],
+  options: AbortOptions | undefined,
+  decode: (result: ResultReader) => T,
+) => Promise<T>;
 
 /** @param schema quoted */
 export function rowsIn(
@@ -45,7 +50,8 @@ export function rowsIn(
     const list = [TEXT, ...parameters].map((cast, i) => cast.replace("$", () => `$${i + 1}`));
     const text = `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${list.join(", ")}) AS result`;
     const statement = functionCall(text);
-    return (values, options = {}) => postgres.rows(statement, values, options).then(resultOf);
+    return (values, options, decode) =>
+      postgres.decoded(statement, values, options ?? {}, (rows) => decode(resultOf(rows)));
   };
   const writeRow = define("write_row", TEXT, TEXT, TEXT, VALUE, NUMBER, NUMBER);
   const writeRows = define("write_rows", TEXT);
@@ -56,28 +62,29 @@ export function rowsIn(
   const cleanUp = define("clean_up", NUMBER);
   const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
 
-  async function writeBatch(
+  function writeBatch(
     writes: readonly RowWrite[],
     options?: AbortOptions,
   ): Promise<RowAnswer<WriteOutcome>> {
     const sorted = writes
       .map((write, index) => ({ write, index, line: encodeWrite(write) }))
       .toSorted((a, b) => (a.line < b.line ? -1 : 1));
-    const result = await writeRows([id, sorted.map(({ line }) => line).join(RECORD_END)], options);
-    const items: WriteOutcome[] = [];
-    for (const { write, index } of sorted) items[index] = decodeOutcome(write, result);
-    return { items, nowMs: result.nowMs };
+    return writeRows([id, sorted.map(({ line }) => line).join(RECORD_END)], options, (result) => {
+      const items: WriteOutcome[] = [];
+      for (const { write, index } of sorted) items[index] = decodeOutcome(write, result);
+      return { items, nowMs: result.nowMs };
+    });
   }
 
   return {
     rows: {
-      async write(writes, options) {
+      write(writes, options) {
         const write = writes.length === 1 ? writes[0] : undefined;
         if (write === undefined || write.stamp !== undefined) return writeBatch(writes, options);
         const key = escapeText(write.key);
         if (key.length > INDEXED_KEY_LENGTH) return writeBatch(writes, options);
         const { map, writer, value, ttlMs, ifStamp } = write;
-        const result = await writeRow(
+        return writeRow(
           [
             id,
             escapeText(map),
@@ -88,40 +95,29 @@ export function rowsIn(
             `${ifStamp ?? ""}`,
           ],
           options,
+          (result) => ({ items: [decodeOutcome(write, result)], nowMs: result.nowMs }),
         );
-        return { items: [decodeOutcome(write, result)], nowMs: result.nowMs };
       },
-      async read(keys, options) {
+      read(keys, options) {
         const only = keys.length === 1 ? keys[0] : undefined;
         if (only !== undefined) {
-          return decodeRows(await readRow([id, escapeText(only.map), indexed(only.key)], options));
+          return readRow([id, escapeText(only.map), indexed(only.key)], options, decodeRows);
         }
         const lines = keys.map(({ map, key }) => escapeText(map) + FIELD_END + indexed(key));
-        return decodeRows(await readRows([id, lines.join(RECORD_END)], options));
+        return readRows([id, lines.join(RECORD_END)], options, decodeRows);
       },
-      async load(map, after, limit, options) {
+      load(map, after, limit, options) {
         // The space is the lowest character of an escaped key.
         const first = after === undefined ? "" : `${indexed(after)} `;
-        const result = await loadRows([id, escapeText(map), first, whole(limit)], options);
-        return decodeRows(result, sharedBytes(result.length));
+        return loadRows([id, escapeText(map), first, whole(limit)], options, decodePage);
       },
-      async changes(cursor, limit, options) {
-        const result = await changedRows([id, cursor ?? "", whole(limit)], options);
-        const isRestored = result.field() === "true";
-        const hasMore = result.field() === "true";
-        const next = detached(result.rest());
-        return {
-          ...decodeRows(result, sharedBytes(result.length)),
-          cursor: next,
-          hasMore,
-          isRestored,
-        };
-      },
-      cleanUp: async (keepMs, options) => void (await cleanUp([id, whole(keepMs)], options)),
+      changes: (cursor, limit, options) =>
+        changedRows([id, cursor ?? "", whole(limit)], options, decodeChanges),
+      cleanUp: (keepMs, options) => cleanUp([id, whole(keepMs)], options, () => {}),
     },
-    async claimTick({ ring, key, claimant, keepMs }, options) {
+    claimTick({ ring, key, claimant, keepMs }, options) {
       const values = [id, indexed(ring), indexed(key), escapeText(claimant), whole(keepMs)];
-      return (await claimTick(values, options)).field() === "true";
+      return claimTick(values, options, (result) => result.field() === "true");
     },
   };
 }
@@ -178,6 +174,17 @@ function decodeRows(result: ResultReader, bytesOf: BytesOf = ownBytes): RowAnswe
   while (result.nextRecord())
     items.push(decodeRow(result.field(), result.field(), result, bytesOf));
   return { items, nowMs: result.nowMs };
+}
+
+function decodePage(result: ResultReader): RowAnswer<DatabaseRow> {
+  return decodeRows(result, sharedBytes(result.length));
+}
+
+function decodeChanges(result: ResultReader): DatabaseChanges {
+  const isRestored = result.field() === "true";
+  const hasMore = result.field() === "true";
+  const cursor = detached(result.rest());
+  return { ...decodePage(result), cursor, hasMore, isRestored };
 }
 
 /** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses. */

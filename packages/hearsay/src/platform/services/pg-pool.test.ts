@@ -25,7 +25,11 @@ function poolOf(idleCount: number, properties: object = {}, refusal?: Error) {
     },
   };
   const pool = PgPool.of(source) as PgPool;
-  return { call: () => pool.call(CALL, ["a"]), clients, released };
+  return {
+    call: () => new Promise((resolve, reject) => pool.call(CALL, ["a"], { resolve, reject })),
+    clients,
+    released,
+  };
 }
 
 test("a client of pg-native gets an ordinary statement", async () => {

@@ -3,6 +3,7 @@
  * @see docs/decisions/0089-prepared-statements.md
  * @module
  */
+import type { Waiter } from "../../core/kernel/index.ts";
 import { Submittable } from "./pg-call.ts";
 import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
 import { driverError, SQLSTATE } from "./postgres-errors.ts";
@@ -45,18 +46,16 @@ export class PgPool {
     return isPool ? new PgPool(source as Pool) : undefined;
   }
 
-  /** Resolves with the rows, or with `{ rows }`. */
-  call(call: FunctionCall, values: string[]): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      this.#checkOut(reject, (checkout) => {
-        const name = this.#prepares ? call.name : "";
-        checkout.run(name, call.text, values, (error, result) => {
-          if (!error) {
-            this.#checkIn(checkout);
-            resolve(result);
-          } else if (name !== "" && this.#adaptTo(error)) resolve(this.call(call, values));
-          else reject(error);
-        });
+  /** Resolves the waiter with the rows, or with `{ rows }`. */
+  call(call: FunctionCall, values: string[], waiter: Waiter<unknown>): void {
+    this.#checkOut(waiter.reject, (checkout) => {
+      const name = this.#prepares ? call.name : "";
+      checkout.run(name, call.text, values, (error, result) => {
+        if (!error) {
+          this.#checkIn(checkout);
+          waiter.resolve(result);
+        } else if (name !== "" && this.#adaptTo(error)) this.call(call, values, waiter);
+        else waiter.reject(error);
       });
     });
   }
@@ -65,10 +64,15 @@ export class PgPool {
     const spare = this.#spare;
     this.#spare = undefined;
     if (spare?.isReleased === false) return use(spare);
-    this.#pool.connect((refusal, client, release) => {
-      if (refusal) reject(refusal);
-      else use(new Checkout(client, release));
-    });
+    try {
+      this.#pool.connect((refusal, client, release) => {
+        if (refusal) reject(refusal);
+        else use(new Checkout(client, release));
+      });
+    } catch (error) {
+      // The pool creates its clients here, which fails for an invalid connection string.
+      reject(error);
+    }
   }
 
   /** Keeps a connection only beside an idle one, so that the program's next query neither waits nor connects. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { optionError, waitFor } from "../../core/kernel/index.ts";
-import type { AbortOptions } from "../../core/kernel/index.ts";
+import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
 import { PgPool } from "./pg-pool.ts";
 import type { FunctionCall } from "./pg-call.ts";
 import { ServiceFailure } from "./service-failure.ts";
@@ -28,6 +28,17 @@ export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unkn
 type Statement = string | FunctionCall;
 
 export type PostgresRow = Readonly<Record<string, unknown>>;
+
+/** A statement, through all its attempts. */
+interface Run extends Waiter<PostgresRow[]> {
+  readonly statement: Statement;
+  readonly values: string[];
+  readonly options: AbortOptions;
+  attempts: number;
+  /** The outcome of creating the objects that the statement has missed. */
+  creation: { readonly error?: unknown } | undefined;
+  isOver: boolean;
+}
 
 /**
  * Statements of one arbiter or provider in PostgreSQL that still run although their callers have
@@ -75,7 +86,7 @@ export class PostgresDatabase {
   /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
   readonly #isPool: boolean;
   /** A query function cannot cancel. Without a limit, a frozen server would fill the queue of the program's pool. */
-  readonly #abandoned = new Set<Promise<unknown>>();
+  readonly #abandoned = new Set<Run>();
   #hasExisted = false;
   #successes = 0;
 
@@ -92,43 +103,79 @@ export class PostgresDatabase {
    * @throws ServiceFailure; the reason of the signal
    */
   rows(statement: Statement, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
+    return this.decoded(statement, values, options, (rows) => rows);
+  }
+
+  /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because each promise adds 0.5% to a write. */
+  decoded<T>(
+    statement: Statement,
+    values: string[],
+    options: AbortOptions,
+    decode: (rows: PostgresRow[]) => T,
+  ): Promise<T> {
     return waitFor(({ resolve, reject }) => {
-      const running = this.#run(statement, values, options);
-      running.then(resolve, reject);
-      return () => void (options.signal?.aborted === true && this.#abandon(running));
+      if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) throw backlogError();
+      const run: Run = {
+        statement,
+        values,
+        options,
+        attempts: 0,
+        creation: undefined,
+        isOver: false,
+        resolve: (rows) => (this.#end(run), resolve(decode(rows))),
+        reject: (error) => (this.#end(run), reject(error)),
+      };
+      this.#attempt(run);
+      return () => void (run.isOver || this.#abandoned.add(run));
     }, options);
   }
 
-  #send(statement: Statement, values: string[]): PromiseLike<unknown> {
-    if (typeof statement === "string") return this.#query(statement, values);
-    return this.#pg?.call(statement, values) ?? this.#query(statement.text, values);
+  #attempt(run: Run): void {
+    const { statement, values } = run;
+    const resolve = (result: unknown): void => this.#onResult(run, result);
+    const reject = (error: unknown): void => void this.#recover(run, error).catch(run.reject);
+    run.attempts++;
+    try {
+      if (typeof statement !== "string" && this.#pg !== undefined) {
+        this.#pg.call(statement, values, { resolve, reject });
+      } else {
+        const text = typeof statement === "string" ? statement : statement.text;
+        Promise.resolve(this.#query(text, values)).then(resolve, reject);
+      }
+    } catch (error) {
+      reject(error);
+    }
   }
 
-  async #run(
-    statement: Statement,
-    values: string[],
-    { signal }: AbortOptions,
-  ): Promise<PostgresRow[]> {
-    if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) throw backlogError();
-    let creation: { readonly error?: unknown } | undefined;
-    let result: unknown;
-    for (let attempt = 1; ; attempt++) {
-      try {
-        result = await this.#send(statement, values);
-        break;
-      } catch (error) {
-        const { code } = driverError(error);
-        if (MISSING.has(code) && creation === undefined) creation = await this.#create();
-        else if (code !== SQLSTATE.serializationFailure || attempt >= MAX_STATEMENT_ATTEMPTS) {
-          throw await this.#failure(error, creation?.error);
-        }
-      }
-      if (signal?.aborted === true) throw signal.reason;
+  #onResult(run: Run, result: unknown): void {
+    try {
+      const rows = rowsOf(result);
+      if (rows[0]?.["standby"] === "true") void this.#leaveStandby().then(run.reject);
+      else if (this.#hasExisted || this.#successes++ % LOOK_EVERY !== 0) run.resolve(rows);
+      else
+        this.#look()
+          .then(() => run.resolve(rows))
+          .catch(run.reject);
+    } catch (error) {
+      run.reject(error);
     }
-    const rows = rowsOf(result);
-    if (rows[0]?.["standby"] === "true") throw await this.#leaveStandby();
-    if (!this.#hasExisted && this.#successes++ % LOOK_EVERY === 0) await this.#look();
-    return rows;
+  }
+
+  /** Repeats a statement that has certainly not run, or else throws. */
+  async #recover(run: Run, error: unknown): Promise<void> {
+    const { code } = driverError(error);
+    if (MISSING.has(code) && run.creation === undefined) run.creation = await this.#create();
+    else if (code !== SQLSTATE.serializationFailure || run.attempts >= MAX_STATEMENT_ATTEMPTS) {
+      throw await this.#failure(error, run.creation?.error);
+    }
+    const { signal } = run.options;
+    if (signal?.aborted === true) throw signal.reason;
+    this.#attempt(run);
+  }
+
+  #end(run: Run): void {
+    run.isOver = true;
+    if (this.#abandoned.size > 0) this.#abandoned.delete(run);
   }
 
   async #failure(error: unknown, ofCreation: unknown): Promise<ServiceFailure> {
@@ -186,12 +233,6 @@ export class PostgresDatabase {
     } catch {
       // The caller's statement has succeeded, and a later one looks again.
     }
-  }
-
-  #abandon(running: Promise<unknown>): void {
-    const forget = (): void => void this.#abandoned.delete(running);
-    this.#abandoned.add(running);
-    running.then(forget, forget);
   }
 }
 
