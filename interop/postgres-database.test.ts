@@ -1,12 +1,13 @@
 /** `postgres(pool)` on one real PostgreSQL. `postgres-failover.test.ts` has the tests with several servers. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { createNode } from "hearsay";
 import { postgresArbiter } from "hearsay/arbiters";
 import { databaseConformance } from "hearsay/conformance";
 import { postgresDiscovery } from "hearsay/discovery";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import type { Pool, PoolConfig } from "pg";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { postgresOf } from "../checks/promises/simulated.mjs";
 import { claim, follow, keysOf, put } from "./test/database-calls.ts";
 import { Holders } from "./test/holders.ts";
@@ -112,6 +113,31 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       expect(await services.arbiter.swap("a", undefined, "1")).toBeDefined();
       expect(await services.discovery.find(registration("a:1"))).toEqual(["a:1"]);
       await admin.query('DROP SCHEMA "Own-1" CASCADE');
+    });
+
+    test("a node reports leases in the schema of another application", async () => {
+      const pool = server.pool();
+      const reportsOf = async (options: Parameters<typeof postgres>[1]): Promise<unknown[]> => {
+        const database = postgres(pool, options);
+        const secret = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
+        const node = createNode({ name: "a", bind: "127.0.0.1:0", secret, database });
+        const errors: unknown[] = [];
+        node.on("trouble", ({ error }) => errors.push(error));
+        await node.start();
+        await node.map("m", { durable: true }).ready();
+        await vi.waitUntil(() => pool.idleCount === pool.totalCount, { timeout: 30_000 });
+        await node.close();
+        return errors;
+      };
+      await postgresArbiter(admin).read("a");
+      expect(await reportsOf({ schema: "two" })).toEqual([]);
+      expect(await reportsOf({})).toEqual([]);
+      expect(await reportsOf({ schema: "two" })).toMatchObject([
+        { code: "ERR_OPTION", expected: "two", received: "hearsay" },
+      ]);
+      const arbiter = { schema: "two", table: "leases" };
+      expect(await reportsOf({ schema: "two", arbiter })).toEqual([]);
+      await admin.query("DROP SCHEMA two CASCADE");
     });
 
     test("nodes of 0.4 work before, during and after the migration, which is no restore", async () => {

@@ -55,7 +55,8 @@ async function connect(url, adapter = postgres) {
   );
 }
 
-async function useAllServices({ arbiter, claimTick, discovery, rows }) {
+async function useAllServices({ arbiter, claimTick, discovery, findMistake, rows }) {
+  assert.equal(await findMistake({}), undefined);
   const { cursor } = await rows.changes(undefined, 1);
   const written = await Promise.all(STRINGS.map((key) => rows.write([put(key)])));
   const expected = written.map(({ items }) => items[0].row);

@@ -7,8 +7,8 @@ import { REPORT_INTERVAL_MS, Throttle, TransientMap } from "../../core/kernel/in
 import type {
   AbortOptions,
   AbortSignalLike,
+  DatabaseServices,
   NodeEvent,
-  RowStore,
 } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
 import type { RowStoreCall, DurableCommand } from "../../protocols/maps/durable/index.ts";
@@ -19,19 +19,24 @@ import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
 
 export class RowCalls implements Subsystem {
-  readonly #rows: RowStore;
+  readonly #database: DatabaseServices;
   readonly #node: SubsystemHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
   readonly #reports = new Throttle(REPORT_INTERVAL_MS, 2);
 
-  constructor(rows: RowStore, node: SubsystemHost, clock: Clock) {
-    this.#rows = rows;
+  constructor(database: DatabaseServices, node: SubsystemHost, clock: Clock) {
+    this.#database = database;
     this.#node = node;
     this.#clock = clock;
   }
 
-  start(): void {}
+  /** If the database is down, other calls report that, and the next start of any instance asks again. */
+  start(): void {
+    this.#database
+      .findMistake?.({})
+      .then((mistake) => mistake && this.#node.trouble(mistake), noop);
+  }
 
   deliver(given: NodeEvent): boolean {
     const event = given as DurableEvent;
@@ -90,7 +95,7 @@ export class RowCalls implements Subsystem {
   }
 
   #send(request: RowStoreCall, options: AbortOptions): Promise<unknown> {
-    const rows = this.#rows;
+    const { rows } = this.#database;
     switch (request.method) {
       case "write":
         return rows.write(request.writes, options);

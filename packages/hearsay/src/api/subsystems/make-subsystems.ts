@@ -76,7 +76,7 @@ export function makeSubsystems(
     aggregates: aggregates && makeAggregates(options, ports, host),
     state: state && makeState(options, state, ports, host, undecodable),
     maps: sharedMaps,
-    rowCalls: options.database && new RowCalls(options.database.rows, host, ports.clock),
+    rowCalls: options.database && new RowCalls(options.database, host, ports.clock),
     requests: nodeRequests,
     channels,
     presence: new NodePresence(options.name, host, channels, readiness),

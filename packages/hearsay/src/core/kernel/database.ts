@@ -29,6 +29,8 @@ export interface DatabaseServices {
   readonly rows: RowStore;
   /** Where in the database the rows and ticks are. Members that differ in it are reported. @internal */
   readonly schema?: string;
+  /** Resolves with a mistake in the set-up that no call would reveal. A node asks at its start. @internal */
+  findMistake?(options: AbortOptions): Promise<Error | undefined>;
   /**
    * Claims a tick for at least `keepMs`, and resolves with whether `claimant` holds the claim. A
    * call that is repeated after a lost reply therefore gets the same answer.

@@ -11,6 +11,7 @@ import type { PostgresQuery } from "../services/postgres-database.ts";
 import { quotedName } from "../services/postgres-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { lacksRows } from "./postgres-functions.ts";
+import { leasesElsewhere } from "./postgres-leases.ts";
 import { POSTGRES_OPTIONS } from "./postgres-options.ts";
 import type { PostgresOptions } from "./postgres-options.ts";
 import { recordsIn } from "./postgres-records.ts";
@@ -72,6 +73,9 @@ export function postgres(
           cleanUp: (...args) => writing(rows.cleanUp(...args)),
         },
         schema: settings.schema,
+        ...(givenArbiter === undefined && {
+          findMistake: (abort) => reading(leasesElsewhere(database, settings.schema, abort)),
+        }),
         claimTick: (...args) => writing(claimTick(...args)),
       };
     },
