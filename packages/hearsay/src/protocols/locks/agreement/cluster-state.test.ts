@@ -24,6 +24,23 @@ test("agreement names a member and a sender whose rows are freed, and no other p
   expect(all.map((peer) => state.nameOf(peer))).toEqual(["member", "sender", undefined]);
 });
 
+test("a living member keeps its address, however many members come and go", () => {
+  const peers = new PeerTable();
+  const state = new ClusterState(peers);
+  const join = (name: string, port: number) => {
+    const peer = peers.intern(name, parseAddress(`10.0.0.1:${port}`));
+    state.handle({ type: "peerUp", peer }, name, 0 as Instant);
+    return peer;
+  };
+  join("old", 1);
+  for (let port = 2; port < 5000; port++) {
+    const peer = join(`n${port}`, port);
+    state.handle({ type: "peerDown", peer, reason: "left" }, `n${port}`, 0 as Instant);
+  }
+  const addresses = ["old", "n2", "n4999"].map((name) => state.addressOf(name));
+  expect(addresses).toEqual(["10.0.0.1:1", undefined, "10.0.0.1:4999"]);
+});
+
 test("a notice that was overtaken changes no hint", () => {
   const peers = new PeerTable();
   const state = new ClusterState(peers);

@@ -243,7 +243,7 @@ export class ClusterState {
       this.living.set(name, signal.peer);
       this.departed.delete(name);
       this.exitedMembers.delete(name);
-      keepRecent(this.addresses, name, this.#peers.addressOf(signal.peer));
+      keepRecent(this.addresses, name, this.#peers.addressOf(signal.peer), this.living);
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
       const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;

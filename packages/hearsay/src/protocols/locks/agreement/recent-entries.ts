@@ -9,8 +9,17 @@
  */
 const MAX_REMEMBERED = 4096;
 
-export function keepRecent<Key, Value>(memory: Map<Key, Value>, key: Key, value: Value): void {
+/** @param needed keys that are never forgotten */
+export function keepRecent<Key, Value>(
+  memory: Map<Key, Value>,
+  key: Key,
+  value: Value,
+  needed?: ReadonlyMap<Key, unknown>,
+): void {
   memory.delete(key);
   memory.set(key, value);
-  if (memory.size > MAX_REMEMBERED) memory.delete(memory.keys().next().value as Key);
+  if (memory.size <= MAX_REMEMBERED) return;
+  for (const oldest of memory.keys()) {
+    if (needed?.has(oldest) !== true) return void memory.delete(oldest);
+  }
 }
