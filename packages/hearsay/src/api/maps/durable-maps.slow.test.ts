@@ -167,6 +167,7 @@ describe("updates", () => {
       });
       expect(new Set(await Promise.all(calls))).toEqual(new Set(range(60, 1)));
       expect(await maps[0].latest("n")).toBe(60);
+      expect(maps.map((map) => map.view().writes)).toEqual([20, 20, 20]);
     }, seed),
   );
 
@@ -341,6 +342,15 @@ describe("outages", () => {
       expect(contentsOf(a)).toEqual(mayHaveRun ? { k: 3, late: 2 } : { k: 3 });
     }),
   );
+
+  test("an update of a node that has never reached the database names the outage", () =>
+    simulate(async ({ cluster, database }) => {
+      database.isDown = true;
+      const node = cluster.createNode({ name: "a", database: database.client("a") });
+      await node.start();
+      const failure = await failureOf(node.map<number>("m", { durable: true }).add("n"));
+      expect(failure).toMatchObject({ code: "ERR_DATABASE", mayHaveRun: false });
+    }));
 
   test("a write that commits late does not undo a later deletion", () =>
     simulate(async ({ cluster, database, three }) => {

@@ -243,6 +243,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       return bytes;
     };
     await this.#inOrder(checked, () => this.ports.updates().update(key, change, checked));
+    this.countWrite();
     return result;
   }
 
@@ -296,7 +297,9 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
         "a schema or an encoding",
       );
     }
-    return this.ports.updates().add(key, amount, checked);
+    const sum = await this.ports.updates().add(key, amount, checked);
+    this.countWrite();
+    return sum;
   }
 
   /**

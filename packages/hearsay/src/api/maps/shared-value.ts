@@ -255,6 +255,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
   }
 
+  /** @internal */
+  protected readonly countWrite = (): void => void this.#writes++;
+
   /** Returns a promise if there is something to wait for. */
   protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     this.checkOpen();
@@ -263,7 +266,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
         ? this.ports.write(asked, options)
         : abortable(async () => this.ports.write(asked, options), options);
     if (pending === undefined) this.#writes++;
-    else pending.then(this.#count, noop);
+    else pending.then(this.countWrite, noop);
     return pending;
   }
 
@@ -307,6 +310,4 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   *#keysWith(prefix: string): IterableIterator<string> {
     yield* this.contents?.keys(prefix) ?? [];
   }
-
-  readonly #count = (): void => void this.#writes++;
 }

@@ -25,6 +25,6 @@ export async function leasesElsewhere(
   if (row === undefined) return undefined;
   const received = String(row["other"]);
   const [own, other] = [schema, received].map((name) => JSON.stringify(name));
-  const message = `this node uses the schema ${own}, but its leases are in the schema ${other}, because the view hearsay_arbiter leads there. If ${other} is dropped or restored, fencing tokens repeat. Give all applications one schema and different values of the option cluster, or stop all nodes of this application and add the option arbiter: { schema: ${own}, table: "leases" } to postgres()`;
+  const message = `this node uses the schema ${own}, but its leases are in the schema ${other}, because the view hearsay_arbiter leads there. If ${other} is dropped or restored, fencing tokens repeat. Stop all nodes of this application, and add the option arbiter: { schema: ${own}, table: "leases" } to postgres()`;
   return new HearsayError("ERR_OPTION", message, { option: "schema", expected: schema, received });
 }

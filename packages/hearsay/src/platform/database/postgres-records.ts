@@ -12,6 +12,7 @@ import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { DURABLE_COMMIT, IS_READ_ONLY } from "../services/postgres-database.ts";
 import type { PostgresDatabase } from "../services/postgres-database.ts";
+import { resultError } from "../services/postgres-errors.ts";
 
 const TABLE = '"hearsay_arbiter"';
 
@@ -36,6 +37,7 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
 
   const find = async (name: string, options: AbortOptions): Promise<Found> => {
     const rows = await postgres.rows(READ, [own, escapeText(name)], options);
+    if (rows.length === 0) throw resultError("no row, although this statement always has one");
     const shared = rows.find((row) => row["cluster"] === "");
     const sharedVersion = String(shared?.["version"]);
     const isForeign = sharedVersion.includes("@") && !sharedVersion.endsWith(mark);
@@ -58,13 +60,13 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
         return rows.length === 0 ? undefined : next;
       };
       if (version !== undefined) return store(UPDATE, own);
-      for (;;) {
-        const { record, isDefaultTaken } = await find(name, options);
-        if (record !== undefined) return undefined;
-        if (isDefaultTaken) return store(insert, own);
-        // If this loses a race, the winner may belong to another cluster.
+      let found = await find(name, options);
+      if (found.record === undefined && !found.isDefaultTaken) {
         if ((await store(insert, "")) !== undefined) return next;
+        // The winner of this race may belong to another cluster.
+        found = await find(name, options);
       }
+      return found.record === undefined && found.isDefaultTaken ? store(insert, own) : undefined;
     },
   };
 }

@@ -41,6 +41,36 @@ test("the rows of a loaded page share one buffer", async () => {
   expect(answer.items[3]?.value?.buffer).toBe(answer.items[0]?.value?.buffer);
 });
 
+test("the arbiter refuses a function that returns no rows, and repeats no insert", async () => {
+  const swapWith = (query: (text: string) => Promise<unknown>): Promise<unknown> =>
+    postgres(query).connect("shop").arbiter.swap("ring", undefined, "1");
+  await expect(swapWith(async () => [])).rejects.toMatchObject({ code: "ERR_DATABASE" });
+  let inserts = 0;
+  const losing = async (text: string): Promise<unknown> => {
+    if (!text.startsWith("INSERT")) return [{ cluster: null }];
+    if (++inserts > 1) throw new Error("repeated");
+    return [];
+  };
+  expect(await swapWith(losing)).toBeUndefined();
+});
+
+test("a write has not run if the pool has given no connection", async () => {
+  const cause = new Error("the pool has ended");
+  const query = async (): Promise<never> => Promise.reject(cause);
+  const refusing = (done: (error: Error) => void): void => done(cause);
+  const throwing = (): never => {
+    throw cause;
+  };
+  for (const connect of [refusing, throwing]) {
+    const pool = { Client: Object, idleCount: 0, query, connect };
+    const write = { map: "m", key: "k", writer: "w", value: undefined, ttlMs: undefined };
+    await expect(postgres(pool).connect("shop").rows.write([write])).rejects.toMatchObject({
+      mayHaveRun: false,
+      cause,
+    });
+  }
+});
+
 test("discovery uses the cluster of the connection, whatever the query names", async () => {
   const statements: unknown[] = [];
   const { discovery } = postgres(async (text, values) => {

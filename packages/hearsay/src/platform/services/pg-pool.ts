@@ -6,7 +6,7 @@
 import type { Waiter } from "../../core/kernel/index.ts";
 import { Submittable } from "./pg-call.ts";
 import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
-import { driverError, SQLSTATE } from "./postgres-errors.ts";
+import { driverError, NoConnection, SQLSTATE } from "./postgres-errors.ts";
 
 interface Client {
   /** Missing with `pg-native`. */
@@ -64,14 +64,15 @@ export class PgPool {
     const spare = this.#spare;
     this.#spare = undefined;
     if (spare?.isReleased === false) return use(spare);
+    const refuse = (cause: unknown): void => reject(new NoConnection("no connection", { cause }));
     try {
       this.#pool.connect((refusal, client, release) => {
-        if (refusal) reject(refusal);
+        if (refusal) refuse(refusal);
         else use(new Checkout(client, release));
       });
     } catch (error) {
       // The pool creates its clients here, which fails for an invalid connection string.
-      reject(error);
+      refuse(error);
     }
   }
 

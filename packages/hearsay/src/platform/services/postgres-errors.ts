@@ -73,14 +73,19 @@ export function driverError(error: unknown): { message: string; code: string | u
   return found;
 }
 
-export function statementError(cause: unknown, objects: PostgresObjects): ServiceFailure {
+/** The pool has given no connection, so nothing was sent. Its `cause` is the pool's error. */
+export class NoConnection extends Error {}
+
+export function statementError(error: unknown, objects: PostgresObjects): ServiceFailure {
+  const isUnsent = error instanceof NoConnection;
+  const cause = isUnsent ? error.cause : error;
   const { code } = driverError(cause);
   return new ServiceFailure({
     expected: `an answer from ${objects.name}`,
     received: describeCause(cause),
     cure: cureOf(code, objects),
     cause,
-    mayHaveRun: !NOT_RUN.test(code ?? ""),
+    mayHaveRun: !isUnsent && !NOT_RUN.test(code ?? ""),
   });
 }
 

@@ -415,7 +415,8 @@ function timeOut(step: Step, pending: Pending): void {
   const map = step.state.maps.get(pending.map) as DurableMap;
   const verb = operation.type === "read" ? "read" : "write";
   const what = `the ${verb} of ${JSON.stringify(key)} in map ${JSON.stringify(map.name)} timed out after ${timeoutMs} ms`;
-  if (map.blocked.delete(pending)) {
+  // Without the database, a node can neither join nor finish a migration.
+  if (map.blocked.delete(pending) && step.state.outage === undefined) {
     const message = `${what}, and did not run: ${describeWait(step, map)}`;
     return failOperation(step, pending, { code: "ERR_TIMEOUT", message, mayHaveRun });
   }
