@@ -134,6 +134,44 @@ describe("with evidence of exits", () => {
     });
   });
 
+  test.each(["a", "new"])(
+    "%s replaces all voters, which it knows only from a member outside the ring",
+    async (name) => {
+      const service = new Service("majority");
+      const { cluster } = service;
+      await cluster.run(async () => {
+        await service.start(["a", "b", "c"]);
+        await service.runs();
+        await cluster.launch({ name: "outsider", discovery: "auto" });
+        await cluster.sleep("5s");
+        await service.kill(["a", "b", "c"]);
+        await service.start([name]);
+        await service.runs();
+        expect(await service.add(name)).toBe(1);
+        expect(service.reports("ERR_MEMORY_LOST")).toContain("ring job continues without");
+      });
+    },
+  );
+
+  test("a newcomer waits for voters that are unlisted, but have not exited", async () => {
+    const service = new Service("majority");
+    const { cluster } = service;
+    await cluster.run(async () => {
+      service.listed = ["a", "b", "c"];
+      await service.start(service.listed, { discovery: service.dns });
+      await service.runs();
+      await cluster.launch({ name: "outsider", discovery: service.dns });
+      await cluster.sleep("5s");
+      await cluster.createNode({ name: "new" }).stop();
+      cluster.partition(["a", "b", "c"], ["outsider", "new"]);
+      service.listed = ["outsider", "new"];
+      await cluster.sleep("3m");
+      await service.start(["new"], { discovery: service.dns });
+      await cluster.sleep("2m");
+      expect([service.runners.size, service.runners.has("new")]).toEqual([1, false]);
+    });
+  });
+
   test("a survivor waits for a listed instance that it cannot reach", async () => {
     const service = new Service("majority");
     const { cluster } = service;

@@ -23,6 +23,7 @@ import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 import { inheritAnswers, onHolderStatus } from "./tick-memory.ts";
 import type { VoteRequest, RingStatus } from "./wire.ts";
+import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** Members that a node asks for the coordinator. One may be down. */
 const FIRST_CONTACTS = 2;
@@ -230,16 +231,17 @@ function fail(step: RingStep): void {
 }
 
 /** Asks for what could let the next attempt succeed: evidence of exits, and a newer list. */
-function askAboutMissing(step: RingStep, { answers, isWide }: Election): void {
-  const { ring, cluster } = step;
-  const { witnesses = [], processes = [] } = cluster.hintOf(ring.name) ?? {};
+function askAboutMissing(step: RingStep, election: Election): void {
+  const { ring } = step;
+  const { answers, isWide } = election;
   const runs = new Set(Array.from(answers.values(), ({ run }) => run));
   if (ring.ledger !== undefined) {
     for (const { name, run, process } of new Set(viewsOf(ring.ledger).flat()))
       if (process !== undefined && !runs.has(run)) step.inquire(name, process.id);
-  } else if (isWide) {
-    for (const [i, name] of witnesses.entries()) step.inquire(name, processes[i] ?? "");
   }
+  const witnesses = ring.ledger === undefined ? namedWitnesses(election) : (ring.awaited ?? []);
+  for (const name of isWide ? witnesses : [])
+    for (const process of witnessProcesses(step, election, name)) step.inquire(name, process);
   const needsList = ring.obstacle !== undefined || (ring.dropsUnlisted && ring.failures > 1);
   if (needsList) step.notify({ type: "listWanted" });
 }

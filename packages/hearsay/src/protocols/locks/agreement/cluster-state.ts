@@ -156,12 +156,6 @@ export class ClusterState {
     return this.exitedMembers.has(name);
   }
 
-  /** The process of a voter that the ring's last announcement names, if its votes end with it. */
-  witnessProcess(ring: string, name: string): string | undefined {
-    const { witnesses = [], processes = [] } = this.hints.get(ring) ?? {};
-    return processes[witnesses.indexOf(name)] || undefined;
-  }
-
   /** For a peer whose row is freed already. */
   nameOf(peer: PeerId): string | undefined {
     return [...this.living, ...this.senders].find(([, one]) => one === peer)?.[0];

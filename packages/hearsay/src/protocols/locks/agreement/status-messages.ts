@@ -13,6 +13,7 @@ import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "./tick-mem
 import type { AgreementTiming } from "./timing.ts";
 import { NO_WITNESSES } from "./wire.ts";
 import type { Notice, RingStatus } from "./wire.ts";
+import { knownWitnesses } from "./witnesses.ts";
 
 /**
  * For so many lease times after its start, a process may still be opening its rings. A longer time
@@ -36,7 +37,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     wish,
     leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
     coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
-    witnesses: witnessesOf(cluster, ring.name),
+    ...knownWitnesses(cluster, ring.name),
     isStarting: false,
     // With an arbiter there are no votes.
     ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
@@ -79,7 +80,7 @@ export function closedStatus(
     wish: { isEligible: false, weight: 0, isClosing: false },
     leasesMs: 0,
     coordinator: cluster.hintOf(ring)?.coordinator ?? "",
-    witnesses: witnessesOf(cluster, ring),
+    ...knownWitnesses(cluster, ring),
     isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
     ticks: [],
     memoryMs: 0,
@@ -122,8 +123,4 @@ export function noticeOf(ring: RingState, self: string, serial: number): Notice 
   const { lineage } = ledgerPositionOf(ring);
   const rule = String(ring.rule);
   return { ring: name, term, lineage, coordinator: self, serial, rule, ...lead.witnesses };
-}
-
-function witnessesOf(cluster: ClusterState, ring: string): string[] {
-  return cluster.hintOf(ring)?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
 }

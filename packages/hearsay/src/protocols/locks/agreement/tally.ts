@@ -20,6 +20,7 @@ import { ledgerPositionOf } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { exitOf, isUnlisted, mayBootstrap, mayRecoverByList } from "./roll-call.ts";
 import type { RingStatus } from "./wire.ts";
+import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult =
   | { readonly type: "elected" }
@@ -116,8 +117,7 @@ export function mayRunOtherwise(step: RingStep, election: Election): boolean {
   const { answers, pending } = election;
   const { ring, cluster } = step;
   const own = String(ring.rule);
-  const witnesses = new Set([...answers.values()].flatMap((status) => status.witnesses));
-  const missing = [...witnesses].filter((name) => isAwaited(step, election, name));
+  const missing = namedWitnesses(election).filter((name) => isAwaited(step, election, name));
   ring.awaited = missing.length > 0 ? missing : undefined;
   const hint = cluster.hintOf(ring.name);
   const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
@@ -235,9 +235,10 @@ function isAwaited(step: RingStep, election: Election, name: string): boolean {
   const { ring, cluster } = step;
   if (election.answers.has(name) || cluster.hasEnded(name)) return false;
   const isCovered = cluster.instances.isExpected && ring.rule !== "none";
-  const process = cluster.witnessProcess(ring.name, name);
-  if (!isCovered || process === undefined) return true;
-  return cluster.exitedAt(process) === undefined && !isUnlisted(step, election, name);
+  const processes = witnessProcesses(step, election, name);
+  if (!isCovered || processes.length === 0) return true;
+  const mayRun = processes.some((process) => cluster.exitedAt(process) === undefined);
+  return mayRun && !isUnlisted(step, election, name);
 }
 
 function founding(
@@ -249,7 +250,7 @@ function founding(
   const { rule } = ring;
   const { answers } = election;
   if (!isLeased(rule)) return founders > 0 ? { type: "founded", loss: undefined } : undefined;
-  const witnesses = [...new Set([...answers.values()].flatMap((status) => status.witnesses))];
+  const witnesses = namedWitnesses(election);
   const missing = witnesses.filter((name) => isAwaited(step, election, name));
   const awaited = missing.length > 0 ? missing : otherSide(step, election);
   ring.awaited = awaited.length > 0 ? awaited : undefined;
@@ -259,9 +260,8 @@ function founding(
   if (names.length === 0)
     return mayBootstrap(step, election) ? { type: "founded", loss: undefined } : undefined;
   // The ring has died with all its voters, which may have admitted others before.
-  const exits = names.map((name) =>
-    cluster.exitedAt(cluster.witnessProcess(ring.name, name) ?? ""),
-  );
+  const processes = names.flatMap((name) => witnessProcesses(step, election, name));
+  const exits = processes.map((process) => cluster.exitedAt(process));
   const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
   if (!mayRecoverByList(step, election, since)) return undefined;
   return {

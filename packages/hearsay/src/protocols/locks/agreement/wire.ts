@@ -101,6 +101,8 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly memoryMs: number;
   /** No token that it can know of is greater. */
   readonly floor: number;
+  /** See `Witnesses.processes`. Nodes of 0.3 and 0.4 send an empty list. */
+  readonly processes: readonly string[];
 }
 
 /** What members outside a ring know of its voters. */
@@ -395,6 +397,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ticks: list(grant, MAX_GRANTS),
     memoryMs: count,
     floor: count,
+    processes: names,
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
