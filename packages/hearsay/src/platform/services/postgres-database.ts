@@ -106,7 +106,7 @@ export class PostgresDatabase {
     return this.decoded(statement, values, options, (rows) => rows);
   }
 
-  /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because each promise adds 0.5% to a write. */
+  /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because a durable write pays for each. */
   decoded<T>(
     statement: Statement,
     values: string[],
