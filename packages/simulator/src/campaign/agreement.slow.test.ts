@@ -108,6 +108,10 @@ test.each([
       "stop x1;retire x1;add x2;run 1s;stop n4;retire n4;add x3;run 1s;" +
       "stop n3;retire n3;add x4;run 1s;stop n2;retire n2;add x5;run 3s",
   ],
+  [
+    "a voter closes just after it has restarted from its disk",
+    "cluster n1..n3 seed=20261526;run 1500ms;kill n2;retire n2;restart n3;run 250ms;stop n3",
+  ],
 ])("work goes on if %s", async (_, faults) => {
   const setup = setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]);
   for (const hasList of [false, true]) {

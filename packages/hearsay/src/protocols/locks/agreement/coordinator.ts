@@ -252,8 +252,10 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   if (ledger.members.length === 0) return announceRingEnd(step, lead);
   lead.isDue = false;
   const runs = new Set(ledger.members.map(({ run }) => run));
-  for (const { name, run, wish } of lead.followers.values()) {
+  for (const { name, run, seat, wish } of lead.followers.values()) {
     if (!wish.isClosing || runs.has(run) || name === self) continue;
+    // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
+    if (ledger.members.some((member) => member.isVoter && member.seat === seat)) continue;
     sendTo(step, name, { type: "farewell" });
     dropFollower(step, lead, name);
   }
