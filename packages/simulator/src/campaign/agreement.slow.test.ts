@@ -112,6 +112,11 @@ test.each([
     "a voter closes just after it has restarted from its disk",
     "cluster n1..n3 seed=20261526;run 1500ms;kill n2;retire n2;restart n3;run 250ms;stop n3",
   ],
+  [
+    "two voters close while they cannot tell the third",
+    "cluster n1..n3 seed=77018;run 1500ms;close n2 n3;retire n2 n3;block tcp n3;leave n1;" +
+      "run 500ms;restart n1;run 7000ms",
+  ],
 ])("work goes on if %s", async (_, faults) => {
   const setup = setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]);
   for (const hasList of [false, true]) {

@@ -257,6 +257,10 @@ export class Fleet {
     const { cluster, running, retired } = this;
     this.isRevived = true;
     await cluster.until(() => this.staying.length === running.size);
+    // The process of a closed node exits. Without faults, the node's own notice must be enough.
+    for (const name of this.isOrderly ? [] : retired) {
+      if (!running.has(name)) await cluster.kill(name);
+    }
     for (const name of this.#names) {
       if (!running.has(name) && !retired.has(name)) await this.#launch(name);
     }
