@@ -44,6 +44,23 @@ test("a process of the application with another secret is not listed, and causes
   );
 });
 
+test.each(["red", "green", "blue", "grey"])(
+  "a process with the secret %s that crashes during a lookup causes no warning",
+  async (secret) => {
+    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    await registerInParent(secret);
+    // The secret decides which of the process's two files is read first.
+    vi.spyOn(process, "kill").mockImplementation((pid) => {
+      if (pid !== process.ppid || ++checks === 1) return true;
+      throw Object.assign(new Error("no such process"), { code: "ESRCH" });
+    });
+    let checks = 0;
+    await local(secret).find(OWN);
+    expect(checks).toBeGreaterThan(1);
+    expect(warn).not.toHaveBeenCalled();
+  },
+);
+
 test("a process with the same secret is listed without a warning", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   await registerInParent("red");

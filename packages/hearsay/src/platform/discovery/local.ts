@@ -96,8 +96,9 @@ function hasOtherSecret(entry: Entry, folder: string, groups: readonly string[])
   if (groups.some((group) => fs().existsSync(join(folder, fileOf(group, pid, address))))) {
     return false;
   }
-  // A node creates this file last and deletes it first, so the node is not just leaving.
-  return fs().existsSync(path);
+  // A node creates this file last and deletes it first, so the node is not just leaving. But if it
+  // has crashed meanwhile, its other files may have been removed first.
+  return fs().existsSync(path) && !hasExited(pid);
 }
 
 function warnOfOtherSecret({ pid, address }: Entry): void {
