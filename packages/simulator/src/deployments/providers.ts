@@ -46,6 +46,7 @@ export function providerFor(
   if (!reportsExits) return listing;
   return {
     ...listing,
+    isExact: true,
     describeProcess: () => asker.process,
     hasExited: (description) => {
       if (kind === "failing" && cluster.now() < asker.startedAt + OUTAGE_MS) return fail();

@@ -191,6 +191,73 @@ describe("with evidence of exits", () => {
   });
 });
 
+describe("members that crash before they have told their process", () => {
+  const visit = async ({ cluster }: Service, name: string): Promise<void> => {
+    await cluster.launch({ name, discovery: "auto" });
+    await cluster.sleep(100);
+    await cluster.kill(name);
+  };
+  const lock = ({ cluster }: Service, name: string): Promise<string> =>
+    cluster
+      .node(name)
+      .lock("x", () => "held", { policy: "majority", timeoutMs: 5000 })
+      .catch(({ code }) => code as string);
+
+  test.each([0, 20_000])("do not delay a first lock that is called %i ms later", async (ms) => {
+    const service = new Service("majority");
+    const { cluster } = service;
+    await cluster.run(async () => {
+      await cluster.launch({ name: "z", discovery: "auto" });
+      await cluster.sleep("2s");
+      for (const name of ["a", "b"]) await visit(service, name);
+      await cluster.sleep(ms);
+      expect(await lock(service, "z")).toBe("held");
+    });
+  });
+
+  test("do not delay a first lock after 20 of 30 have crashed", async () => {
+    const service = new Service("majority");
+    const { cluster } = service;
+    const names = Array.from({ length: 30 }, (_, i) => `n${i}`);
+    await cluster.run(async () => {
+      await Promise.all(names.map((name) => cluster.launch({ name, discovery: "auto" })));
+      await cluster.sleep(500);
+      await service.kill(names.slice(0, 20));
+      await cluster.sleep("40s");
+      expect(await lock(service, "n29")).toBe("held");
+    });
+  });
+
+  test("still count if the list may drop a partitioned instance", async () => {
+    const service = new Service("majority");
+    const { cluster } = service;
+    await cluster.run(async () => {
+      service.listed = ["a", "b", "z"];
+      const options = { discovery: service.dns };
+      await Promise.all(service.listed.map((name) => cluster.launch({ name, ...options })));
+      await cluster.sleep("10s");
+      cluster.partition(["a", "b"], ["z"]);
+      service.listed = ["z"];
+      await cluster.sleep("30s");
+      expect(await lock(service, "z")).toBe("ERR_TIMEOUT");
+    });
+  });
+
+  test("still count if they have long been members from another list", async () => {
+    const service = new Service("majority");
+    const { cluster } = service;
+    await cluster.run(async () => {
+      service.listed = ["z"];
+      await cluster.launch({ name: "z", discovery: { ...service.dns, isExact: true } });
+      for (const name of ["a", "b"]) await cluster.launch({ name, seeds: ["z"] });
+      await cluster.sleep("2m");
+      cluster.partition(["a", "b"], ["z"]);
+      await cluster.sleep("30s");
+      expect(await lock(service, "z")).toBe("ERR_TIMEOUT");
+    });
+  });
+});
+
 describe("without evidence", () => {
   async function pair(policy: RingPolicy, act: (service: Service) => Promise<void>) {
     const service = new Service(policy);

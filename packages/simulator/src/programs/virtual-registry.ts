@@ -24,6 +24,7 @@ export class VirtualRegistry {
       name: "the virtual cluster",
       isRegistry: true,
       listsAll: true,
+      isExact: true,
       find: () => fleet.hosts.filter(({ alive }) => alive).map(({ address }) => address),
       describeProcess: () => {
         const description = `process ${this.#machines.size + 1}`;

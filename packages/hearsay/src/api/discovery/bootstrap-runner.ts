@@ -71,9 +71,9 @@ export class BootstrapRunner implements SeedSource {
 
   constructor(options: BootstrapRunnerOptions) {
     const { self, provider, aloneAfterMs, members } = options;
-    const isRegistry = provider.isRegistry === true;
+    const list = { isRegistry: provider.isRegistry === true, isExact: provider.isExact === true };
     this.#options = options;
-    this.#machine = new Bootstrap({ self: self.address, isRegistry, aloneAfterMs, members });
+    this.#machine = new Bootstrap({ self: self.address, aloneAfterMs, members, ...list });
   }
 
   get failed(): JoinResult["failed"] {

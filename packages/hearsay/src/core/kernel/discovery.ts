@@ -32,6 +32,8 @@ export interface InstanceListing {
    */
   readonly asOf: Instant;
   readonly hasSelf: boolean;
+  /** See `Discovery.isExact`. False while the list has a member under another address. */
+  readonly isExact?: boolean;
   /** The addresses of the other instances, without additional addresses of members. */
   readonly addresses: readonly Address[];
   /** The addresses at which the latest connection attempt failed immediately. */
@@ -60,6 +62,11 @@ export interface Discovery {
    * @default false
    */
   readonly listsAll?: boolean;
+  /**
+   * Whether all instances read the same list, which keeps a paused or partitioned instance.
+   * @internal
+   */
+  readonly isExact?: boolean;
   /**
    * Returns the `host[:port]` of each instance, with or without the caller. An empty list means
    * that there are no instances. If the provider cannot tell, it must reject with an error that

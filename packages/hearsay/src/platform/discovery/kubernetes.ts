@@ -91,6 +91,7 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
   return {
     name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
     listsAll: true,
+    isExact: true,
     async find({ signal, address }) {
       pods ??= new Pods(target, (pod) => history.observe(pod));
       selector ??= selectorOf(await pods.get(podName(), { signal }));

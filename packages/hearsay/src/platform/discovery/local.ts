@@ -52,6 +52,7 @@ export function localDiscovery(
     name,
     isRegistry: true,
     listsAll: true,
+    isExact: true,
     async find(query) {
       const entries = inFolder((folder) => {
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);

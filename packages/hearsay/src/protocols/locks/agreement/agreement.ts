@@ -47,6 +47,7 @@ import { haltOf, mayAct } from "./halt.ts";
 import type { Halt } from "./halt.ts";
 import { Notices } from "./notices.ts";
 import { hasReadLease } from "./read-lease.ts";
+import { awaitsDrop } from "./roll-call.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
@@ -274,7 +275,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#eachRing(context, (step) => {
       const { obstacle, dropsUnlisted } = step.ring;
       const isAwaited = isChanged || obstacle?.type === "staleList";
-      if ((obstacle !== undefined && isAwaited) || dropsUnlisted) retrySoon(step);
+      if ((obstacle !== undefined && isAwaited) || dropsUnlisted || awaitsDrop(step))
+        retrySoon(step);
     });
   }
 

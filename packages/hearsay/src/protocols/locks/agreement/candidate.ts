@@ -18,6 +18,7 @@ import { isAboutToTakeOver, onRivalStatus } from "./record-watch.ts";
 import { persist, ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
+import { awaitsDrop } from "./roll-call.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
@@ -243,7 +244,7 @@ function askAboutMissing(step: RingStep, election: Election): void {
   for (const name of isWide ? witnesses : [])
     for (const process of witnessProcesses(step, election, name)) step.inquire(name, process);
   const needsList = ring.obstacle !== undefined || (ring.dropsUnlisted && ring.failures > 1);
-  if (needsList) step.notify({ type: "listWanted" });
+  if (needsList || awaitsDrop(step)) step.notify({ type: "listWanted" });
 }
 
 /**

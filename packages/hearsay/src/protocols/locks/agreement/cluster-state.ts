@@ -179,6 +179,13 @@ export class ClusterState {
     return (this.departed.get(name)?.how ?? "failed") !== "failed";
   }
 
+  /** See `InstanceList.hasLost`. */
+  isLostFromList(name: string, now: Instant): boolean {
+    const address = this.addresses.get(name);
+    const aliveAt = this.departed.get(name)?.at ?? now;
+    return address !== undefined && this.instances.hasLost(address, aliveAt);
+  }
+
   isDismissed(name: string): boolean {
     return this.departed.get(name)?.how === "dismissed";
   }
@@ -237,7 +244,9 @@ export class ClusterState {
       this.living.set(name, signal.peer);
       this.departed.delete(name);
       this.exitedMembers.delete(name);
-      keepRecent(this.addresses, name, this.#peers.addressOf(signal.peer), this.living);
+      const address = this.#peers.addressOf(signal.peer);
+      keepRecent(this.addresses, name, address, this.living);
+      this.instances.onJoin(address, now);
       this.grownAt = now;
     } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
       const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;

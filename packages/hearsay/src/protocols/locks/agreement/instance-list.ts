@@ -2,7 +2,7 @@
  * The latest list of a discovery provider that lists every instance, and when addresses left it.
  * @module
  */
-import { LazyMap, LazySet } from "../../../core/kernel/index.ts";
+import { LazyMap, LazySet, OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
 import { keepRecent } from "./recent-entries.ts";
 
@@ -13,6 +13,8 @@ export class InstanceList {
   /** When the first list was asked for. */
   since: Instant = Infinity as Instant;
   private readonly droppedAt = new LazyMap<Address, Instant>();
+  /** When members joined whose address has not been listed since. */
+  private readonly joinedAt = new LazyMap<Address, Instant>();
   /** The addresses of the latest list that had this node. A list without it proves no absence. */
   private trusted: Set<Address> = new LazySet();
 
@@ -27,10 +29,31 @@ export class InstanceList {
       const listed = new Set(listing.addresses);
       for (const address of this.trusted)
         if (!listed.has(address)) keepRecent(this.droppedAt, address, listing.askedAt);
-      for (const address of listed) this.droppedAt.delete(address);
+      for (const address of listed) {
+        this.droppedAt.delete(address);
+        this.joinedAt.delete(address);
+      }
       this.trusted = listed;
     }
     return before === undefined || contentOf(before) !== contentOf(listing);
+  }
+
+  onJoin(address: Address, now: Instant): void {
+    if (this.isExpected && !this.trusted.has(address)) keepRecent(this.joinedAt, address, now);
+  }
+
+  /**
+   * Whether an exact list has lost a member. A member that was never listed has either exited
+   * between two lists or, if it stayed for long, belongs to another list.
+   * @param aliveAt when the member last counted as alive
+   */
+  hasLost(address: Address, aliveAt: Instant): boolean {
+    const { isExact, hasSelf, asOf = -Infinity, overdue = [] } = this.latest ?? {};
+    if (!isExact || !hasSelf || this.trusted.has(address) || overdue.includes(address))
+      return false;
+    const joinedAt = this.joinedAt.get(address);
+    if (joinedAt === undefined) return this.droppedAt.has(address);
+    return joinedAt < asOf && aliveAt - joinedAt < OUTAGE_MS;
   }
 
   has(address: Address): boolean {

@@ -52,19 +52,41 @@ export function exitOf({ cluster }: RingStep, member: ViewMember): Instant | und
 }
 
 /** Whether the ring's policy gives up a missing member, because discovery no longer lists it. */
-export function isUnlisted(step: RingStep, { answers }: Election, name: string): boolean {
+export function isUnlisted(step: RingStep, election: Election, name: string): boolean {
   const { ring, cluster, timing } = step;
   const { instances } = cluster;
   const { latest } = instances;
   if (!ring.dropsUnlisted || latest?.hasSelf !== true) return false;
   const address = cluster.addressOf(name);
-  if (address !== undefined && instances.has(address)) {
-    const isReused = [...answers.keys()].some((other) => cluster.addressOf(other) === address);
-    if (!isReused) return false;
-  }
+  if (address !== undefined && instances.has(address) && !isReplaced(step, election, name))
+    return false;
   const since = (address && instances.unlistedSince(address)) ?? ring.leaderlessSince;
   const leasesEndAt = later(ring.leaderlessSince, timing.graceMs);
   return latest.askedAt >= Math.max(later(since as Instant, UNLISTED_MS), leasesEndAt);
+}
+
+/**
+ * Whether a member that has not answered is unable to bootstrap the ring elsewhere, although this
+ * node has no evidence of its exit. An exact list has dropped the member. Even if the member were
+ * running, it would read the same list, and wait for this node.
+ */
+export function isOutOfRollCall(step: RingStep, election: Election, name: string): boolean {
+  const { cluster, now } = step;
+  const { isExact, hasSelf } = cluster.instances.latest ?? {};
+  if (!isExact || !hasSelf || election.answers.has(name)) return false;
+  return cluster.isLostFromList(name, now) || isReplaced(step, election, name);
+}
+
+/** Whether the next list may end the ring's wait for members on another side. */
+export function awaitsDrop({ ring, cluster }: RingStep): boolean {
+  const isWaiting = ring.ledger === undefined && ring.awaited !== undefined;
+  return isWaiting && cluster.instances.latest?.isExact === true;
+}
+
+/** Whether another member has answered from the address of a missing member. */
+function isReplaced({ cluster }: RingStep, { answers }: Election, name: string): boolean {
+  const address = cluster.addressOf(name);
+  return [...answers.keys()].some((other) => cluster.addressOf(other) === address);
 }
 
 function haveAllAnswered(step: RingStep, { answers }: Election): boolean {

@@ -18,7 +18,13 @@ import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
 import { ledgerPositionOf } from "./ring-state.ts";
 import type { Election, RingStep } from "./ring-state.ts";
-import { exitOf, isUnlisted, mayBootstrap, mayRecoverByList } from "./roll-call.ts";
+import {
+  exitOf,
+  isOutOfRollCall,
+  isUnlisted,
+  mayBootstrap,
+  mayRecoverByList,
+} from "./roll-call.ts";
 import type { RingStatus } from "./wire.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
@@ -285,7 +291,8 @@ function otherSide(step: RingStep, election: Election): string[] {
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
   const living = [...cluster.living.keys()].filter((name) => !cluster.isExitedMember(name));
-  const all = [self, ...living, ...failed];
+  const others = [...living, ...failed].filter((name) => !isOutOfRollCall(step, election, name));
+  const all = [self, ...others];
   if (all.every(isPresent)) return [];
   const known = [...new Set(all)].toSorted();
   const present = known.map(isPresent);

@@ -69,6 +69,8 @@ export interface BootstrapEffects {
 export interface BootstrapOptions {
   readonly self: Address;
   readonly isRegistry: boolean;
+  /** See `Discovery.isExact`. */
+  readonly isExact?: boolean;
   readonly aloneAfterMs: number;
   readonly members: () => readonly KnownMember[];
 }
@@ -237,7 +239,7 @@ export class Bootstrap {
 
   #report(effects: BootstrapEffects): void {
     if (this.#list === undefined) return;
-    const { self, isRegistry } = this.#options;
+    const { self, isRegistry, isExact } = this.#options;
     const { askedAt, addresses: all, overdue } = this.#list;
     const outcomeOf = (address: Address): string | undefined =>
       address === self ? "own" : this.#candidates.outcomeOf(address);
@@ -248,6 +250,7 @@ export class Bootstrap {
       askedAt,
       asOf: later(askedAt, isRegistry ? 0 : -MARGIN_MS),
       hasSelf: isRegistry || all.some((address) => outcomeOf(address) === "own"),
+      isExact: isExact === true && !all.some((address) => outcomeOf(address) === "alias"),
       addresses,
       refusing: addresses.filter((address) => outcomeOf(address) === "failed"),
       overdue: overdue.filter((address) => address !== self),
