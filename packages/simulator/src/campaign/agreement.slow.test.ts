@@ -117,6 +117,10 @@ test.each([
     "cluster n1..n3 seed=77018;run 1500ms;close n2 n3;retire n2 n3;block tcp n3;leave n1;" +
       "run 500ms;restart n1;run 7000ms",
   ],
+  [
+    "a ring recovers with all its state and with a restarted member",
+    "cluster n1..n3 seed=77111;run 3s;kill n2;retire n2;run 500ms;run 500ms;kill n3;run 2s",
+  ],
 ])("work goes on if %s", async (_, faults) => {
   const setup = setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]);
   for (const hasList of [false, true]) {

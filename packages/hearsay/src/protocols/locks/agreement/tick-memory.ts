@@ -129,7 +129,9 @@ export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): v
   for (const { rule, ticks, memoryMs, floor, position } of answers) {
     if (rule !== String(ring.rule)) continue;
     keepTicks(step, ticks);
-    if (memoryMs > 0) limitMemory(step, later(now, -memoryMs));
+    // A member without a ledger reports a gap because it has missed what this node's ledger has.
+    const isOutsider = position.lineage === 0 && ring.ledger !== undefined;
+    if (memoryMs > 0 && !isOutsider) limitMemory(step, later(now, -memoryMs));
     if (position.lineage === 0) ring.floor = Math.max(ring.floor, floor);
   }
 }
