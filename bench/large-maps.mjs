@@ -170,8 +170,7 @@ function answersOfChild() {
         "get, random keys": microsPer(READS, (i) => map.get(some[i])),
         "keys(), per key": microsPer(1, () => [...map.keys()]) / keys,
         "100 keys by prefix, first listing": microsPer(1, list),
-        "100 keys by prefix, next 20 prefixes": microsPer(20, (i) => list(i + 1)),
-        "100 keys by prefix, repeated": microsPer(20, (i) => list(i + 1)),
+        "100 keys by prefix, later listings": microsPer(200, (i) => list(i + 1)),
       };
     },
   };

@@ -76,7 +76,7 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
         const set = kind === "set" ? node.set(name) : undefined;
         const page = new KeyPage(
           node,
-          () => map?.keys() ?? set?.values() ?? [],
+          (prefix) => map?.keys({ prefix }) ?? set?.values({ prefix }) ?? [],
           { ...query, limit: MAX_BROWSED_KEYS },
           (key) => {
             if ((map ?? set)?.has(key) !== true) return undefined;

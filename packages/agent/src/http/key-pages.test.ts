@@ -7,7 +7,7 @@ import type { PageQuery } from "./key-pages.ts";
 function pageOf(keys: Set<string>, query: PageQuery, node = new FakeNode()): KeyPage<string> {
   return new KeyPage(
     node,
-    () => keys,
+    (prefix) => [...keys].filter((key) => key.startsWith(prefix)),
     query,
     (key) => (keys.has(key) ? key : undefined),
   );

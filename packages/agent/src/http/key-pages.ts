@@ -12,7 +12,7 @@ import { Listing } from "./json-pieces.ts";
 
 /**
  * Keys of one page of a map or set. A larger `limit` is refused with `ERR_QUERY`. Each page costs a
- * pass over all keys.
+ * pass over all keys with the prefix.
  */
 const MAX_PAGE_KEYS = 10_000;
 /**
@@ -61,12 +61,12 @@ export class KeyPage<T> {
   next: string | undefined;
 
   /**
-   * @param keys begins a pass over all keys
+   * @param keys begins a pass over the keys with a prefix
    * @param itemOf returns nothing for a key that is gone by now
    */
   constructor(
     node: Pick<HearsayNode, "local">,
-    keys: () => Iterable<string>,
+    keys: (prefix: string) => Iterable<string>,
     query: PageQuery,
     itemOf: (key: string) => T | undefined,
   ) {
@@ -75,7 +75,7 @@ export class KeyPage<T> {
 
   *#list(
     node: Pick<HearsayNode, "local">,
-    keys: () => Iterable<string>,
+    keys: (prefix: string) => Iterable<string>,
     { prefix = "", after, limit = Infinity }: PageQuery,
     itemOf: (key: string) => T | undefined,
   ): Generator<T | undefined> {
@@ -86,7 +86,7 @@ export class KeyPage<T> {
         const share = Math.max(MIN_BATCH_KEYS, Math.floor(MAX_BATCH_KEYS / listings));
         // With the key that shows whether there is a next page.
         const size = Math.min(share, left + 1);
-        const batch = yield* firstKeys(keys(), prefix, last, size);
+        const batch = yield* firstKeys(keys(prefix), last, size);
         isFull = batch.length === size;
         for (const key of batch) {
           // A pass meets a key twice that is deleted and set again.
@@ -112,7 +112,6 @@ export class KeyPage<T> {
 /** Returns the first `size` keys after a key, sorted. It yields where it can pause. */
 function* firstKeys(
   keys: Iterable<string>,
-  prefix: string,
   after: string | undefined,
   size: number,
 ): Generator<undefined, string[]> {
@@ -121,7 +120,7 @@ function* firstKeys(
   let steps = 0;
   for (const key of keys) {
     if (++steps % STEP_KEYS === 0) yield;
-    if ((after !== undefined && key <= after) || !key.startsWith(prefix)) continue;
+    if (after !== undefined && key <= after) continue;
     if (heap.length < size) raise(heap, key);
     else if (key < (heap[0] as string)) sink(heap, key, size);
   }

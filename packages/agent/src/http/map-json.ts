@@ -99,7 +99,7 @@ export function entriesOf(
     const all = map.all(key);
     return all.length === 0 ? undefined : { key, value: all[0], ...severalOf(all) };
   };
-  return new KeyPage(node, () => map.keys(), which, entryOf);
+  return new KeyPage(node, (prefix) => map.keys({ prefix }), which, entryOf);
 }
 
 /** All values of a key, if there are several. */

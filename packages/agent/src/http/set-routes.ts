@@ -86,7 +86,7 @@ export function setRoutes(node: SetNode): readonly Route[] {
         const open = node.set(set);
         await open.ready();
         const elementOf = (element: string) => (open.has(element) ? element : undefined);
-        const page = new KeyPage(node, () => open.values(), query, elementOf);
+        const page = new KeyPage(node, (prefix) => open.values({ prefix }), query, elementOf);
         return {
           set,
           elements: page.items,

@@ -133,8 +133,8 @@ export function keyLengthAt(bytes: Uint8Array, start: number): number {
   return read16(bytes, start + 4);
 }
 
-/** The UTF-16 code unit at an index of a record's key. @internal */
-export function codeAt(bytes: Uint8Array, start: number, index: number): number {
+/** The UTF-16 code unit at an index of a record's key. */
+function codeAt(bytes: Uint8Array, start: number, index: number): number {
   const at = start + HEADER_BYTES;
   return bytes[start + 6] === 1 ? (bytes[at + index] as number) : read16(bytes, at + 2 * index);
 }
@@ -147,6 +147,14 @@ export function commonLengthAt(bytes: Uint8Array, start: number, text: string): 
   if (bytes[start + 6] === 1) while (i < end && bytes[at + i] === text.charCodeAt(i)) i++;
   else while (i < end && read16(bytes, at + 2 * i) === text.charCodeAt(i)) i++;
   return i;
+}
+
+/** Whether a record's key is less than a string. @internal */
+export function isBeforeAt(bytes: Uint8Array, start: number, text: string): boolean {
+  const common = commonLengthAt(bytes, start, text);
+  if (common === text.length) return false;
+  const isPrefix = common === keyLengthAt(bytes, start);
+  return isPrefix || codeAt(bytes, start, common) < text.charCodeAt(common);
 }
 
 /** @internal */

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { restoreState, saveState } from "../../../core/kernel/index.ts";
+import { LEAF_KEYS } from "./key-ranges.ts";
 import { KeyTable, PACKED_VALUE_BYTES } from "./key-table.ts";
 
 const HEADS = ["", "a", "ab", "ab:", "é", "€", "\uD83D", "x".repeat(70)];
@@ -14,12 +15,12 @@ function savedBytes(saved: unknown): number {
 }
 
 test("a table behaves like a Map, also for iterators that are open while it changes", () => {
-  const id = fc.nat(400);
+  const id = fc.nat(1200);
   const prefix = fc.tuple(id, fc.nat(73)).map(([one, length]) => keyOf(one).slice(0, length));
   const length = fc.constantFrom(undefined, 0, 3, 200, PACKED_VALUE_BYTES, PACKED_VALUE_BYTES + 1);
   const step = fc.oneof(
-    fc.record({ type: fc.constant("set"), id, count: fc.nat(150), length }),
-    fc.record({ type: fc.constant("delete"), id, count: fc.nat(150) }),
+    fc.record({ type: fc.constant("set"), id, count: fc.nat(400), length }),
+    fc.record({ type: fc.constant("delete"), id, count: fc.nat(300) }),
     fc.record({ type: fc.constant("open"), prefix }),
     fc.record({ type: fc.constant("advance"), count: fc.nat(20) }),
     fc.record({ type: fc.constant("read"), id }),
@@ -43,7 +44,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
         for (const [ours, theirs] of open) expect(advance(ours)).toEqual(advance(theirs));
       } else {
         for (let i = 0; i < one.count; i++) {
-          const key = keyOf((one.id + i) % 401);
+          const key = keyOf((one.id + i) % 1201);
           if (one.type === "delete") {
             table.delete(key);
             model.delete(key);
@@ -65,7 +66,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
       expect(one.size).toBe(model.size);
     }
   });
-  fc.assert(property, { numRuns: 60 });
+  fc.assert(property, { numRuns: 30 });
 });
 
 test("overwritten values are reclaimed, and a value that was read before does not change", () => {
@@ -87,29 +88,44 @@ test("overwritten values are reclaimed, and a value that was read before does no
   expect(savedBytes(saveState(table))).toBeLessThan(fresh / 5);
 });
 
-test("listing by prefix looks at every key only the first time", () => {
-  class CountingTable extends KeyTable {
-    static looks = 0;
-    override commonLength(slot: number, text: string): number {
-      CountingTable.looks++;
-      return super.commonLength(slot, text);
-    }
+class CountingTable extends KeyTable {
+  static looks = 0;
+  override hasPrefix(slot: number, prefix: string): boolean {
+    CountingTable.looks++;
+    return super.hasPrefix(slot, prefix);
   }
+  override keyAt(slot: number): string {
+    CountingTable.looks++;
+    return super.keyAt(slot);
+  }
+}
+
+test.each([
+  ["ascending", (i: number) => i],
+  ["descending", (i: number) => 19_999 - i],
+  ["scattered", (i: number) => (i * 7919) % 20_000],
+])("the first listing by prefix looks at few keys that were set in %s order", (_, order) => {
   const table = new CountingTable();
-  const looksFor = (prefix: string, found: number): number => {
+  const nameOf = (id: number): string => `user:${String(id).padStart(5, "0")}`;
+  const ids = Array.from({ length: 20_000 }, (__, i) => order(i));
+  const expectListing = (prefix: string, present: readonly number[]): void => {
+    const expected = present.map(nameOf).filter((key) => key.startsWith(prefix));
     CountingTable.looks = 0;
-    expect([...table.keys(prefix)]).toHaveLength(found);
-    return CountingTable.looks;
+    expect([...table.keys(prefix)]).toEqual(expected);
+    expect(CountingTable.looks, prefix).toBeLessThanOrEqual(2 * (expected.length + LEAF_KEYS));
   };
-  for (let i = 0; i < 10_000; i++) table.set(`user:${i % 1000}:${i}`, valueOf(i, 1));
+  const prefixes = ["user:123", "user:00", "user:19", "user:19999", "user:", "a", "z", "user:2"];
+  for (const id of ids) table.set(nameOf(id), valueOf(id, 1));
   const before = saveState(table);
-  expect(looksFor("user:123:", 10)).toBeLessThan(10_100);
+  for (const prefix of prefixes) expectListing(prefix, ids);
   // A replay makes no reads, and must reach the same state.
   expect(JSON.stringify(saveState(table))).toBe(JSON.stringify(before));
-  table.set("user:123:new", valueOf(0, 1));
-  expect(looksFor("user:123:", 11)).toBeLessThan(100);
-  expect(looksFor("user:456:", 10)).toBeLessThan(1300);
-  expect(looksFor("other", 0)).toBe(0);
+  for (const id of ids) if (id % 9 !== 1) table.delete(nameOf(id));
+  const rest = ids.filter((id) => id % 9 === 1);
+  for (const prefix of prefixes) expectListing(prefix, rest);
+  const restored = new KeyTable();
+  restoreState(restored, saveState(table));
+  expect([...restored.keys("user:12")]).toEqual([...table.keys("user:12")]);
 });
 
 test("a cached read sees each write and deletion", () => {

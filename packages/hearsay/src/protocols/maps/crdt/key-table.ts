@@ -11,11 +11,11 @@
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";
-import { codeAt, commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
+import { commonLengthAt, hasValueAt, isBeforeAt, KeyArena } from "./key-arena.ts";
 import { keyAt, keyLengthAt, valueAt, valueLengthAt } from "./key-arena.ts";
 import type { Chunk } from "./key-arena.ts";
+import { KeyRanges, LEAF_KEYS } from "./key-ranges.ts";
 import { NumberColumn } from "./number-column.ts";
-import { LEAF_KEYS, PrefixTrie } from "./prefix-trie.ts";
 import { ValueCache } from "./value-cache.ts";
 
 // The fields of a slot.
@@ -32,22 +32,18 @@ const BUCKETS_PER_SLOT = 2;
 
 /** A smaller table stays in the processor's cache. */
 const CACHED_KEYS = 4096;
+/** Sorting a found key into the order of insertion costs as much as skipping this many keys. */
+const SCAN_FACTOR = 16;
 
 const PAGE_BITS = 10;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
-/** The `CHUNK` of a free slot. */
-const FREE = -1;
 /** Larger values keep their own array: its overhead is then less than the garbage that compaction tolerates. @internal */
 export const PACKED_VALUE_BYTES = 1024;
 
-/** What reads create. It is not state: a replay makes no reads. */
+/** What only reads use. It is not state: a replay makes no reads. */
 interface ReadAids {
   readonly cache: ValueCache;
-  trie: PrefixTrie | undefined;
-  /** The trie has the keys up to this serial number. */
-  indexed: number;
-  /** Keys that were deleted since the trie was created. */
-  stale: number;
+  ranges: KeyRanges | undefined;
 }
 
 /** @internal */
@@ -109,13 +105,14 @@ export class KeyTable {
   /** Copies the key and a small value into the table, and returns the key's slot. */
   set(key: string, value: Uint8Array | undefined): number {
     const hash = seededHash(key, this.seed);
-    let slot = this.findHashed(key, hash);
-    if (slot === 0) slot = this.insert(hash);
-    else this.release(slot);
+    const known = this.findHashed(key, hash);
+    const slot = known === 0 ? this.insert(hash) : known;
+    if (known !== 0) this.release(slot);
     const isLarge = value !== undefined && value.length > PACKED_VALUE_BYTES;
     if (isLarge) this.largeValues.set(slot, ownArray(value));
     this.place(slot, this.arena.append(slot, key, isLarge ? undefined : value));
-    this.aids?.cache.delete(key);
+    if (known === 0) this.addToRanges(slot, key);
+    else this.aids?.cache.delete(key);
     this.compact();
     return slot;
   }
@@ -129,14 +126,13 @@ export class KeyTable {
     const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
     this.setField(previous, NEXT, next);
     this.setField(next, PREVIOUS, previous);
-    this.setField(slot, CHUNK, FREE);
     this.setField(slot, CHAIN, this.firstFree);
     this.firstFree = slot;
     this.serials.set(slot, undefined);
     this.size--;
     const { aids } = this;
     aids?.cache.delete(key);
-    if (aids?.trie !== undefined && ++aids.stale > this.size) aids.trie = undefined;
+    aids?.ranges?.delete(slot, key);
     this.compact();
     return slot;
   }
@@ -188,11 +184,9 @@ export class KeyTable {
 
   /** The slots of the keys with a prefix, in the order of insertion, including keys that are inserted meanwhile. */
   *slots(prefix = ""): IterableIterator<number> {
-    let visited = 0;
-    if (prefix !== "" && this.size > LEAF_KEYS) {
-      visited = this.lastSerial;
-      for (const slot of this.search(prefix)) if (this.serialOf(slot) <= visited) yield slot;
-    }
+    const found = this.search(prefix);
+    let visited = found === undefined ? 0 : this.lastSerial;
+    for (const slot of found ?? []) if (this.serialOf(slot) <= visited) yield slot;
     // The last visited slot that still had its key afterwards.
     let anchor = this.lastUpTo(visited);
     let anchorSerial = this.serialOf(anchor);
@@ -204,7 +198,7 @@ export class KeyTable {
       const slot = this.field(anchor, NEXT);
       if (slot === 0) return;
       visited = this.serialOf(slot);
-      if (prefix === "" || this.commonLength(slot, prefix) === prefix.length) yield slot;
+      if (prefix === "" || this.hasPrefix(slot, prefix)) yield slot;
       if (this.serialOf(slot) === visited) {
         anchor = slot;
         anchorSerial = visited;
@@ -212,33 +206,40 @@ export class KeyTable {
     }
   }
 
-  /** For the `PrefixTrie`. */
-  commonLength(slot: number, text: string): number {
-    if (this.field(slot, CHUNK) === FREE) return -1;
-    return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), text);
+  /** For the `KeyRanges`. */
+  isBefore(slot: number, text: string): boolean {
+    return isBeforeAt(this.bytesOf(slot), this.field(slot, OFFSET), text);
   }
 
-  /** For the `PrefixTrie`. */
-  codeAt(slot: number, index: number): number {
-    const bytes = this.bytesOf(slot);
-    const start = this.field(slot, OFFSET);
-    return index < keyLengthAt(bytes, start) ? codeAt(bytes, start, index) : -1;
+  hasPrefix(slot: number, prefix: string): boolean {
+    return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), prefix) === prefix.length;
   }
 
-  /** Adds the new keys to the trie only now, so that writes never pay for it. */
-  private search(prefix: string): number[] {
-    const aids = this.aids ?? this.createAids();
-    if (aids.trie === undefined) aids.indexed = aids.stale = 0;
-    const trie = (aids.trie ??= new PrefixTrie(this));
-    let slot = this.lastUpTo(aids.indexed);
-    while ((slot = this.field(slot, NEXT)) !== 0) trie.add(slot);
-    aids.indexed = this.lastSerial;
-    const found = trie.find(prefix).sort((a, b) => this.serialOf(a) - this.serialOf(b));
-    return found.filter((one, i) => i === 0 || one !== found[i - 1]);
+  /** The slots of the keys with a prefix, in the order of insertion. `undefined` if visiting all keys is cheaper. */
+  private search(prefix: string): number[] | undefined {
+    if (prefix === "" || this.size < LEAF_KEYS) return undefined;
+    const most = 2 * LEAF_KEYS + this.size / SCAN_FACTOR;
+    const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, most);
+    return near
+      ?.filter((slot) => this.hasPrefix(slot, prefix))
+      .sort((a, b) => this.serialOf(a) - this.serialOf(b));
+  }
+
+  private addToRanges(slot: number, key: string): void {
+    const ranges = this.aids?.ranges;
+    if (ranges !== undefined) ranges.add(slot, key);
+    else if (this.size >= LEAF_KEYS) this.createRanges();
+  }
+
+  /** Called when the table outgrows one leaf, and after `restoreState`. */
+  private createRanges(): KeyRanges {
+    const ranges = new KeyRanges(this);
+    for (const slot of this.slots()) ranges.add(slot, this.keyAt(slot));
+    return ((this.aids ?? this.createAids()).ranges = ranges);
   }
 
   private createAids(): ReadAids {
-    const value: ReadAids = { cache: new ValueCache(), trie: undefined, indexed: 0, stale: 0 };
+    const value: ReadAids = { cache: new ValueCache(), ranges: undefined };
     Object.defineProperty(this, "aids", { value });
     return value;
   }

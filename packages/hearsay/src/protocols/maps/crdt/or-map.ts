@@ -55,7 +55,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   constructor(options: LWWOptions<V>) {
     super(options);
     this.clock = options.clock;
-    this.#table = new SiblingTable(options.observer);
+    this.#table = new SiblingTable(this.replica, options.observer);
     this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
   }
 
@@ -93,7 +93,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
 
   /** @internal */
   *keysWith(prefix: string): IterableIterator<string> {
-    const keys = this.#table.index(this.replica);
+    const keys = this.#table.index();
     for (const slot of keys.slots(prefix)) {
       const key = keys.keyAt(slot);
       if (this.has(key)) yield key;

@@ -4,6 +4,7 @@
  */
 import type { RowObserver } from "./delta-crdt.ts";
 import { stampMs } from "./hlc.ts";
+import { LEAF_KEYS } from "./key-ranges.ts";
 import { KeyTable, seededHash } from "./key-table.ts";
 import { KEPT_AFTER } from "./replaced-writes.ts";
 import { isGone } from "./siblings.ts";
@@ -20,16 +21,18 @@ export class SiblingTable<V> {
   readonly prunable: Set<string> = new Set();
   oldestMs: number = Infinity;
   readonly #observer: RowObserver | undefined;
+  readonly #replica: string;
   #index: KeyTable | undefined;
 
-  constructor(observer: RowObserver | undefined) {
+  constructor(replica: string, observer: RowObserver | undefined) {
+    this.#replica = replica;
     this.#observer = observer;
   }
 
-  /** The keys of `rows` in the same order, for listing by prefix. The first call builds the index. */
-  index(replica: string): KeyTable {
+  /** The keys of `rows` in the same order, for listing by prefix. A small table has them only after the first call. */
+  index(): KeyTable {
     if (this.#index === undefined) {
-      this.#index = new KeyTable(seededHash(replica));
+      this.#index = new KeyTable(seededHash(this.#replica));
       for (const key of this.rows.keys()) this.#index.set(key, undefined);
     }
     return this.#index;
@@ -68,7 +71,8 @@ export class SiblingTable<V> {
       this.rows.delete(key);
       this.#index?.delete(key);
     } else {
-      if (known === undefined) this.#index?.set(key, undefined);
+      const index = this.rows.size < LEAF_KEYS ? this.#index : this.index();
+      if (known === undefined) index?.set(key, undefined);
       this.rows.set(key, siblings);
       if (isGone(siblings)) this.deleted++;
     }
