@@ -149,17 +149,9 @@ export function commonLengthAt(bytes: Uint8Array, start: number, text: string): 
   return i;
 }
 
-/** Whether a record's key is less than a string. @internal */
-export function isBeforeAt(bytes: Uint8Array, start: number, text: string): boolean {
-  const common = commonLengthAt(bytes, start, text);
-  if (common === text.length) return false;
-  const isPrefix = common === keyLengthAt(bytes, start);
-  return isPrefix || codeAt(bytes, start, common) < text.charCodeAt(common);
-}
-
 /** @internal */
-export function keyAt(bytes: Uint8Array, start: number): string {
-  const length = keyLengthAt(bytes, start);
+export function keyAt(bytes: Uint8Array, start: number, most: number = 0xffff): string {
+  const length = Math.min(most, keyLengthAt(bytes, start));
   const codes = SCRATCH_CODES[length] ?? [];
   for (let i = 0; i < length; i++) codes[i] = codeAt(bytes, start, i);
   return String.fromCharCode.apply(undefined, codes);

@@ -2,33 +2,43 @@
  * Finds the keys with a prefix: a B-tree of two levels whose leaves are not sorted.
  *
  *     bounds    ""          "user:17"     "user:52"       sorted; the least key that each leaf may hold
- *     leaves    [slots]     [slots]       [slots]         in any order
+ *     leaves    [entries]   [entries]     [entries]       in any order
+ *     entry     code │ slot
  *
- * An insertion is a binary search and an append. A listing reads its result, and the rest of at most two leaves.
- * @see docs/decisions/0075-rows-are-packed.md
+ * An insertion is a binary search and an append. The code abbreviates the key, so that splits and listings rarely read keys that they
+ * do not need. In a large table, each such read would wait for memory twice.
+ * @see Graefe and Larson 2001, B-tree Indexes and CPU Caches ("poor man's normalized keys"); docs/decisions/0075-rows-are-packed.md
  * @module
  */
 
 /** The keys, by slot. @internal */
 export interface SlotKeys {
-  keyAt(slot: number): string;
-  /** Whether a key is less than a string, in the order of the operator `<`. */
-  isBefore(slot: number, text: string): boolean;
+  /** A key, or its first `length` characters. */
+  keyAt(slot: number, length?: number): string;
 }
 
 interface Leaf {
-  readonly slots: Int32Array;
+  /** A prefix of most keys. The codes have the characters after it. */
+  readonly stem: string;
+  readonly entries: Int32Array;
   count: number;
 }
 
 /** A leaf is split when it has this many keys. @internal */
-export const LEAF_KEYS = 256;
+export const LEAF_KEYS = 512;
+
+/** A code has four digits of seven bits, and so is a small integer in V8. */
+const [DIGITS, DIGIT_BITS] = [4, 7];
+/** The digit of any character from `~` on, and of all characters after it. Digit 0 is the end of the key. */
+const INEXACT = 0x7f;
+/** The codes of keys that do not start with the stem. */
+const [BEFORE_STEM, AFTER_STEM] = [-1, 0x0fff_ffff];
 
 /** @internal */
 export class KeyRanges {
   readonly #keys: SlotKeys;
   readonly #bounds: string[] = [""];
-  readonly #leaves: Leaf[] = [newLeaf()];
+  readonly #leaves: Leaf[] = [newLeaf("")];
   /** The result of the last search, because keys often arrive nearly in order. */
   #last = 0;
 
@@ -39,30 +49,35 @@ export class KeyRanges {
   add(slot: number, key: string): void {
     const at = this.#find(key);
     const leaf = this.#leaves[at] as Leaf;
-    leaf.slots[leaf.count++] = slot;
-    if (leaf.count === LEAF_KEYS) this.#split(at, leaf);
+    append(leaf, codeOf(key, leaf.stem), slot);
+    if (leaf.count === LEAF_KEYS && !this.#splitByCodes(at, leaf)) this.#splitByKeys(at, leaf);
   }
 
   delete(slot: number, key: string): void {
     const at = this.#find(key);
     const leaf = this.#leaves[at] as Leaf;
-    leaf.slots[leaf.slots.indexOf(slot)] = leaf.slots[--leaf.count] as number;
+    const last = 2 * --leaf.count;
+    let place = 0;
+    while (place < last && leaf.entries[place + 1] !== slot) place += 2;
+    leaf.entries.copyWithin(place, last, last + 2);
     this.#mergeIfSparse(at);
     this.#mergeIfSparse(at - 1);
   }
 
-  /** The slots of all keys with a prefix and of some others, or `undefined` if there are more than `most`. */
+  /** The slots of all keys with a prefix and of a few others, or `undefined` if there are more than `most`. */
   near(prefix: string, most: number): number[] | undefined {
-    const first = this.#find(prefix);
-    const leaves = [this.#leaves[first] as Leaf];
-    for (let at = first + 1; this.#bounds[at]?.startsWith(prefix) === true; at++) {
-      leaves.push(this.#leaves[at] as Leaf);
-    }
-    if (leaves.reduce((sum, { count }) => sum + count, 0) > most) return undefined;
     const found: number[] = [];
-    for (const { slots, count } of leaves) {
-      for (let i = 0; i < count; i++) found.push(slots[i] as number);
-    }
+    let at = this.#find(prefix);
+    do {
+      const { stem, entries, count } = this.#leaves[at++] as Leaf;
+      const low = codeOf(prefix, stem);
+      const high = stem.startsWith(prefix) ? AFTER_STEM : codeOf(`${prefix}~`, stem);
+      for (let i = 0; i < 2 * count; i += 2) {
+        const code = entries[i] as number;
+        if (code >= low && code <= high) found.push(entries[i + 1] as number);
+      }
+      if (found.length > most) return undefined;
+    } while (this.#bounds[at]?.startsWith(prefix) === true);
     return found;
   }
 
@@ -84,51 +99,88 @@ export class KeyRanges {
     return (this.#last = low);
   }
 
-  #split(at: number, leaf: Leaf): void {
-    const cut = this.#partition(leaf.slots);
-    const right = newLeaf();
-    right.slots.set(leaf.slots.subarray(cut));
-    right.count = LEAF_KEYS - cut;
-    leaf.count = cut;
-    this.#leaves.splice(at + 1, 0, right);
-    this.#bounds.splice(at + 1, 0, this.#keys.keyAt(right.slots[0] as number));
-  }
-
-  /** Hoare's selection, until the pivot is in the middle half of a full leaf. Returns the pivot's place. */
-  #partition(slots: Int32Array): number {
-    for (let low = 0, high = LEAF_KEYS - 1; ;) {
-      swap(slots, (low + high) >>> 1, high);
-      const pivot = this.#keys.keyAt(slots[high] as number);
-      let cut = low;
-      for (let i = low; i < high; i++) {
-        if (this.#keys.isBefore(slots[i] as number, pivot)) swap(slots, i, cut++);
-      }
-      swap(slots, cut, high);
-      if (cut < LEAF_KEYS / 4) low = cut + 1;
-      else if (cut > (3 * LEAF_KEYS) / 4) high = cut - 1;
-      else return cut;
+  /** Returns false if the median code does not divide the keys well. */
+  #splitByCodes(at: number, leaf: Leaf): boolean {
+    const { stem, entries } = leaf;
+    const codes = new Int32Array(LEAF_KEYS);
+    for (let i = 0; i < LEAF_KEYS; i++) codes[i] = entries[2 * i] as number;
+    const median = codes.sort()[LEAF_KEYS / 2] as number;
+    if ((median & INEXACT) === INEXACT || codes[LEAF_KEYS / 4] === median) return false;
+    const right = newLeaf(stem);
+    let first = 0;
+    leaf.count = 0;
+    for (let i = 0; i < 2 * LEAF_KEYS; i += 2) {
+      const code = entries[i] as number;
+      const slot = entries[i + 1] as number;
+      if (code === median) first = slot;
+      append(code < median ? leaf : right, code, slot);
     }
+    this.#leaves.splice(at + 1, 0, right);
+    this.#bounds.splice(at + 1, 0, this.#keys.keyAt(first, stem.length + DIGITS));
+    return true;
   }
 
-  /** Merges a leaf with the next one if the result is at most half full. */
+  /** Also gives each half a new stem. */
+  #splitByKeys(at: number, leaf: Leaf): void {
+    const sorted = this.#keysOf(leaf).sort((a, b) => (a.key < b.key ? -1 : 1));
+    const right = sorted.splice(LEAF_KEYS / 2);
+    this.#leaves.splice(at, 1, leafOf(sorted), leafOf(right));
+    this.#bounds.splice(at + 1, 0, (right[0] as SlotKey).key);
+  }
+
+  /** Merges a leaf with the next leaf if the result is at most half full. */
   #mergeIfSparse(at: number): void {
     if (at < 0 || at + 1 >= this.#leaves.length) return;
     const left = this.#leaves[at] as Leaf;
     const right = this.#leaves[at + 1] as Leaf;
     if (left.count + right.count > LEAF_KEYS / 2) return;
-    left.slots.set(right.slots.subarray(0, right.count), left.count);
-    left.count += right.count;
+    for (const { key, slot } of this.#keysOf(right)) append(left, codeOf(key, left.stem), slot);
     this.#leaves.splice(at + 1, 1);
     this.#bounds.splice(at + 1, 1);
   }
+
+  #keysOf({ entries, count }: Leaf): SlotKey[] {
+    const keys: SlotKey[] = [];
+    for (let i = 1; i < 2 * count; i += 2) {
+      const slot = entries[i] as number;
+      keys.push({ key: this.#keys.keyAt(slot), slot });
+    }
+    return keys;
+  }
 }
 
-function newLeaf(): Leaf {
-  return { slots: new Int32Array(LEAF_KEYS), count: 0 };
+interface SlotKey {
+  readonly key: string;
+  readonly slot: number;
 }
 
-function swap(slots: Int32Array, one: number, other: number): void {
-  const slot = slots[one] as number;
-  slots[one] = slots[other] as number;
-  slots[other] = slot;
+function newLeaf(stem: string): Leaf {
+  return { stem, entries: new Int32Array(2 * LEAF_KEYS), count: 0 };
+}
+
+/** The stem is a character shorter than it could be, so that it also fits the neighbours of these keys. */
+function leafOf(sorted: readonly SlotKey[]): Leaf {
+  const first = (sorted[0] as SlotKey).key;
+  const last = (sorted.at(-1) as SlotKey).key;
+  let common = 0;
+  while (first[common] === last[common]) common++;
+  const leaf = newLeaf(first.slice(0, Math.max(0, common - 1)));
+  for (const { key, slot } of sorted) append(leaf, codeOf(key, leaf.stem), slot);
+  return leaf;
+}
+
+function append(leaf: Leaf, code: number, slot: number): void {
+  leaf.entries[2 * leaf.count] = code;
+  leaf.entries[2 * leaf.count++ + 1] = slot;
+}
+
+/** A greater key never has a smaller code. */
+function codeOf(key: string, stem: string): number {
+  if (!key.startsWith(stem)) return key < stem ? BEFORE_STEM : AFTER_STEM;
+  let code = 0;
+  for (let i = stem.length, digit = 0; i < stem.length + DIGITS; i++) {
+    if (digit !== INEXACT) digit = i < key.length ? Math.min(key.charCodeAt(i) + 1, INEXACT) : 0;
+    code = (code << DIGIT_BITS) | digit;
+  }
+  return code;
 }

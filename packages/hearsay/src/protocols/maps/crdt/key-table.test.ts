@@ -94,9 +94,9 @@ class CountingTable extends KeyTable {
     CountingTable.looks++;
     return super.hasPrefix(slot, prefix);
   }
-  override keyAt(slot: number): string {
+  override keyAt(slot: number, length?: number): string {
     CountingTable.looks++;
-    return super.keyAt(slot);
+    return super.keyAt(slot, length);
   }
 }
 

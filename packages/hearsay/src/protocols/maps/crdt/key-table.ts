@@ -11,7 +11,7 @@
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";
-import { commonLengthAt, hasValueAt, isBeforeAt, KeyArena } from "./key-arena.ts";
+import { commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
 import { keyAt, keyLengthAt, valueAt, valueLengthAt } from "./key-arena.ts";
 import type { Chunk } from "./key-arena.ts";
 import { KeyRanges, LEAF_KEYS } from "./key-ranges.ts";
@@ -137,8 +137,9 @@ export class KeyTable {
     return slot;
   }
 
-  keyAt(slot: number): string {
-    return keyAt(this.bytesOf(slot), this.field(slot, OFFSET));
+  /** A key, or its first `length` characters. */
+  keyAt(slot: number, length?: number): string {
+    return keyAt(this.bytesOf(slot), this.field(slot, OFFSET), length);
   }
 
   hasValueAt(slot: number): boolean {
@@ -206,11 +207,6 @@ export class KeyTable {
     }
   }
 
-  /** For the `KeyRanges`. */
-  isBefore(slot: number, text: string): boolean {
-    return isBeforeAt(this.bytesOf(slot), this.field(slot, OFFSET), text);
-  }
-
   hasPrefix(slot: number, prefix: string): boolean {
     return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), prefix) === prefix.length;
   }
@@ -218,7 +214,7 @@ export class KeyTable {
   /** The slots of the keys with a prefix, in the order of insertion. `undefined` if visiting all keys is cheaper. */
   private search(prefix: string): number[] | undefined {
     if (prefix === "" || this.size < LEAF_KEYS) return undefined;
-    const most = 2 * LEAF_KEYS + this.size / SCAN_FACTOR;
+    const most = LEAF_KEYS + this.size / SCAN_FACTOR;
     const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, most);
     return near
       ?.filter((slot) => this.hasPrefix(slot, prefix))
