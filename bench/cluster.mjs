@@ -21,7 +21,8 @@
  * - Packets and bytes are those given to the socket, with encryption and checksums.
  * - Memory is the growth of the process per further node after the first, after a garbage
  *   collection. It is measured in a process of its own, in which a cluster of 8 has run before, so
- *   that compiled code does not count.
+ *   that most compiled code does not count. The code that V8 optimizes later still adds 10 to 25 KB
+ *   for each of 100 nodes.
  *
  * `--go FILE`: a program that does the same with memberlist's preset, takes `-n -config -messages
  * -burst -kills -leaves -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`).
