@@ -121,6 +121,12 @@ test.each([
     "a ring recovers with all its state and with a restarted member",
     "cluster n1..n3 seed=77111;run 3s;kill n2;retire n2;run 500ms;run 500ms;kill n3;run 2s",
   ],
+  [
+    "the only voters that know of a completed change of the view die",
+    "cluster n1..n5 seed=91180;run 3s;add x1;run 500ms;kill n1;retire n1;run 500ms;" +
+      "ring n1 n2 n3 n4 n5 x1;add x2;run 500ms;kill n2;clog n2 -> n4 for 1418ms;add x3;" +
+      "run 500ms;kill n3;retire n3;run 500ms;add x4",
+  ],
 ])("work goes on if %s", async (_, faults) => {
   const setup = setupOf(Number(/seed=(\d+)/u.exec(faults)![1]), [3, 7]);
   for (const hasList of [false, true]) {

@@ -10,7 +10,10 @@ import type {
   ViewMember,
 } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
 import { isAhead, viewsOf } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
-import type { LedgerPosition } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
+import type {
+  Ledger,
+  LedgerPosition,
+} from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
 import type { Fleet, Memory, Process } from "./fleet.ts";
 import type { Setup } from "./setup.ts";
 
@@ -42,6 +45,8 @@ export class Memories {
   readonly #keepers = new Set<Memory>();
   /** The latest ledger that any node has held. The voters of an earlier one may be lost one by one. */
   #latest: { readonly position: LedgerPosition; readonly views: readonly View[] } | undefined;
+  /** The memories that have held it. */
+  readonly #holders = new Set<Memory>();
   #listed: readonly number[] = [];
 
   constructor(ring: string, setup: Setup, fleet: Fleet) {
@@ -68,7 +73,14 @@ export class Memories {
     if (this.loss !== undefined || this.#latest === undefined) return;
     if (this.#areAllGone()) this.lose("allGone");
     else if (this.#setup.policy === "arbiter") this.#reviewRecord();
-    else this.#reviewViews(this.#latest.views);
+    else {
+      this.#reviewViews(this.#latest.views);
+      // A ledger that has died with all its holders was never committed, so the one before it counts.
+      const isDead = [...this.#holders].every(({ isLost }) => isLost);
+      const isEnd = this.#latest.views.some((view) => view.length === 0);
+      const surviving = isDead && !isEnd ? this.#latestRunning : undefined;
+      if (surviving !== undefined) this.#reviewViews(viewsOf(surviving));
+    }
   }
 
   lose(excuse: Excuse): void {
@@ -89,14 +101,18 @@ export class Memories {
     const present = new Set([...running.values()].map(({ memory }) => memory));
     const remembers = ({ seat }: ViewMember) => present.has(this.#seats.get(seat) as Memory);
     const isBack = (one: ViewMember) => !one.isVoter || running.has(one.name) || remembers(one);
-    const ledgers = [...this.#states.values()].flatMap((state) => state()?.ledger ?? []);
-    const [latest] = ledgers.toSorted(({ position: a }, { position: b }) => {
-      return a.lineage - b.lineage || b.term - a.term || b.version - a.version;
-    });
+    const latest = this.#latestRunning;
     if (latest === undefined) return this.#fleet.retired.size === 0;
     return [latest.members, latest.prior ?? latest.members].every((view) => {
       return this.#isQuorum(view, remembers) || view.every(isBack);
     });
+  }
+
+  get #latestRunning(): Ledger | undefined {
+    const ledgers = [...this.#states.values()].flatMap((state) => state()?.ledger ?? []);
+    return ledgers.toSorted(({ position: a }, { position: b }) => {
+      return a.lineage - b.lineage || b.term - a.term || b.version - a.version;
+    })[0];
   }
 
   #observe({ memory }: Process, { seat, ledger }: Readonly<RingState>): void {
@@ -106,6 +122,8 @@ export class Memories {
     const { position } = ledger;
     const before = this.#latest?.position;
     if (before?.lineage === position.lineage && isAhead(before, position)) return;
+    if (before?.id !== position.id) this.#holders.clear();
+    this.#holders.add(memory);
     this.#latest = { position, views: viewsOf(ledger) };
   }
 
