@@ -23,6 +23,26 @@ test.each(["last-writer-wins", "observed-remove"] as const)(
   },
 );
 
+test.each([
+  ["last-writer-wins", 3],
+  ["last-writer-wins", 600],
+  ["observed-remove", 3],
+  ["observed-remove", 600],
+] as const)("a loop sees a deleted key that is set again (%s, %i keys)", async (conflict, size) => {
+  const cluster = new VirtualCluster();
+  const map = (await cluster.launch({ name: "a" })).map("users", { conflict });
+  const all = Array.from({ length: size }, (_, i) => `${i < 3 ? "a" : "b"}${i}`);
+  await cluster.run(() => Promise.all(all.map((key) => map.set(key, 1))));
+  await cluster.run(() => map.delete("a0"));
+  const [some, every] = [map.keys({ prefix: "a" }), map.keys()];
+  expect([some.next().value, every.next().value]).toEqual(["a1", "a1"]);
+  await cluster.run(() => map.set("a0", 2));
+  expect([[...some], [...every]]).toEqual([
+    ["a2", "a0"],
+    [...all.slice(2), "a0"],
+  ]);
+});
+
 test("a durable map lists by prefix, without expired and swept keys", () => {
   const table = new DurableTable();
   const [expiring, swept, ...rest] = withPrefix("user:7:");

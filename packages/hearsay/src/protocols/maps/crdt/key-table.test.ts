@@ -52,6 +52,7 @@ test("a table behaves like a Map, also for iterators that are open while it chan
           }
           const value = one.length === undefined ? undefined : valueOf(one.id + i, one.length);
           table.set(key, value);
+          if (value !== undefined && model.get(key) === undefined) model.delete(key);
           model.set(key, value);
         }
       }

@@ -107,7 +107,10 @@ export class KeyTable {
     const hash = seededHash(key, this.seed);
     const known = this.findHashed(key, hash);
     const slot = known === 0 ? this.insert(hash) : known;
-    if (known !== 0) this.release(slot);
+    if (known !== 0) {
+      if (value !== undefined && !this.hasValueAt(slot)) this.moveToEnd(slot);
+      this.release(slot);
+    }
     const isLarge = value !== undefined && value.length > PACKED_VALUE_BYTES;
     if (isLarge) this.largeValues.set(slot, ownArray(value));
     this.place(slot, this.arena.append(slot, key, isLarge ? undefined : value));
@@ -123,9 +126,7 @@ export class KeyTable {
     if (slot === 0) return 0;
     this.release(slot);
     this.unchain(slot);
-    const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
-    this.setField(previous, NEXT, next);
-    this.setField(next, PREVIOUS, previous);
+    this.unlink(slot);
     this.setField(slot, CHAIN, this.firstFree);
     this.firstFree = slot;
     this.serials.set(slot, undefined);
@@ -278,14 +279,30 @@ export class KeyTable {
     this.setField(slot, HASH, hash);
     this.setField(slot, TAG, 0);
     this.chain(slot);
+    this.link(slot);
+    this.size++;
+    return slot;
+  }
+
+  /** For the application, a key without a value is deleted, and setting it again is an insertion. */
+  private moveToEnd(slot: number): void {
+    this.unlink(slot);
+    this.link(slot);
+  }
+
+  private unlink(slot: number): void {
+    const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
+    this.setField(previous, NEXT, next);
+    this.setField(next, PREVIOUS, previous);
+  }
+
+  private link(slot: number): void {
     const last = this.field(0, PREVIOUS);
     this.setField(slot, PREVIOUS, last);
     this.setField(slot, NEXT, 0);
     this.setField(last, NEXT, slot);
     this.setField(0, PREVIOUS, slot);
     this.serials.set(slot, ++this.lastSerial);
-    this.size++;
-    return slot;
   }
 
   private addSlot(): number {

@@ -66,13 +66,17 @@ export class SiblingTable<V> {
     const known = this.rows.get(key);
     for (const row of known ?? []) if (!siblings.includes(row)) this.#observer?.removed(row);
     for (const row of siblings) if (known?.includes(row) !== true) this.#observer?.added(row);
-    if (known !== undefined && isGone(known)) this.deleted--;
-    if (siblings.length === 0) {
+    const wasGone = known !== undefined && isGone(known);
+    if (wasGone) this.deleted--;
+    // A deleted key that is set again moves to the end, where open iterators find it.
+    const isRevived = wasGone && !isGone(siblings);
+    if (siblings.length === 0 || isRevived) {
       this.rows.delete(key);
       this.#index?.delete(key);
-    } else {
+    }
+    if (siblings.length > 0) {
       const index = this.rows.size < LEAF_KEYS ? this.#index : this.index();
-      if (known === undefined) index?.set(key, undefined);
+      if (known === undefined || isRevived) index?.set(key, undefined);
       this.rows.set(key, siblings);
       if (isGone(siblings)) this.deleted++;
     }
