@@ -28,12 +28,14 @@ const tests = (name, ...projects) => {
   return { name, command: ["npm", "test", ...chosen], counts: true, needsPassed: true };
 };
 
+/** It installs and builds, so it runs before all other steps. */
+const first = tests("tests");
+
 /**
- * They install and build, so they run before all others.
+ * They wait for the registry much of the time.
  * @type {readonly Step[]}
  */
-const first = [
-  tests("tests"),
+const installs = [
   { name: "frameworks' versions", command: ["node", "checks/frameworks/sets.mjs"], counts: false },
   check("ways to install", "checks/installs/ways.mjs"),
 ];
@@ -171,26 +173,27 @@ function* yielding(steps, mustYield) {
 }
 
 /**
- *     first ─┬─ tests in real time ─┬─ slow tests
- *            ├─ clusters ───────────┘
- *            └─ sources, which yield to those two
+ *     first ─┬─ installs, side by side ─┬─ tests in real time ─┬─ slow tests
+ *            │                          └─ clusters ───────────┘
+ *            └─ sources, which yield to all but the slow tests
  */
 async function runGate() {
-  const results = await alone(first);
-  // With this variable, Node needs three times as long to start. Nothing after the installation asks a registry.
-  delete process.env["NODE_EXTRA_CA_CERTS"];
+  const results = await alone([first]);
   let isWaiting = true;
   const tested = async () => {
+    const installed = await Promise.all(installs.map((step) => beside([step])));
+    // With this variable, Node needs three times as long to start. No later step asks a registry.
+    delete process.env["NODE_EXTRA_CA_CERTS"];
     const waited = await Promise.all([beside([realTime]), beside(clusters)]);
     isWaiting = false;
     // They cannot yield: a worker may then get too little time even to start, and vitest gives it up.
-    return [...waited.flat(), ...(await beside([slow]))];
+    return [...installed.flat(), ...waited.flat(), ...(await beside([slow]))];
   };
   const lanes = await Promise.all([tested(), beside(yielding(sources, () => isWaiting))]);
   return [...results, ...lanes.flat()];
 }
 
-const GATE = [...first, realTime, ...clusters, slow, ...sources];
+const GATE = [first, ...installs, realTime, ...clusters, slow, ...sources];
 
 /**
  * One step at a time, because tests have bounds on time.

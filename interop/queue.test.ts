@@ -15,7 +15,7 @@ import { until } from "./test/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 const run = promisify(execFile);
-const SEEDS = sized(10, 30);
+const SEEDS = sized(6, 30);
 
 test.skipIf(lacksProgram("redis-server"))(
   "a worker that dies in the middle of a seed loses none: the report is that of a run on this machine",

@@ -118,7 +118,7 @@ try {
     "the README has the commands of docs/install.md",
   );
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
-  // The clone runs alone, because its time is measured.
+  // No other way runs beside the clone, because the nightly run limits its time.
   const isReady =
     (!needsPacks || (await checkFreshClone())) &&
     (await new Project(join(work, "tools"), assertions).install([PNPM]));
