@@ -67,10 +67,10 @@ const METERED = ["map-scale", "subscribers"].map((name) => {
 const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { groupOrder: 1 } };
 
 /**
- * They wait most of the time, each for a cluster with ports or a network of its own. The nightly
- * run has bounds on time, and needs a quiet machine.
+ * They wait most of the time, each for a cluster with ports or a network of its own. With more
+ * workers, they saturate two cores, and the clusters' timeouts expire.
  */
-const waiting = { ...bound, maxWorkers: sized(6, 2), sequence: { groupOrder: 2 } };
+const waiting = { ...bound, maxWorkers: sized(3, 2), sequence: { groupOrder: 2 } };
 
 /**
  * Groups run one after the other, and all after the quick tests, which are group 0. Projects

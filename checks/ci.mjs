@@ -160,36 +160,32 @@ async function beside(steps) {
 }
 
 /**
- * While tests wait for real clusters, a step that only computes gets the processor when they do not need it: on a busy machine,
- * failure detectors suspect members that are alive.
- * @param {readonly Step[]} steps
- * @param {() => boolean} mustYield Is asked when a step begins.
- * @returns {Iterable<Step>}
+ * Lowers a step's priority. At a niceness of 10, a worker of vitest can starve before it has started.
+ * @param {Step} step
+ * @returns {Step}
  */
-function* yielding(steps, mustYield) {
-  for (const step of steps) {
-    yield mustYield() ? { ...step, command: ["nice", "-n", "10", ...step.command] } : step;
-  }
+function yielding(step) {
+  return { ...step, command: ["nice", "-n", "5", ...step.command] };
 }
 
 /**
- *     first ─┬─ installs, side by side ─┬─ tests in real time ─┬─ slow tests
- *            │                          └─ clusters ───────────┘
- *            └─ sources, which yield to all but the slow tests
+ * Real clusters have timeouts, so they must never wait for the processor. Only a few run at a time, and the steps that only compute
+ * use the time that they leave.
+ *
+ *     first ─┬─ installs, side by side ─┬─ tests in real time
+ *            │                          └─ clusters
+ *            └─ at a low priority: sources, slow tests
  */
 async function runGate() {
   const results = await alone([first]);
-  let isWaiting = true;
-  const tested = async () => {
+  const waiting = async () => {
     const installed = await Promise.all(installs.map((step) => beside([step])));
     // With this variable, Node needs three times as long to start. No later step asks a registry.
     delete process.env["NODE_EXTRA_CA_CERTS"];
     const waited = await Promise.all([beside([realTime]), beside(clusters)]);
-    isWaiting = false;
-    // They cannot yield: a worker may then get too little time even to start, and vitest gives it up.
-    return [...installed.flat(), ...waited.flat(), ...(await beside([slow]))];
+    return [...installed, ...waited].flat();
   };
-  const lanes = await Promise.all([tested(), beside(yielding(sources, () => isWaiting))]);
+  const lanes = await Promise.all([waiting(), beside([...sources, slow].map(yielding))]);
   return [...results, ...lanes.flat()];
 }
 

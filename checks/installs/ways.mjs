@@ -18,7 +18,8 @@ import { Project } from "./project.mjs";
 import { Service } from "./service.mjs";
 
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
-const WAYS = ["npm-git", "npm-packs", "pnpm-git", "pnpm-packs"];
+/** The gate covers each package manager and each source once. */
+const WAYS = ["npm-git", "pnpm-packs", ...(isNightly ? ["npm-packs", "pnpm-git"] : [])];
 const MAX_START_SECONDS = 30;
 /** One package of each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;

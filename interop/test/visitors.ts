@@ -25,14 +25,16 @@ export async function underLoad(
   const failures: string[] = [];
   const logIn = async (): Promise<void> => {
     const name = `user${users.length}`;
-    const { status, cookie } = await balance((door) => ask({ door }, "POST /login", "", { name }));
-    if (status !== 204) throw new Error(`the login of ${name} got ${status}`);
+    const { status, cookie, body } = await balance((door) =>
+      ask({ door }, "POST /login", "", { name }),
+    );
+    if (status !== 204) throw new Error(`the login of ${name} got ${status} ${body}`);
     users.push({ name, cookie });
   };
   const visit = async (i: number): Promise<void> => {
     const { name, cookie } = users[i % users.length]!;
     const { status, body } = await balance((door) => ask({ door }, "GET /me", cookie));
-    if (body !== `"${name}"`) throw new Error(`the visit of ${name} got ${status}`);
+    if (body !== `"${name}"`) throw new Error(`the visit of ${name} got ${status} ${body}`);
   };
   const fail = (error: unknown): void => void failures.push(`${new Date().toISOString()} ${error}`);
   for (let i = 0; i < USERS; i++) await logIn();
@@ -54,7 +56,8 @@ export async function underLoad(
   await traffic;
   for (let i = 0; i < users.length; i++) await visit(i).catch(fail);
 
-  expect(failures, output()).toEqual([]);
+  // The summary of a run shows only the first line.
+  expect(failures, `${failures.length} failed, first ${failures[0]}\n${output()}`).toEqual([]);
   expect(ticksIn(output())).toEqual([...new Set(ticksIn(output()))]);
   expect(
     output()
