@@ -170,7 +170,7 @@ export class FingerprintTree {
   each(from: number, to: number, visit: (slot: number) => void): void {
     if (from >= to) return;
     const last = this.#leafOf(to - 1);
-    for (let leaf = this.#leafOf(from); leaf <= last; leaf++) {
+    for (let leaf = this.#leafOf(from); leaf <= last; leaf = this.#leafAfter(leaf)) {
       for (let slot = this.#firstOf(leaf); slot !== NO_SLOT; slot = this.nextNear(slot)) {
         const position = this.positionOf(slot);
         if (position >= from && position < to) visit(slot);
@@ -212,6 +212,14 @@ export class FingerprintTree {
   /** The node that holds a position. */
   #leafOf(position: number): number {
     return (1 << this.levels) + (position >>> (32 - this.levels));
+  }
+
+  /** Skips the largest empty subtree that begins at this leaf. During a first copy, most of the tree is empty. */
+  #leafAfter(leaf: number): number {
+    let span = 1;
+    if (this.isStale) return leaf + span;
+    for (let node = leaf; node % 2 === 0 && this.#countOf((node >>>= 1)) === 0;) span *= 2;
+    return leaf + span;
   }
 
   #countOf(node: number): number {

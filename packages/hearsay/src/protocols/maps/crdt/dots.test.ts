@@ -85,25 +85,3 @@ test("dots that are added to many runs give the same set, however many come at o
     expect([set.toRuns(), set.runCount]).toEqual([whole.toRuns(), whole.runCount]);
   }
 });
-
-test("batches in scattered order count at once, although they are merged later", () => {
-  const count = 6007;
-  const batches = Array.from({ length: 300 }, (_, batch) =>
-    Array.from({ length: 20 }, (__, i) => {
-      return { replica: "ann", number: 1 + (((20 * batch + i) * 2311) % count) };
-    }),
-  );
-  const [batched, single] = [new DotSet(), new DotSet()];
-  for (const [i, batch] of batches.entries()) {
-    batched.addDots(batch);
-    for (const { replica, number } of batch) single.add(replica, number);
-    const probes = batch.flatMap(({ number }) => [number, number + 1]);
-    const view = (set: DotSet): unknown[] => [
-      set.highest("ann"),
-      ...probes.map((n) => set.has("ann", n)),
-    ];
-    expect(view(batched)).toEqual(view(single));
-    if (i % 70 === 0) expect(batched.runCount).toBe(single.runCount);
-  }
-  expect(batched.toRuns()).toEqual(single.toRuns());
-});

@@ -11,6 +11,7 @@
  * version vector and its cloud of dots in one form.
  * @module
  */
+import { RunList, subtractRuns } from "./run-list.ts";
 
 /** Identifies one mutation across all replicas. */
 export interface Dot {
@@ -34,32 +35,9 @@ export function runsOf(dot: Dot, other?: Dot): DotRuns {
   return [[dot.replica, last - first < 2 ? [first, last] : [first, first, last, last]]];
 }
 
-/** Whether the runs of one replica have this number. @internal */
-export function isInRuns(runs: readonly number[], number: number): boolean {
-  // The last run that begins at or below the number.
-  let low = 0;
-  let high = runs.length / 2;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (at(runs, 2 * middle) <= number) low = middle + 1;
-    else high = middle;
-  }
-  return low > 0 && number <= at(runs, 2 * low - 1);
-}
-
-/** As many as there are in a packet. */
-const FEW_DOTS = 16;
-/** Pending runs are merged when their list has this share of the length of the long list. */
-const PENDING_SHARE = 1 / 12;
-
 /** A set of writes, each known by its replica and number, stored as ranges. */
 export class DotSet {
-  readonly #merged = new Map<string, number[]>();
-  /**
-   * Runs that wait to be merged into long lists. A first copy adds its dots in random order, and merging each batch at once would take
-   * quadratic time.
-   */
-  #pending: Map<string, number[]> | undefined;
+  readonly #lists = new Map<string, RunList>();
   #runCount = 0;
   /** The replica behind all others, if that is known. */
   #last: string | undefined;
@@ -73,84 +51,66 @@ export class DotSet {
 
   /** Makes a set of single dots. */
   static of(dots: Iterable<Dot>): DotSet {
-    const numbers = new Map<string, number[]>();
-    for (const { replica, number } of dots) {
-      const known = numbers.get(replica);
-      if (known === undefined) numbers.set(replica, [number]);
-      else known.push(number);
-    }
     const set = new DotSet();
-    for (const [replica, all] of numbers) set.#put(replica, runsOfNumbers(all));
+    for (const { replica, number } of dots) set.add(replica, number);
     return set;
-  }
-
-  get #runs(): Map<string, number[]> {
-    this.#mergePending();
-    return this.#merged;
   }
 
   /** The number of replicas that have a dot in the set. */
   get replicas(): number {
-    return this.#merged.size;
+    return this.#lists.size;
   }
 
   /** Ranges that the set consists of. */
   get runCount(): number {
-    this.#mergePending();
     return this.#runCount;
   }
 
   /** The number of dots in the set. Ranges can cover more dots than could be iterated. */
   get size(): number {
     let size = 0;
-    for (const runs of this.#runs.values()) {
-      for (let i = 0; i < runs.length; i += 2) size += at(runs, i + 1) - at(runs, i) + 1;
+    for (const { runs } of this.#lists.values()) {
+      for (let i = 0; i < runs.length; i += 2) {
+        size += (runs[i + 1] as number) - (runs[i] as number) + 1;
+      }
     }
     return size;
   }
 
   /** The highest number of a replica, or 0. */
   highest(replica: string): number {
-    const merged = this.#merged.get(replica)?.at(-1) ?? 0;
-    return Math.max(merged, this.#pending?.get(replica)?.at(-1) ?? 0);
+    return this.#lists.get(replica)?.highest ?? 0;
   }
 
   /** Whether the set has this dot. */
   has(replica: string, number: number): boolean {
-    const runs = this.#merged.get(replica);
-    if (runs === undefined) return false;
-    const pending = this.#pending?.get(replica);
-    return isInRuns(runs, number) || (pending !== undefined && isInRuns(pending, number));
+    return this.#lists.get(replica)?.has(number) ?? false;
   }
 
   /** Whether this set has every dot of the other set. */
   covers(other: DotSet): boolean {
-    for (const [replica, runs] of other.#runs) {
-      const own = this.#runs.get(replica);
-      if (own === undefined || subtract(runs, own).length > 0) return false;
+    for (const [replica, { runs }] of other.#lists) {
+      const own = this.#lists.get(replica);
+      if (own === undefined || subtractRuns(runs, own.runs).length > 0) return false;
     }
     return true;
   }
 
   /** Adds a dot. */
   add(replica: string, number: number): void {
-    const runs = this.#merged.get(replica);
-    if (runs?.at(-1) === number - 1) runs[runs.length - 1] = number;
-    else this.#union(replica, [number, number]);
+    const list = this.#lists.get(replica);
+    if (list === undefined) this.#put(replica, [number, number]);
+    else this.#extend(list, number, number);
   }
 
-  /**
-   * Adds dots. A large number of dots is sorted first, which is faster than inserting each dot
-   * separately.
-   */
+  /** Adds dots. */
   addDots(dots: readonly Dot[]): void {
-    if (dots.length <= FEW_DOTS) for (const { replica, number } of dots) this.add(replica, number);
-    else for (const [replica, runs] of DotSet.of(dots).#merged) this.#unionLater(replica, runs);
+    for (const { replica, number } of dots) this.add(replica, number);
   }
 
   /** Adds all dots of another set. */
   addAll(other: DotSet): void {
-    for (const [replica, runs] of other.#runs) this.#union(replica, runs);
+    for (const [replica, { runs }] of other.#lists) this.#union(replica, runs);
   }
 
   /** Adds all dots of plain data. */
@@ -161,8 +121,8 @@ export class DotSet {
   /** The dots of this set that the other one does not have. */
   minus(other: DotSet): DotSet {
     const rest = new DotSet();
-    for (const [replica, runs] of this.#runs) {
-      const left = subtract(runs, other.#runs.get(replica) ?? []);
+    for (const [replica, { runs }] of this.#lists) {
+      const left = subtractRuns(runs, other.#lists.get(replica)?.runs ?? []);
       if (left.length > 0) rest.#put(replica, left);
     }
     return rest;
@@ -174,9 +134,9 @@ export class DotSet {
   }
 
   *[Symbol.iterator](): IterableIterator<Dot> {
-    for (const [replica, runs] of this.#runs) {
+    for (const [replica, { runs }] of this.#lists) {
       for (let i = 0; i < runs.length; i += 2) {
-        for (let number = at(runs, i); number <= at(runs, i + 1); number++) {
+        for (let number = runs[i] as number; number <= (runs[i + 1] as number); number++) {
           yield { replica, number };
         }
       }
@@ -185,162 +145,64 @@ export class DotSet {
 
   /** A copy as plain data. */
   toRuns(): DotRuns {
-    const rows = [...this.#runs].map(([replica, runs]) => [replica, [...runs]] as const);
-    return rows.sort(([a], [b]) => (a < b ? -1 : 1));
+    return this.inOrder().toSorted(([a], [b]) => (a < b ? -1 : 1));
   }
 
   /** As plain data, replicas in the order of `renew`: the one that wrote last is the last. */
   inOrder(): DotRuns {
-    return Array.from(this.#runs, ([replica, runs]) => [replica, [...runs]] as const);
+    return [...this.#lists].map(([replica, { runs }]) => [replica, [...runs]] as const);
   }
 
   /** Marks a replica as the most recent writer. */
   renew(replica: string): void {
-    const runs = replica === this.#last ? undefined : this.#merged.get(replica);
-    if (runs === undefined) return;
-    this.#merged.delete(replica);
-    this.#merged.set(replica, runs);
+    const list = replica === this.#last ? undefined : this.#lists.get(replica);
+    if (list === undefined) return;
+    this.#lists.delete(replica);
+    this.#lists.set(replica, list);
     this.#last = replica;
   }
 
   /** Drops all dots of a replica. */
   drop(replica: string): void {
-    this.#runCount -= (this.#merged.get(replica)?.length ?? 0) / 2;
-    this.#merged.delete(replica);
-    this.#pending?.delete(replica);
+    this.#runCount -= this.#lists.get(replica)?.count ?? 0;
+    this.#lists.delete(replica);
   }
 
   /** Drops the replicas that were renewed longest ago, down to `most`; never `kept`. */
   dropOldest(most: number, kept: string): void {
-    if (this.#merged.size <= most) return;
-    for (const replica of this.#merged.keys()) {
-      if (this.#merged.size <= most) return;
+    if (this.#lists.size <= most) return;
+    for (const replica of this.#lists.keys()) {
+      if (this.#lists.size <= most) return;
       if (replica !== kept) this.drop(replica);
     }
   }
 
   /** Keeps only the first and the last run of the replicas renewed longest ago, until there are no more runs than `most`. */
   dropRuns(most: number): void {
-    for (const [replica, runs] of this.#runs) {
+    for (const [replica, { runs }] of this.#lists) {
       if (this.#runCount <= most) return;
       if (runs.length > 4) this.#put(replica, [...runs.slice(0, 2), ...runs.slice(-2)]);
     }
   }
 
-  #unionLater(replica: string, runs: number[]): void {
-    const pending = this.#pending?.get(replica);
-    if (pending !== undefined) unite(pending, runs);
-    const waiting = pending ?? runs;
-    if (waiting.length < PENDING_SHARE * (this.#merged.get(replica)?.length ?? 0)) {
-      (this.#pending ??= new Map()).set(replica, waiting);
-    } else {
-      this.#pending?.delete(replica);
-      this.#union(replica, waiting);
-    }
-  }
-
-  #mergePending(): void {
-    if (this.#pending === undefined) return;
-    for (const [replica, runs] of this.#pending) this.#union(replica, runs);
-    this.#pending = undefined;
-  }
-
   #union(replica: string, runs: readonly number[]): void {
-    const own = this.#merged.get(replica);
-    if (own === undefined) this.#put(replica, [...runs]);
-    else if (at(own, 0) <= at(runs, 0) && at(runs, runs.length - 1) <= at(own, 1)) return;
-    else if (runs !== own) {
-      const before = own.length;
-      if (runs.length > 2) unite(own, runs);
-      else insert(own, at(runs, 0), at(runs, 1));
-      this.#runCount += (own.length - before) / 2;
+    const list = this.#lists.get(replica);
+    if (list === undefined) return this.#put(replica, runs);
+    for (let i = 0; i < runs.length; i += 2) {
+      this.#extend(list, runs[i] as number, runs[i + 1] as number);
     }
   }
 
-  #put(replica: string, runs: number[]): void {
-    const known = this.#merged.get(replica);
+  #extend(list: RunList, first: number, last: number): void {
+    const before = list.count;
+    list.add(first, last);
+    this.#runCount += list.count - before;
+  }
+
+  #put(replica: string, runs: readonly number[]): void {
+    const known = this.#lists.get(replica);
     if (known === undefined) this.#last = replica;
-    this.#runCount += (runs.length - (known?.length ?? 0)) / 2;
-    this.#merged.set(replica, runs);
+    this.#runCount += runs.length / 2 - (known?.count ?? 0);
+    this.#lists.set(replica, new RunList(runs));
   }
-}
-
-function at(runs: readonly number[], index: number): number {
-  return runs[index] as number;
-}
-
-function runsOfNumbers(numbers: number[]): number[] {
-  if (numbers.some((number, i) => i > 0 && number < at(numbers, i - 1))) {
-    numbers.sort((a, b) => a - b);
-  }
-  const runs: number[] = [];
-  for (const number of numbers) {
-    if (runs.length > 0 && number <= at(runs, runs.length - 1) + 1) runs[runs.length - 1] = number;
-    else runs.push(number, number);
-  }
-  return runs;
-}
-
-/** Puts one run into a list, in place: what a single write changes must not cost as much as all that was seen. */
-function insert(runs: number[], first: number, last: number): void {
-  // The first run that touches the new one, or lies behind it.
-  let low = 0;
-  let high = runs.length / 2;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (at(runs, 2 * middle + 1) + 1 < first) low = middle + 1;
-    else high = middle;
-  }
-  let end = low;
-  while (2 * end < runs.length && at(runs, 2 * end) <= last + 1) end++;
-  if (end === low) runs.splice(2 * low, 0, first, last);
-  else {
-    const from = Math.min(first, at(runs, 2 * low));
-    const to = Math.max(last, at(runs, 2 * end - 1));
-    runs.splice(2 * low, 2 * (end - low), from, to);
-  }
-}
-
-/** Puts many runs into a list, in place: a map's first copy adds a few to a long list thousands of times. */
-function unite(runs: number[], more: readonly number[]): void {
-  let i = runs.length;
-  let j = more.length;
-  for (let k = 0; k < j; k++) runs.push(0);
-  // From the end, so that no run is overwritten before it has moved.
-  for (let to = runs.length - 2; j > 0; to -= 2) {
-    const isOwn = i > 0 && at(runs, i - 2) > at(more, j - 2);
-    const source = isOwn ? runs : more;
-    const from = isOwn ? (i -= 2) : (j -= 2);
-    runs[to + 1] = at(source, from + 1);
-    runs[to] = at(source, from);
-  }
-  joinTouching(runs);
-}
-
-function joinTouching(runs: number[]): void {
-  let end = 2;
-  for (let i = 2; i < runs.length; i += 2) {
-    if (at(runs, i) > at(runs, end - 1) + 1) {
-      runs[end++] = at(runs, i);
-      runs[end++] = at(runs, i + 1);
-    } else runs[end - 1] = Math.max(at(runs, end - 1), at(runs, i + 1));
-  }
-  runs.length = end;
-}
-
-/** The dots in the ranges `a` and not in `b`. */
-function subtract(a: readonly number[], b: readonly number[]): number[] {
-  const left: number[] = [];
-  let j = 0;
-  for (let i = 0; i < a.length; i += 2) {
-    let first = at(a, i);
-    const last = at(a, i + 1);
-    while (j < b.length && at(b, j + 1) < first) j += 2;
-    for (let k = j; k < b.length && at(b, k) <= last; k += 2) {
-      if (at(b, k) > first) left.push(first, at(b, k) - 1);
-      first = at(b, k + 1) + 1;
-    }
-    if (first <= last) left.push(first, last);
-  }
-  return left;
 }

@@ -28,7 +28,7 @@ import type { Field, Reader } from "../../../core/codec/index.ts";
 import { DecodeError } from "../../../core/kernel/index.ts";
 import { NO_DELTA } from "./delta-crdt.ts";
 import type { Delta, Row } from "./delta-crdt.ts";
-import { isInRuns } from "./dots.ts";
+import { isInRuns } from "./run-list.ts";
 import type { DotRuns } from "./dots.ts";
 import type { CrdtLimits } from "./limits.ts";
 import { RowField } from "./row-field.ts";
